@@ -88,7 +88,13 @@ export class Context implements AsyncDisposable {
   get clientOptions(): ConnectOptions {
     const { endpoints, endpointsOnly, timeout, proxy } = this.options;
     const { env } = this.terminal;
-    const base = { endpoints, endpointsOnly, timeoutMs: timeout, proxy };
+    const base = {
+      endpoints,
+      endpointsOnly,
+      timeoutMs: timeout,
+      proxy,
+      replayInvalidations: false,
+    };
     const name = this.options.profile ?? (env["HOLDFAST_PROFILE"] || undefined);
     // Without a profile, the client looks for credentials in the environment.
     if (name === undefined) return base;

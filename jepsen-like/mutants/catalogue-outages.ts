@@ -1,6 +1,6 @@
 // Mutants of the rules for outages that outlast a failover.
 
-import { alwaysFalse, alwaysTrue, dropped, replaced } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const outageMutants: readonly Mutant[] = [
@@ -75,5 +75,61 @@ export const outageMutants: readonly Mutant[] = [
     change: dropped,
     scenarios: ["outage-late-invalidations"],
     seedsMax: 3,
+  },
+  {
+    name: "isolated-node-is-believed",
+    rule: "§5 clients confirm an outage with other nodes",
+    at: "outage-needs-witnesses",
+    change: valued("undefined"),
+    test: "test/sdk/outage/unavailable-shards.test.ts",
+  },
+  {
+    name: "replay-removes-data",
+    rule: "§14 a replay drops only copies",
+    at: "replay-drops-only-copies",
+    change: dropped,
+    test: "test/sdk/outage/replays.test.ts",
+  },
+  {
+    name: "replay-acknowledges-later-entry",
+    rule: "§14 a replay covers only earlier failures",
+    at: "replay-spares-later-entry",
+    change: valued("entries.filter(({ name }) => group.entries.has(name))"),
+    test: "test/sdk/outage/unavailable-shards.test.ts",
+  },
+  {
+    name: "read-overtakes-replay",
+    rule: "§14 a client does not read a key that it has queued",
+    at: "read-awaits-replay",
+    change: alwaysFalse,
+    test: "test/sdk/outage/unavailable-shards.test.ts",
+  },
+  {
+    name: "read-ignores-queued-tags",
+    rule: "§14 a client does not read an item whose tag it has queued",
+    at: "read-avoids-queued-tags",
+    change: alwaysFalse,
+    test: "test/sdk/outage/unavailable-shards.test.ts",
+  },
+  {
+    name: "replay-follows-write",
+    rule: "§14 a later write cancels the replay of its key",
+    at: "write-cancels-replay",
+    change: dropped,
+    test: "test/sdk/outage/unavailable-shards.test.ts",
+  },
+  {
+    name: "failed-change-keeps-reuse",
+    rule: "§14 a failed change ends the reuse of a loaded value",
+    at: "failed-change-ends-reuse",
+    change: dropped,
+    test: "test/sdk/outage/unavailable-shards.test.ts",
+  },
+  {
+    name: "adapter-skips-rules",
+    rule: "§14 adapters wait for the rules of their namespace",
+    at: "adapter-awaits-rules",
+    change: dropped,
+    test: "test/sdk/outage/replays.test.ts",
   },
 ];

@@ -26,7 +26,7 @@ type Connection<Value> = { readonly cache: Cache; readonly items: NamespaceClien
 const retryMs = 1000;
 
 /** An {@link ItemSource} that cannot change data. */
-export type CopySource<Value> = Omit<ItemSource<Value>, "items">;
+export type CopySource<Value> = Omit<ItemSource<Value>, "items" | "itemsWithoutRules">;
 
 /** One namespace of a {@link CacheSource}. */
 export class ItemSource<Value> {
@@ -50,8 +50,19 @@ export class ItemSource<Value> {
     this.#connection = Promise.resolve(this.#open(source));
   }
 
-  /** @throws the connection error, immediately while the cache is known to be unavailable */
-  items(): Promise<NamespaceClient<Value>> {
+  /**
+   * The namespace client, once its `rules` are known.
+   * @throws the connection error, immediately while the cache is known to be unavailable
+   */
+  async items(): Promise<NamespaceClient<Value>> {
+    const items = await this.itemsWithoutRules();
+    // ⚑ adapter-awaits-rules
+    await items.connected;
+    return items;
+  }
+
+  /** Does not wait for a lazy client to connect, so that it can queue failed invalidations. */
+  itemsWithoutRules(): Promise<NamespaceClient<Value>> {
     if (this.#connection === undefined && performance.now() - this.#failedAt >= retryMs) {
       const connection = this.#connect(this.#source as () => Promise<Cache>);
       this.#connection = connection;
@@ -111,6 +122,12 @@ export class ItemSource<Value> {
       .namespace(namespace)
       .get("?")
       .catch((reason) => reason);
+    if (isUnavailable(error) && cache.namespace(namespace).rules === undefined) {
+      const stop = cache.on("topology", () => {
+        stop();
+        void this.#warnIfMissing(cache);
+      });
+    }
     if (!(error instanceof CacheError) || error.code !== "UNKNOWN_NAMESPACE") return;
     const command = `cachectl namespace create ${namespace} ${settings}`.trim();
     const text = `the namespace ${namespace} does not exist, so nothing is stored. Create it with`;

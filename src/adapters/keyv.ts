@@ -2,6 +2,7 @@
 // and other libraries built on Keyv.
 
 import { EventEmitter } from "node:events";
+import { invalidatesOnFailure } from "../sdk/call-options.js";
 import { CacheError, type NamespaceClient } from "../sdk/index.js";
 import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
@@ -104,7 +105,12 @@ export class KeyvHoldfast extends EventEmitter {
     if (typeof ttl === "number" && ttl <= 0) {
       await this.#run((items) => items.invalidateKeys([this.#prefixKey(key)]));
     } else {
-      const options = { ttl: ttl ? Math.ceil(ttl) : undefined, tags, orDelete: true };
+      const options = {
+        ttl: ttl ? Math.ceil(ttl) : undefined,
+        tags,
+        orDelete: true,
+        [invalidatesOnFailure]: true,
+      };
       await this.#run((items) => items.set(this.#prefixKey(key), value, options));
     }
     return true;
@@ -205,7 +211,7 @@ export class KeyvHoldfast extends EventEmitter {
   /** Runs an operation, and warns about access errors before rethrowing them. */
   async #run<Result>(work: (items: NamespaceClient<unknown>) => Promise<Result>): Promise<Result> {
     try {
-      return await work(await this.#source.items());
+      return await work(await this.#source.itemsWithoutRules());
     } catch (error) {
       this.#warnIfDenied(error);
       throw error;

@@ -159,8 +159,9 @@ class Sessions {
   }
 
   async destroy(id: string): Promise<void> {
-    const items = await this.#source.items();
+    const items = await this.#source.itemsWithoutRules();
     const key = `${this.#prefix}${id}`;
+    // This succeeds only once the client is connected, and so knows the rules.
     await items.delete(key);
     if (items.rules?.origin?.writePolicy !== "cache") return;
     const reloaded = this.#sessionOf(items, await items.lookup(key, latest));

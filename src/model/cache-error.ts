@@ -255,6 +255,8 @@ export type CacheErrorOptions = {
   readonly cause?: unknown;
   /** Overrides the default outcome of the error code. */
   readonly outcome?: Outcome;
+  /** See {@link CacheError.queued}. */
+  readonly queued?: boolean;
 };
 
 /** Brands instances across all copies of this class that a process has loaded. */
@@ -280,6 +282,11 @@ export class CacheError extends Error {
   readonly outcome: Outcome;
   /** Whether the same request may succeed later. The client has already retried it. */
   readonly retryable: boolean;
+  /**
+   * Set if the client will remove the cached copies of the call's keys or tags once the cache is
+   * available. The call itself is not repeated.
+   */
+  declare readonly queued?: true;
   readonly #details: unknown;
 
   constructor(code: ErrorCode, message: string, options: CacheErrorOptions = {}) {
@@ -288,6 +295,7 @@ export class CacheError extends Error {
     this.outcome = options.outcome ?? errorTable[code].outcome;
     this.retryable = isRetryable(code);
     this.#details = options.details;
+    if (options.queued) this.queued = true;
   }
 
   /** Context that the client uses internally. Not a stable API. */

@@ -199,6 +199,9 @@ export const limits = {
   heldRepliesMax: 16_384,
   /** Shards that the error of an invalidation lists. More might not fit into a trailer. */
   unreachedShardsMax: 64,
+  /** Bytes and age of the failed invalidations that an SDK client keeps for a replay. */
+  replayBytesMax: 8 * mib,
+  replayAgeMsMax: 3_600_000,
   /** Requests a node parks while a shard has no primary. */
   parkedRequestsMax: 16_384,
   /** Bytes of values in requests that a node parks. */

@@ -3,6 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "@grpc/grpc-js";
+import { CacheError } from "../model/cache-error.js";
 import { IdentitySource } from "../model/identity-source.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -19,7 +20,7 @@ import { SecureChannels } from "./call/secure-channel.js";
 import { Turn } from "./call/turn.js";
 import { VerifiedPool } from "./call/verified-pool.js";
 import { bytes, type Codec } from "./codec.js";
-import { type ClientEvents, Events } from "./events.js";
+import { type ClientEvents, type ClientStatus, Events } from "./events.js";
 import { type ClientDeps, namespaceClient } from "./failover/failover-namespace.js";
 import { RegionFailover } from "./failover/region-failover.js";
 import { checkInvalidateOptions, type InvalidateOptions, Invalidator } from "./invalidator.js";
@@ -41,6 +42,9 @@ import {
   fallbackOptions,
   resolveOptions,
 } from "./options.js";
+import { backgroundRequests, keepConnecting } from "./outage/background-requests.js";
+import { Outages } from "./outage/outages.js";
+import { everyNamespace } from "./outage/replayer.js";
 import type { Receipt } from "./receipt.js";
 import { Session } from "./session.js";
 import { sharedClient, sharingKeyOf } from "./shared-clients.js";
@@ -127,6 +131,8 @@ export class CacheClient implements AsyncDisposable {
   readonly #router: Router;
   readonly #topology: TopologyWatcher;
   readonly #reachability: ClusterReachability;
+  readonly #fallback = new Fallback();
+  readonly #outages: Outages;
   readonly #measuredRegion: MeasuredRegion;
   readonly #ownWrites = new SlotSequences();
   readonly #inFlight = new InFlightWrites();
@@ -150,6 +156,7 @@ export class CacheClient implements AsyncDisposable {
   readonly admin: AdminClient;
 
   /** Creates an unconnected client; call {@link start} next. Prefer {@link connect}. */
+  // tidy: wiring, it only constructs the client's parts
   constructor(options: ConnectOptions = {}) {
     const settings = resolveOptions(options);
     this.#settings = settings;
@@ -180,12 +187,10 @@ export class CacheClient implements AsyncDisposable {
     this.#near = settings.near && nearCacheOf(settings.near, settings.name, pool, router);
     this.#hot = this.#hotKeysOf(pool, router);
     this.#watches = keyWatchesOf(settings.name, pool, router);
-    const ping = async (address: string): Promise<boolean> =>
-      (await pingMs({ pool, now }, address, responseMsMax)) !== undefined;
-    const detours = new Detours({ now, ping });
-    const probing = { now, nodes: router, pingAny: () => topology.fetch(), ping, detours };
-    const reachability = new ClusterReachability({ health: this.#health, ...probing });
+    const detours = new Detours({ now, ping: this.#ping });
+    const reachability = this.#reachabilityOf(detours);
     this.#reachability = reachability;
+    this.#outages = this.#outagesOf(telemetry);
     const onRegion = (region: string) => router.setRegion(region);
     this.#measuredRegion = new MeasuredRegion({
       ping: (address) => pingMs({ pool, now }, address),
@@ -210,7 +215,8 @@ export class CacheClient implements AsyncDisposable {
       detours,
       own: this.#ownWrites,
       backoff: dataBackoff,
-      fallback: new Fallback(),
+      fallback: this.#fallback,
+      outages: this.#outages,
       inFlight: this.#inFlight,
       invalidator: new Invalidator({
         ...shared,
@@ -225,6 +231,41 @@ export class CacheClient implements AsyncDisposable {
   }
 
   readonly #onFlushed = (namespace: string): void => this.#deps.failover?.recordFlush(namespace);
+
+  readonly #ping = async (address: string): Promise<boolean> =>
+    (await pingMs({ pool: this.#pool, now }, address, responseMsMax)) !== undefined;
+
+  #reachabilityOf(detours: Detours): ClusterReachability {
+    return new ClusterReachability({
+      health: this.#health,
+      nodes: this.#router,
+      pingAny: () => this.#topology.fetch(),
+      onChange: () => this.#outages.refresh(),
+      now,
+      ping: this.#ping,
+      detours,
+    });
+  }
+
+  #outagesOf(telemetry: Telemetry | undefined): Outages {
+    for (const client of this.#fallbacks)
+      client.on("invalidationDropped", (event) => this.#events.emit("invalidationDropped", event));
+    return new Outages({
+      ...backgroundRequests(() => this.#deps),
+      now,
+      router: this.#router,
+      settings: this.#settings,
+      reachability: this.#reachability,
+      fallback: this.#fallback,
+      inFlight: this.#inFlight,
+      onStatus: (event) => this.#events.emit("status", event),
+      onDropped: (event) => {
+        const { namespace, keys, tags, reason } = event;
+        telemetry?.recordDropped(namespace, keys.length + tags.length, reason);
+        this.#events.emit("invalidationDropped", event);
+      },
+    });
+  }
 
   #channels(telemetry: Telemetry | undefined): ChannelPool {
     return new ChannelPool({
@@ -252,6 +293,7 @@ export class CacheClient implements AsyncDisposable {
     return new RegionFailover(clusters, {
       onSwitch: ({ from, to, reason }) => {
         use(to);
+        if (this.map.clusterId === "") this.#handOverQueue();
         telemetry?.recordFailover(to, reason);
         this.#events.emit("failover", { from, to, reason });
       },
@@ -269,12 +311,33 @@ export class CacheClient implements AsyncDisposable {
    * @throws {CacheError} NO_PRIMARY if no endpoint is reachable
    */
   async start({ retry = true }: { readonly retry?: boolean | undefined } = {}): Promise<void> {
-    const { timeoutMs } = this.#settings;
+    const { timeoutMs, lazy } = this.#settings;
+    if (lazy) return this.#startLazily();
     const fetching = retry
       ? this.#topology.fetchWithRetry(timeoutMs)
       : this.#topology.fetch(timeoutMs);
     const opening = this.#open(fetching);
     await (this.#deps.failover?.start(opening) ?? opening);
+  }
+
+  #startLazily(): void {
+    const connecting = keepConnecting(this.#outages, async () => {
+      await this.#open(this.#topology.fetch());
+      if (this.map.clusterId === "") throw new CacheError("NO_PRIMARY", "the cluster is starting");
+    });
+    void this.#deps.failover?.start(connecting);
+  }
+
+  /** Until it has connected or failed over, a lazy client cannot tell which calls are linked. */
+  #handOverQueue(): void {
+    const { failover } = this.#deps;
+    for (const { terms, entries } of this.#outages.replayer.queue.groups) {
+      const kind = terms.kind === "tags" ? "tags" : "keys";
+      for (const namespace of failover?.linkedNamespaces ?? []) {
+        if (terms.namespace !== namespace && terms.namespace !== everyNamespace) continue;
+        failover?.recordUnsent({ namespace, kind, names: [...entries.keys()], soft: terms.soft });
+      }
+    }
   }
 
   async #open(fetching: Promise<void>): Promise<void> {
@@ -327,6 +390,7 @@ export class CacheClient implements AsyncDisposable {
     this.#clusterId = map.clusterId;
     this.#measuredRegion.follow(map);
     this.#syncConnections(map);
+    this.#outages.refresh();
     this.#events.emit("topology", { map });
   }
 
@@ -384,6 +448,11 @@ export class CacheClient implements AsyncDisposable {
       };
       setTimeout(prepare, Math.random() * preconnectJitterMs).unref();
     }
+  }
+
+  /** Whether the cache is available, as far as this client's calls have shown. */
+  get status(): ClientStatus {
+    return this.#outages.status;
   }
 
   /** The near cache's statistics; undefined if the near cache is disabled. */
@@ -451,8 +520,11 @@ export class CacheClient implements AsyncDisposable {
       return this.namespace(name).invalidateTags(tags, { ...given, timeoutMs: left });
     };
     const linked = this.#deps.failover?.linkedNamespaces ?? [];
+    const send = () => runUnlessDown(guard, signal, query);
     const list = async () =>
-      tags.length === 0 ? { names: [], unwritable: [] } : runUnlessDown(guard, signal, query);
+      tags.length === 0
+        ? { names: [], unwritable: [] }
+        : this.#outages.invalidate(everyNamespace, { keys: [], tags: [...tags] }, options, send);
     return invalidateEverywhere({ linked, list, invalidate }, options);
   }
 
@@ -466,8 +538,8 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /**
-   * Waits up to 3 seconds for in-flight writes, then closes all connections. Operations that are
-   * still running fail with SHUTTING_DOWN.
+   * Waits up to 3 seconds for in-flight writes and queued invalidations, then closes all
+   * connections. Operations that are still running fail with SHUTTING_DOWN.
    */
   close(): Promise<void> {
     return this.#inFlight.drain()?.then(() => this.#shutDown()) ?? this.#shutDown();
@@ -475,6 +547,7 @@ export class CacheClient implements AsyncDisposable {
 
   async #shutDown(): Promise<void> {
     this.#isClosed = true;
+    this.#outages.close();
     this.#deps.failover?.close();
     clearInterval(this.#nearTicks);
     this.#near?.close();
@@ -497,7 +570,8 @@ export class CacheClient implements AsyncDisposable {
 
 /**
  * Connects to a cluster and resolves once the shard map is known. Retries for `timeoutMs` while no
- * endpoint is reachable, so an application may start before the cluster does.
+ * endpoint is reachable, so an application may start before the cluster does. With `lazy`, it
+ * resolves at once.
  * @throws {CacheError} INVALID_ARGUMENT if an option is invalid
  * @throws {CacheError} NO_PRIMARY if no endpoint is reachable
  */

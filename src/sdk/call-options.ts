@@ -103,3 +103,15 @@ export const notAnInput: unique symbol = Symbol.for("holdfast.notAnInput");
 /** The key of an internal option: a function that returns true once no attempt may start. */
 export const stopsRetrying: unique symbol = Symbol("stopsRetrying");
 export type RetryOptions = CallOptions & { readonly [stopsRetrying]?: () => boolean };
+
+/** The key of an internal option: the request finds out whether an outage has ended. */
+export const isProbe: unique symbol = Symbol("isProbe");
+
+/** The key of an internal read option: whether the read itself avoids items with queued tags. */
+export const checksTags: unique symbol = Symbol("checksTags");
+
+/** The key of an adapter's option: if this set fails in an outage, its key is queued. */
+export const invalidatesOnFailure: unique symbol = Symbol.for("holdfast.invalidatesOnFailure");
+
+/** The key of an adapter's option: the caller retries this invalidation itself. */
+export const neverReplayed: unique symbol = Symbol.for("holdfast.neverReplayed");

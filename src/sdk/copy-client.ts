@@ -2,6 +2,7 @@
 // write-through or write-behind, `set` and `delete` change the database, so this view has neither.
 
 import type { SetResult } from "./call/operation.js";
+import { neverReplayed } from "./call-options.js";
 import { unconditionalStamp } from "./failover/cluster-marks.js";
 import type { Key } from "./item-fields.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
@@ -17,6 +18,9 @@ export type CopyClient<Value> = Pick<NamespaceClient<Value>, Reads | Invalidatio
   store(key: Key, value: Value, options: SetOptions): Promise<SetResult>;
 };
 
+/** Adapters and workers retry their invalidations themselves. */
+const unqueued = { [neverReplayed]: true };
+
 export function copyClient<Value>(items: NamespaceClient<Value>): CopyClient<Value> {
   return {
     get rules() {
@@ -26,8 +30,8 @@ export function copyClient<Value>(items: NamespaceClient<Value>): CopyClient<Val
     getMany: (keys, options) => items.getMany(keys, options),
     lookup: (key, options) => items.lookup(key, options),
     getOrLoad: (key, loader, options) => items.getOrLoad(key, loader, options),
-    invalidateKeys: (keys, options) => items.invalidateKeys(keys, options),
-    invalidateTags: (tags, options) => items.invalidateTags(tags, options),
+    invalidateKeys: (keys, options) => items.invalidateKeys(keys, { ...unqueued, ...options }),
+    invalidateTags: (tags, options) => items.invalidateTags(tags, { ...unqueued, ...options }),
     invalidateAll: (options) => items.invalidateAll(options),
     // ⚑ bookkeeping-is-a-copy
     store: (key, value, options) =>

@@ -4,8 +4,36 @@ import { CacheError } from "../model/cache-error.js";
 import type { OperationKind } from "./call/operation.js";
 import type { ClusterMap } from "./map/shard-view.js";
 
+/**
+ * What a client has learned about its own cluster from its calls:
+ * - `connecting`: its first attempt to connect has not ended
+ * - `ready`: it knows of no outage
+ * - `degraded`: some shards are unavailable, or its region is partitioned
+ * - `unavailable`: it cannot connect, no node responds, or no primary serves
+ * - `closed`: the application has closed it
+ */
+export type ClientStatus = "connecting" | "ready" | "degraded" | "unavailable" | "closed";
+
 /** The payloads of the client's events, by event name. Subscribe with `client.on`. */
 export type ClientEvents = {
+  /** The client's `status` has changed. `error` says why a lazy client cannot connect. */
+  readonly status: {
+    readonly status: ClientStatus;
+    readonly previous: ClientStatus;
+    readonly error: CacheError | undefined;
+  };
+  /**
+   * Queued invalidations will not be delivered, so their old values may be served. The queue was
+   * full (`overflow`), they `expired`, a node `refused` them with `error`, or the client was
+   * `closed`. An empty `namespace` stands for all.
+   */
+  readonly invalidationDropped: {
+    readonly namespace: string;
+    readonly keys: readonly (string | Uint8Array)[];
+    readonly tags: readonly string[];
+    readonly reason: "overflow" | "expired" | "refused" | "closed";
+    readonly error: CacheError | undefined;
+  };
   /** The client received a newer shard map. */
   readonly topology: { readonly map: ClusterMap };
   /** A node is unresponsive or unreachable. The client prefers other nodes for a while. */
@@ -98,6 +126,8 @@ export class Events {
     loadTrouble: new Set(),
     failover: new Set(),
     degraded: new Set(),
+    status: new Set(),
+    invalidationDropped: new Set(),
   };
 
   /** Calls `listener` for every event of this name until the returned function is called. */

@@ -64,7 +64,7 @@ export { type CompressionAlgorithm, type CompressionOptions, compressed } from "
 export type { LeaderOptions, Leadership } from "./coordination/leader.js";
 export type { LimitOptions, LimitResult } from "./coordination/limit.js";
 export type { Held, LockOptions } from "./coordination/lock.js";
-export type { ClientEvents } from "./events.js";
+export type { ClientEvents, ClientStatus } from "./events.js";
 export type { InvalidateOptions } from "./invalidator.js";
 export type { Key, Ttl } from "./item-fields.js";
 export type { KeysOptions } from "./key-scanner.js";

@@ -4,12 +4,14 @@
 import { cache } from "../gen/messages.js";
 import { cacheServiceDefinition } from "../gen/services.js";
 import { CacheError } from "../model/cache-error.js";
+import type { Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { slotOf } from "../model/slot.js";
+import { slotCount, slotOf } from "../model/slot.js";
+import { allSlots, type Range } from "../model/slot-ranges.js";
 import { tagLogSlotOf } from "../model/tag-skips.js";
 import { failureOf } from "./call/call-failure.js";
 import type { Detours } from "./call/detours.js";
-import { type GuardParts, runUnlessDown } from "./call/reachability.js";
+import { type GuardParts, isPatient, runUnlessDown } from "./call/reachability.js";
 import { type BackoffOptions, nextDelay } from "./call/retry-policy.js";
 import { type InvalidationStreams, invalidateOnStream } from "./call/stream-invalidation.js";
 import { type CallPool, type CallTarget, callUnary } from "./call/unary-call.js";
@@ -71,6 +73,9 @@ export type InvalidateOptions = CallOptions & {
 /** The key of an internal option: the invalidation is cleanup, which must spare an only copy. */
 export const copyOnly: unique symbol = Symbol("copyOnly");
 
+/** The key of an internal option, for tags with {@link copyOnly}: the slots that still need it. */
+export const onlySlots: unique symbol = Symbol("onlySlots");
+
 /** The key of the request fields that only link workers set. */
 export const linkFields: unique symbol = Symbol("link");
 
@@ -100,6 +105,12 @@ export function checkInvalidateOptions(options: InvalidateOptions): void {
   const text = `wait must be one of ${Object.keys(waits).join(", ")}, not ${JSON.stringify(wait)}`;
   throw new CacheError("INVALID_ARGUMENT", text);
 }
+
+/** For the error of a long list of keys: those whose requests have succeeded. */
+export const confirmedKeys = new WeakMap<
+  CacheError,
+  { readonly keys: ReadonlySet<Uint8Array>; readonly receipt: Receipt }
+>();
 
 type Request = { namespace: string; keys: Uint8Array[]; tags: string[] };
 type Parts = InvalidatorParts & { readonly streams: InvalidationStreams };
@@ -159,17 +170,25 @@ export class Invalidator {
     const deadline = now() + (timeoutOf(options) ?? settings.timeoutMs);
     const receipts: Receipt[] = [];
     const errors: unknown[] = [];
+    const keys = new Set<Uint8Array>();
     const send = async (subset: InvalidateTargets): Promise<void> => {
       try {
         for (const part of splitTargets(subset)) {
           receipts.push(await this.#sendPart({ namespace, ...part }, options, deadline, sleep));
+          for (const key of part.keys) keys.add(key);
         }
       } catch (error) {
         errors.push(error);
       }
     };
     await Promise.all(this.#groupByPrimary(targets).map(send));
-    if (errors.length > 0) throw partialFailureError(errors, receipts.length > 0);
+    if (errors.length > 0) {
+      const failure = partialFailureError(errors, receipts.length > 0);
+      const receipt = mergeReceipts(receipts);
+      if (keys.size > 0 && failure instanceof CacheError)
+        confirmedKeys.set(failure, { keys, receipt });
+      throw failure;
+    }
     return withRegions(mergeReceipts(receipts), this.#parts.router.map.nodes);
   }
 
@@ -224,6 +243,22 @@ export class Invalidator {
     }
   }
 
+  #messageOf(request: Request, options: InvalidateOptions) {
+    const [soft, hard] =
+      copyOnly in options ? [Mode.SOFTEN_COPY, Mode.DROP_COPY] : [Mode.SOFT, Mode.HARD];
+    return {
+      namespaces: [...((options as SharedOptions)[sharedRound]?.namespaces ?? [])],
+      wait: waits[options.wait ?? "in-sync"],
+      mode: options.soft ? soft : hard,
+      // The receiving node may be in another region.
+      region: options.wait === "region" ? this.#parts.router.region : "",
+      local: options.local === true,
+      ...(onlySlots in options && { slots: options[onlySlots] as Range[] }),
+      ...request,
+      ...(options as LinkInvalidateOptions)[linkFields],
+    };
+  }
+
   async #sendPart(
     request: Request,
     options: InvalidateOptions,
@@ -231,28 +266,23 @@ export class Invalidator {
     sleep: InvalidatorParts["sleep"],
   ): Promise<Receipt> {
     const { pool, now, settings, backoff, reachability, detours } = this.#parts;
-    const wait = waits[options.wait ?? "in-sync"];
-    const mode = copyOnly in options ? Mode.DROP_COPY : options.soft ? Mode.SOFT : Mode.HARD;
     const shared = (options as SharedOptions)[sharedRound];
-    const namespaces = [...(shared?.namespaces ?? [])];
-    const batches = Math.max(1, Math.ceil(namespaces.length / limits.invalidateConcurrency));
-    const timeout = batches * (wait > waits["in-sync"] ? waitForAllTimeoutMs : tryTimeoutMs);
-    // The receiving node may be in another region.
-    const region = options.wait === "region" ? this.#parts.router.region : "";
-    const link = (options as LinkInvalidateOptions)[linkFields];
-    const message = {
-      namespaces,
-      wait,
-      mode,
-      region,
-      local: options.local === true,
-      ...request,
-      ...link,
-    };
+    const message = this.#messageOf(request, options);
+    const batches = Math.max(
+      1,
+      Math.ceil(message.namespaces.length / limits.invalidateConcurrency),
+    );
+    const timeout =
+      batches * (message.wait > waits["in-sync"] ? waitForAllTimeoutMs : tryTimeoutMs);
+    const failsFast = !isPatient(timeoutOf(options) ?? settings.timeoutMs);
+    const asked = new Set<string>();
+    let witness: string | undefined;
+    /** The last error that listed the shards which it did not reach. */
+    let partial: CacheError | undefined;
     const tried = new Set<string>();
     let isUncertain = false;
     for (let attempt = 1; ; attempt++) {
-      const address = this.#addressFor(request, tried);
+      const address = witness ?? this.#addressFor(request, tried);
       const timeoutMs = Math.min(timeout * attempt, deadline - now());
       try {
         const target = { pool, address, timeoutMs, signal: options.signal };
@@ -267,8 +297,17 @@ export class Invalidator {
         if (!(error instanceof CacheError)) throw error;
         if (error.retryable) detours?.removeRelay(address);
         if (error.outcome === "indeterminate") isUncertain = true;
-        const isCutOff = failureOf(error)?.isCutOff === true;
-        if (isCutOff && reachability.recordPartition(address)) throw finalError(error, isUncertain);
+        const { isCutOff, isUnavailable, shard, unreached = [] } = failureOf(error) ?? {};
+        if (unreached.length > 0) partial = error;
+        const failure = finalError(error.retryable ? (partial ?? error) : error, isUncertain);
+        if (isCutOff && reachability.recordPartition(address)) throw failure;
+        asked.add(address);
+        witness = undefined;
+        if (isUnavailable && failsFast) {
+          const slot = ((shard ?? unreached[0])?.slots.lo ?? 0) as Slot;
+          witness = this.#parts.router.nextWitness(slot, asked, now());
+          if (witness === undefined) throw failure;
+        }
         const input = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
         const shouldRetry = error.retryable && failureOf(error) !== undefined;
         const delay =
@@ -276,7 +315,7 @@ export class Invalidator {
         // Another attempt could not finish in time, and its timeout would be less informative than
         // this error.
         const isLate = now() + (delay ?? 0) > deadline - lastAttemptMs;
-        if (delay === undefined || isLate) throw finalError(error, isUncertain);
+        if (delay === undefined || isLate) throw failure;
         tried.clear();
         tried.add(address);
         notifyRetry(options, error);
@@ -307,12 +346,44 @@ export async function invalidateEach<Namespace>(
         if (!(error instanceof CacheError)) throw error;
         if (error.code !== "UNKNOWN_NAMESPACE") errors.push(error);
       }
-      if (errors.length > 0) return;
+      // During an outage, the remaining namespaces have to be queued too.
+      if (errors.some(({ queued }) => !queued)) return;
     }
   };
   await Promise.all(Array.from({ length: limits.invalidateConcurrency }, work));
-  if (errors.length > 0) throw partialFailureError(errors, receipts.length > 0);
-  return mergeReceipts(receipts);
+  if (errors.length === 0) return mergeReceipts(receipts);
+  const failure = partialFailureError(errors, receipts.length > 0) as CacheError;
+  throw errors.every(({ queued }) => queued) ? asQueued(failure) : failure;
+}
+
+/** A copy of the error with `queued` set. Calls that fail together share the original. */
+export function asQueued({
+  code,
+  message,
+  outcome,
+  details,
+  cause,
+  stack,
+}: CacheError): CacheError {
+  const error = new CacheError(code, message, { outcome, details, cause, queued: true });
+  return Object.assign(error, { stack });
+}
+
+/** The slots whose primaries may not have applied an invalidation that failed with this error. */
+export function unconfirmedSlots(
+  { keys, tags }: InvalidateTargets,
+  error: unknown,
+): readonly Range[] {
+  const unreached = failureOf(error)?.unreached ?? [];
+  const last = unreached.at(-1);
+  const wasOneRequest =
+    keys.length <= forwardedKeysMax && tags.length <= limits.invalidateTargetsMax;
+  if (last === undefined || !wasOneRequest) return allSlots;
+  // A part that names missing replicas or near caches was applied by its primary.
+  const listed = unreached.filter(({ missing }) => missing.length === 0).map(({ slots }) => slots);
+  const isComplete =
+    unreached.length < limits.unreachedShardsMax || last.slots.hi === slotCount - 1;
+  return isComplete ? listed : [...listed, { lo: last.slots.hi + 1, hi: slotCount - 1 }];
 }
 
 /** The error to report for a partial failure. @param isPartial whether other parts succeeded */
@@ -365,7 +436,9 @@ function mergeReceipts(receipts: readonly Receipt[]): Receipt {
       appliedMs[node] = Math.max(appliedMs[node] ?? 0, ms);
     }
   }
+  const kept = receipts.flatMap((receipt) => receipt.kept ?? []);
   return {
+    ...(kept.length > 0 && { kept }),
     id: receipts.at(-1)?.id ?? "",
     shards: receipts.flatMap((receipt) => receipt.shards),
     appliedMs,

@@ -43,6 +43,11 @@ export function slotOfKey(key: Key): Slot {
   return slotOfAscii(key) ?? slotOf(keyBytes(key));
 }
 
+/** A key's bytes as a latin1 string, which is equal for its text and its binary form. */
+export function byteName(key: Key): string {
+  return Buffer.from(key).toString("latin1");
+}
+
 /** Copies a binary key, so that the caller may reuse its buffer. */
 export function copyKey(key: Key): Key {
   return typeof key === "string" ? key : keyBytes(key);

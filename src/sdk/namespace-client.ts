@@ -26,14 +26,19 @@ import {
 } from "./call/operation.js";
 import { OperationRun } from "./call/operation-run.js";
 import type { RunParts } from "./call/run-parts.js";
-import { type CallOptions, callOptionNames, checkCallOptions, noOptions } from "./call-options.js";
+import { type CallOptions, checkCallOptions, checksTags, noOptions } from "./call-options.js";
 import type { Codec, TextFor } from "./codec.js";
 import { type LeaderOptions, Leadership } from "./coordination/leader.js";
 import { consumeRateLimit, type LimitOptions, type LimitResult } from "./coordination/limit.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./coordination/lock.js";
 import type { RequestSender } from "./coordination/request-sender.js";
 import { inBatches } from "./in-batches.js";
-import type { InvalidateOptions, InvalidateTargets, Invalidator } from "./invalidator.js";
+import {
+  copyOnly,
+  type InvalidateOptions,
+  type InvalidateTargets,
+  type Invalidator,
+} from "./invalidator.js";
 import {
   checkedArray,
   checkedInteger,
@@ -68,7 +73,10 @@ import type { HotKeys, HotNamespace } from "./near/hot-keys.js";
 import type { NearCache } from "./near/near-cache.js";
 import { type CachedItem, NearReader } from "./near/near-reader.js";
 import { dropCopy, isUnstorable, withOldValueOutcome } from "./old-value.js";
+import type { Outages } from "./outage/outages.js";
+import { avoidingTags } from "./outage/tag-checked-read.js";
 import { fallbackTtlOf, freshnessOf, requestedMode } from "./read-freshness.js";
+import { type GetOptions, getOptionNames, loaderOption, type ReadOptions } from "./read-options.js";
 import type { Receipt } from "./receipt.js";
 import { resetOnLoss, trackInSession } from "./session-reads.js";
 import {
@@ -80,19 +88,9 @@ import {
   type WriteOptions,
   writeOptionNames,
 } from "./set-fields.js";
-import { type OptionNames, warnUnknownOptions } from "./unknown-options.js";
+import { warnUnknownOptions } from "./unknown-options.js";
 
-/** The key of an internal read option: the enum value of GetRequest.Loader. */
-const loaderOption = Symbol("loader");
-type ReadOptions = GetOptions & { readonly [loaderOption]?: number };
-
-/** Options of reads. */
-export type GetOptions = CallOptions & {
-  /** The read consistency. Default: the namespace's `read_mode`, or `session` in a session. */
-  readonly readMode?: ReadMode | undefined;
-  /** The maximum staleness in milliseconds. Implies `readMode: "bounded"`. */
-  readonly maxStalenessMs?: number | undefined;
-};
+export type { GetOptions };
 
 /** The result of `touch`: whether the item existed, and its new TTL (undefined: no expiry). */
 export type TouchResult = { readonly touched: boolean; readonly ttlMs: number | undefined };
@@ -111,6 +109,8 @@ export type NamespaceDeps = RunParts & {
   readonly invalidator: Pick<Invalidator, "run">;
   readonly keys: Pick<KeyScanner, "page">;
   readonly fallback: Fallback;
+  readonly outages?: Outages | undefined;
+  readonly settings: { readonly outageMs?: number | undefined };
   readonly inFlight?: InFlightWrites;
   /** The sequence numbers of this client's writes, for read-your-writes on replicas. */
   readonly own?: SlotSequences;
@@ -118,11 +118,6 @@ export type NamespaceDeps = RunParts & {
   readonly rules?: NamespaceRules;
 };
 
-const getOptionNames: OptionNames<GetOptions> = {
-  ...callOptionNames,
-  readMode: true,
-  maxStalenessMs: true,
-};
 const incrementOptionNames = { ...writeOptionNames, initial: true };
 
 /**
@@ -305,7 +300,8 @@ export class NamespaceClient<Value> {
       assertValid(this.#nameProblem);
       checkCallOptions(options);
       const operation = new SetOperation(this.#setFields(key, value, options), parts.own);
-      new OperationRun(parts, operation, options, resolve, reject).begin(parts.inFlight);
+      const run = new OperationRun(parts, operation, options, resolve, reject);
+      run.on(this.#name, key).begin(parts.inFlight);
     });
     const isUntracked = this.#seen === undefined && this.#notifiedReader() === undefined;
     return !parts.fallback.isOpen && isUntracked ? written : this.#trackWrite(key, written);
@@ -364,12 +360,17 @@ export class NamespaceClient<Value> {
     return this.#deps.rules ?? this.#deps.router.map.rules.get(this.#name);
   }
 
+  /** @internal Resolves once {@link rules} is known, and rejects while that is impossible. */
+  get connected(): Promise<void> | undefined {
+    return this.rules === undefined ? this.#deps.outages?.connected() : undefined;
+  }
+
   /**
    * Deletes an item and invalidates running loads of its key. With write-through or write-behind,
    * it also deletes the row; {@link invalidateKeys} does not. Returns whether the item was cached.
    */
   delete(key: Key, options: CallOptions = noOptions): Promise<boolean> {
-    return this.#run(options, () => {
+    return this.#run(key, options, () => {
       const item = itemBytes(key);
       const { identities } = this.#deps;
       this.#commonFields ??= commonFields(this.#name, identities.clientId);
@@ -383,7 +384,7 @@ export class NamespaceClient<Value> {
   /** Resets an item's TTL to `options.ttl`. Default: the namespace's `ttl_default`. */
   touch(key: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
     if (options !== noOptions) warnUnknownOptions("touch", options, writeOptionNames);
-    return this.#run(options, () => {
+    return this.#run(key, options, () => {
       const bytes = keyBytes(key);
       const slot = slotOf(bytes);
       return new RareOperation("touch", slot, this.#writeFields(bytes, options), (reply) => {
@@ -405,7 +406,7 @@ export class NamespaceClient<Value> {
     options: WriteOptions & { readonly initial?: number | undefined } = noOptions,
   ): Promise<IncrementResult> {
     if (options !== noOptions) warnUnknownOptions("increment", options, incrementOptionNames);
-    return this.#run(options, () => {
+    return this.#run(key, options, () => {
       const bytes = keyBytes(key);
       const { MIN_SAFE_INTEGER: min, MAX_SAFE_INTEGER: max } = Number;
       checkedInteger("delta", delta, min, max);
@@ -422,7 +423,7 @@ export class NamespaceClient<Value> {
 
   /** Applies a sliding-window rate limit: allows at most `max` events for the key in any `per`. */
   limit(key: Key, options: LimitOptions): Promise<LimitResult> {
-    return consumeRateLimit(this.#sender(), this.#deps.identities, key, options);
+    return consumeRateLimit(this.#sender(key), this.#deps.identities, key, options);
   }
 
   /**
@@ -437,7 +438,7 @@ export class NamespaceClient<Value> {
     options: LockOptions,
     work: (held: Held) => Promise<Result> | Result,
   ): Promise<Result> {
-    return new LockCall(this.#sender(), key, lockSettings(options)).run(work);
+    return new LockCall(this.#sender(key), key, lockSettings(options)).run(work);
   }
 
   /**
@@ -449,11 +450,11 @@ export class NamespaceClient<Value> {
     work: (held: Held) => Promise<unknown> | unknown,
     options: LeaderOptions = {},
   ): Leadership {
-    return new Leadership(this.#sender(), key, work, options);
+    return new Leadership(this.#sender(key), key, work, options);
   }
 
-  #sender(): RequestSender {
-    return { namespace: this.#name, run: (options, make) => this.#run(options, make) };
+  #sender(key: Key): RequestSender {
+    return { namespace: this.#name, run: (options, make) => this.#run(key, options, make) };
   }
 
   /** Invalidates these keys. @throws {CacheError} INDETERMINATE if it may be partial; retry */
@@ -498,10 +499,13 @@ export class NamespaceClient<Value> {
   /** Also invalidates the near cache before the call resolves. */
   async #runInvalidation(targets: InvalidateTargets, options: InvalidateOptions): Promise<Receipt> {
     assertValid(this.#nameProblem);
-    const { invalidator, inFlight } = this.#deps;
-    const running = invalidator.run(this.#name, targets, options);
-    const receipt = await (inFlight?.add(running) ?? running);
-    this.#deps.fallback.recordSuccess();
+    const { invalidator, inFlight, outages, fallback } = this.#deps;
+    const send = () => invalidator.run(this.#name, targets, options);
+    const running = outages?.invalidate(this.#name, targets, options, send) ?? send();
+    const receipt = await (inFlight?.add(running) ?? running).finally(() => {
+      if (!(copyOnly in Object(options))) fallback.values.remove(this.#name, targets);
+    });
+    fallback.recordSuccess();
     this.#seen?.recordAll(receipt.shards);
     this.#deps.own?.recordAll(receipt.shards);
     if (targets.keys.length > 0) this.#notifiedReader()?.onKeysInvalidated(targets.keys, receipt);
@@ -532,6 +536,7 @@ export class NamespaceClient<Value> {
   #readNearby(key: Key, timeoutMs: number, loader: number): Promise<Claim<Value>> | undefined {
     const { router, now } = this.#deps;
     if (this.#seen !== undefined || this.#defaultPolicy() === undefined) return undefined;
+    if (this.#deps.outages?.hasQueued(this.#name, key)) return undefined;
     if (router.nearest(slotOfKey(key), [], now()) === undefined) return undefined;
     return new Promise((resolve, reject) => {
       this.#read(key, { timeoutMs, [loaderOption]: loader }, nearbyClaim<Value>, resolve, reject);
@@ -547,7 +552,7 @@ export class NamespaceClient<Value> {
       parts: this.#deps,
       cached: (key) => this.#nearValue(key, noOptions)?.fields,
       readNearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
-      fallbackTtlMs: () => fallbackTtlOf(this.#defaultPolicy()),
+      fallbackTtlMs: () => this.#deps.settings.outageMs ?? fallbackTtlOf(this.#defaultPolicy()),
       // The value has not changed, so linked clusters keep their copies.
       dropCopy: (key, options) => this.#dropCopy(key, { local: true, ...options }),
       negativeMs: () => this.rules?.negativeMs,
@@ -569,6 +574,11 @@ export class NamespaceClient<Value> {
   ): void {
     assertValid(this.#nameProblem);
     checkCallOptions(options);
+    const isQueued = this.#deps.outages?.replayer.tagCheck(this.#name);
+    if (isQueued !== undefined && !(checksTags in options)) {
+      avoidingTags<Value>(isQueued, this.#read.bind(this))(key, options, result, resolve, reject);
+      return;
+    }
     const item = itemBytes(key);
     const { slot } = item;
     const mode = this.#modeOf(options);
@@ -576,17 +586,17 @@ export class NamespaceClient<Value> {
     // Sessions read from the cluster.
     const hotKey = plan && this.#seen === undefined ? this.#hot?.find(key) : undefined;
     const nearReader = this.#defaultReader ?? (hotKey?.isKept ? this.#notifiedReader() : undefined);
-    const keep = mode === "session" ? undefined : nearReader?.begin(key, slot);
+    const keep = mode === "session" || isQueued ? undefined : nearReader?.begin(key, slot);
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
     const extras = plan || keep ? { replicaRead: plan, keep, spreads } : undefined;
-    const near = keep !== undefined;
+    const near = keep !== undefined || isQueued !== undefined;
     const baseFields = { namespace: this.#encodedName, item, key: copyKey(key), readMode: 0, near };
     const fields =
       plan === undefined ? baseFields : this.#readFields(baseFields, mode, slot, options);
     const readReply = this.#trackingReply(slot, mode, result);
     const operation = new GetOperation(fields, this.#codec, readReply, extras, this.#hot);
     const onError = this.#seen === undefined ? reject : resetOnLoss(this.#seen, slot, reject);
-    new OperationRun(this.#deps, operation, options, resolve, onError).begin();
+    new OperationRun(this.#deps, operation, options, resolve, onError).on(this.#name, key).begin();
   }
 
   /** Looks up a key in the near cache, if the read's options allow it. */
@@ -594,6 +604,7 @@ export class NamespaceClient<Value> {
     const policy = this.#defaultPolicy();
     // A cached value may be older than one this client has read from the cluster.
     if (policy?.mode === "session") return undefined;
+    if (this.#deps.outages?.hasQueued(this.#name, key)) return undefined;
     if (this.#defaultReader !== undefined) return this.#defaultReader.find(key, options);
     if (this.#hot === undefined || this.#hot.isIdle || this.#seen !== undefined) return undefined;
     const usesDefaults = options?.readMode === undefined && options?.maxStalenessMs === undefined;
@@ -659,11 +670,12 @@ export class NamespaceClient<Value> {
   }
 
   /** Starts an operation. Invalid arguments reject the promise, too. */
-  #run<Result>(options: CallOptions, make: () => Operation<Result>): Promise<Result> {
+  #run<Result>(key: Key, options: CallOptions, make: () => Operation<Result>): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
       assertValid(this.#nameProblem);
       checkCallOptions(options);
-      new OperationRun(this.#deps, make(), options, resolve, reject).begin(this.#deps.inFlight);
+      const run = new OperationRun(this.#deps, make(), options, resolve, reject);
+      run.on(this.#name, key).begin(this.#deps.inFlight);
     });
   }
 

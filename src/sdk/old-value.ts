@@ -23,12 +23,13 @@ export async function dropCopy(
   options: InvalidateOptions,
   invalidate: (options: InvalidateOptions) => Promise<Receipt>,
 ): Promise<number | undefined> {
-  if (!rules?.droppable) return undefined;
+  // A lazy client may have no rules yet. The node checks the item in any case.
+  if (rules?.droppable === false) return undefined;
   const cleanup = { [copyOnly]: true, ...options };
   const receipt = await invalidate(cleanup).catch((error: unknown) => {
     if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
     // Nodes before 0.6.0 cannot check the item, so `droppable` has to suffice.
-    return error.message.includes("unknown mode") ? invalidate(options) : undefined;
+    return rules && error.message.includes("unknown mode") ? invalidate(options) : undefined;
   });
   return receipt?.shards[0]?.sequence;
 }

@@ -10,6 +10,7 @@ import { namespaceNameProblem } from "../model/namespace-schema.js";
 import { parseSize } from "../model/quantity.js";
 import type { SecuritySettings } from "./call/secure-channel.js";
 import { fallbacksMax } from "./failover/cluster-marks.js";
+import { durationOf } from "./item-fields.js";
 import type { NearSettings } from "./near/near-cache.js";
 import { type SecurityOptions, securityOf } from "./security-options.js";
 import type { OpenTelemetry } from "./telemetry/open-telemetry.js";
@@ -60,6 +61,18 @@ export type ConnectOptions = SecurityOptions & {
    * client's own cluster is unavailable. Default: none.
    */
   readonly fallback?: readonly FallbackOptions[] | undefined;
+  /**
+   * Resolves at once and connects in the background, so that the application starts even while the
+   * cache is unavailable. Failures to connect become process warnings. Default: false.
+   */
+  readonly lazy?: boolean | undefined;
+  /**
+   * Queues the deletes and invalidations that fail during an outage, and removes their cached
+   * copies afterwards. Default: true.
+   */
+  readonly replayInvalidations?: boolean | undefined;
+  /** The default of the `getOrLoad` option `outageTtl`: milliseconds, or a string such as "5s". */
+  readonly outageTtl?: number | string | undefined;
   /** The client's region. Default: in a multi-region cluster, the one with the lowest latency. */
   readonly region?: string | undefined;
   /**
@@ -114,6 +127,9 @@ const connectOptionNames: OptionNames<ConnectOptions> = {
   endpoints: true,
   endpointsOnly: true,
   fallback: true,
+  lazy: true,
+  replayInvalidations: true,
+  outageTtl: true,
   region: true,
   zone: true,
   timeoutMs: true,
@@ -143,6 +159,9 @@ export type ClientSettings = {
   readonly name: string;
   readonly near: NearSettings | undefined;
   readonly hotKeys: boolean;
+  readonly lazy: boolean;
+  readonly replayInvalidations: boolean;
+  readonly outageMs: number | undefined;
   readonly proxy: boolean;
   readonly telemetry: OpenTelemetry | undefined;
   /** Undefined means no TLS. */
@@ -171,6 +190,7 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
   }
   warnUnknownOptions("connect", options, connectOptionNames);
   checkedBoolean("shared", options.shared ?? false);
+  const { outageTtl, replayInvalidations = true } = options;
   const id = options.clientId ?? "";
   if (options.clientId === "" || id.length > nameMax) {
     throw invalid(`clientId must have 1 to ${nameMax} characters`);
@@ -206,6 +226,10 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
     name: id || unique,
     near: options.near === undefined ? undefined : nearSettings(options.near),
     hotKeys: checkedBoolean("hotKeys", options.hotKeys ?? true),
+    lazy: checkedBoolean("lazy", options.lazy ?? false),
+    replayInvalidations: checkedBoolean("replayInvalidations", replayInvalidations),
+    outageMs:
+      outageTtl === undefined ? undefined : durationOf("outageTtl", outageTtl, 0, limits.ttlMsMax),
     proxy: checkedBoolean("proxy", options.proxy ?? false),
     telemetry: checkedTelemetry(options.telemetry),
     security: securityOf(options, process.env),

@@ -37,6 +37,11 @@ export type Receipt = {
   readonly regionsMs?: Readonly<Record<string, number>>;
   /** From `cache.invalidateTags`: the namespaces that the user may see but not write, if any. */
   readonly skipped?: readonly string[];
+  /**
+   * The keys whose items a replay has not removed.
+   * @internal
+   */
+  readonly kept?: readonly Uint8Array[];
   /** The version of the shard map at the responding node. */
   readonly mapVersion: number;
 };
@@ -59,6 +64,7 @@ export function receiptOf(reply: cache.v1.InvalidateResponse): Receipt {
     shards: reply.shards.map(invalidatedShardOf),
     appliedMs: { ...reply.appliedMs },
     mapVersion: reply.mapVersion,
+    ...(reply.kept?.length > 0 && { kept: reply.kept }),
   };
 }
 

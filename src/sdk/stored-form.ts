@@ -43,6 +43,16 @@ export class StoredForm<Value> {
     return this.#read(() => tryClone(this.original));
   }
 
+  /** A copy for a caller that may have another codec; undefined if that cannot decode it. */
+  copyWith<Other>(codec: Codec<Other>): { readonly value: Other } | undefined {
+    if ((codec as unknown) === this.#codec) return { value: this.copy() as unknown as Other };
+    try {
+      return { value: codec.decode(new Uint8Array(this.bytes)) };
+    } catch {
+      return undefined;
+    }
+  }
+
   #read(fallback: () => Value): Value {
     if (!isMutable(this.original) && makesNewBytes(this.#codec)) return this.original;
     if (this.#bytes === undefined) return fallback();

@@ -86,7 +86,9 @@ export function connectOptionsOf(
   if (token !== undefined && reread !== undefined) {
     throw new CacheError("INVALID_ARGUMENT", "token_file cannot be combined with token");
   }
-  return { endpoints: cache, endpointsOnly, tls, token: reread ?? token };
+  // Workers retry until an invalidation is confirmed.
+  const replayInvalidations = false;
+  return { endpoints: cache, endpointsOnly, tls, token: reread ?? token, replayInvalidations };
 }
 
 /**

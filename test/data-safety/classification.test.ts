@@ -16,7 +16,7 @@ import { commandOperations } from "./command-operations.js";
 
 const exemptions: Record<string, Record<string, string>> = {
   "accesses no item": {
-    sdk: "name, rules",
+    sdk: "name, rules, connected",
     keyv: "capabilities, disconnect",
     session: "createSession, close",
     next: "resetRequestCache, getExpiration",
@@ -87,7 +87,8 @@ it.each(["adapters/next", "adapters/query", "workers/origin", "workers/link", "w
     const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((name) =>
       name.endsWith(".ts"),
     );
-    const fullClient = /NamespaceClient|\.items\(\)|(?<!admin|copyClient\(\s*[\w.#]+)\.namespace\(/;
+    const fullClient =
+      /NamespaceClient|\.items\w*\(\)|(?<!admin|copyClient\(\s*[\w.#]+)\.namespace\(/;
     expect(files).not.toEqual([]);
     expect(files.filter((name) => fullClient.test(readFileSync(join(root, name), "utf8")))).toEqual(
       [],

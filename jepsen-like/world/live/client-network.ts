@@ -40,7 +40,10 @@ export class ClientNetwork implements Network, AsyncDisposable {
 
   static async open(cluster: LiveCluster): Promise<ClientNetwork> {
     const endpoints = [...cluster.clientAddresses().values()];
-    return new ClientNetwork(cluster, await connect({ endpoints, timeoutMs }));
+    return new ClientNetwork(
+      cluster,
+      await connect({ endpoints, timeoutMs, replayInvalidations: false }),
+    );
   }
 
   connect(target: Target, events: ConnectionEvents): Connection {

@@ -42,7 +42,8 @@ export class SdkClient implements AsyncDisposable {
   /** Connects, and begins with the first operations. */
   async start(): Promise<void> {
     const endpoints = [...this.#options.world.addresses.values()];
-    const client = await connect({ endpoints, timeoutMs: deadlineMs });
+    // A replay acts like an eviction, which the checked namespaces must not have.
+    const client = await connect({ endpoints, timeoutMs: deadlineMs, replayInvalidations: false });
     this.#client = client;
     const ids = Array.from({ length: workers }, (_, worker) => this.#options.id + worker);
     this.#running = Promise.all(ids.map((id) => this.#work(client, id)));

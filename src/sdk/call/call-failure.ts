@@ -35,6 +35,8 @@ export type FailureDetails = {
    * Whether the node rejected the request because it is partitioned from the cluster's majority.
    */
   readonly isCutOff?: boolean;
+  /** Whether the node has found no primary for longer than a failover takes. */
+  readonly isUnavailable?: boolean;
   /** The node's suggested retry delay in milliseconds; 0 means none. */
   readonly retryAfterMs?: number;
   /** Whether the node rejected the request because it had queued for too long. */
@@ -57,6 +59,7 @@ export function errorOfMessage(message: cache.v1.Error.$Properties): CacheError 
     shard: message.shard ? shardViewOf(message.shard) : undefined,
     unreached: (message.unreached ?? []).map(invalidatedShardOf),
     isCutOff: message.cutOff ?? false,
+    isUnavailable: message.unavailable ?? false,
     retryAfterMs: message.retryAfterMs ?? 0,
     isShed: message.shed ?? false,
   };

@@ -3,6 +3,7 @@
 
 import type { CacheError } from "../../model/cache-error.js";
 import { type CallOptions, timeoutOf, whenAborted } from "../call-options.js";
+import { copyKey, type Key } from "../item-fields.js";
 import type { Route } from "../map/router.js";
 import type { CallSpan } from "../telemetry/telemetry.js";
 import { Attempt, type AttemptOwner } from "./attempt.js";
@@ -12,22 +13,26 @@ import { nextRoute, noHistory } from "./next-route.js";
 import type { Operation } from "./operation.js";
 import { Retries } from "./retries.js";
 import { tryTimeout } from "./retry-policy.js";
-import type { Run, RunParts } from "./run-parts.js";
+import type { GatedRun, RunParts } from "./run-parts.js";
 
 /** Well below the time for which servers remember the outcomes of writes (limits.ts). */
 const timeoutMsMax = 60_000;
 
-export class OperationRun<Result> implements AttemptOwner, Run {
+export class OperationRun<Result> implements AttemptOwner, GatedRun {
   declare readonly parts: RunParts;
   declare readonly operation: Operation<Result>;
   declare readonly options: CallOptions;
   declare readonly startedAt: number;
   declare readonly deadline: number;
   declare readonly span: CallSpan | undefined;
+  declare namespace: string;
   declare isDone: boolean;
   declare last: Attempt | undefined;
   declare private readonly resolve: (result: Result) => void;
   declare private readonly reject: (error: CacheError) => void;
+  /** Undefined for the client's own requests, which outages do not hold back. */
+  declare private key: Key | undefined;
+  declare private onSuccess: (() => void) | undefined;
   declare private retries: Retries | undefined;
   /** Stops listening to the caller's signal. */
   declare private removeAbortListener: (() => void) | undefined;
@@ -48,6 +53,9 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     this.startedAt = now;
     this.deadline = now + timeoutMs + (operation.waitMs ?? 0);
     this.span = parts.telemetry?.current;
+    this.namespace = "";
+    this.key = undefined;
+    this.onSuccess = undefined;
     this.isDone = false;
     this.last = undefined;
     this.resolve = resolve;
@@ -57,18 +65,33 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     this.inFlight = undefined;
   }
 
+  /** Names the item of an application's call. */
+  on(namespace: string, key: Key): this {
+    this.namespace = namespace;
+    // The caller may reuse its buffer before a failed delete is queued.
+    this.key = this.operation.kind === "delete" ? copyKey(key) : key;
+    return this;
+  }
+
   /** @param inFlight tracks the operation until it completes */
   begin(inFlight?: InFlightWrites): void {
-    const { parts, startedAt } = this;
+    const { parts, key } = this;
     this.inFlight = inFlight;
     inFlight?.onStart();
     const { signal } = this.options;
     if (signal !== undefined) this.watchSignal(signal);
+    if (parts.outages?.isQuiet === false && key !== undefined) parts.outages.admit(this, key);
+    else this.start();
+  }
+
+  start(onSuccess?: () => void): void {
     if (this.isDone) return;
+    const { parts } = this;
+    this.onSuccess = onSuccess;
     if (parts.reachability.isDown) this.ensureRetries().awaitRecovery();
     else {
-      const route = nextRoute(parts, this.operation, noHistory, startedAt);
-      parts.streams.submit(this.attempt(route, startedAt, 1));
+      const at = onSuccess === undefined ? this.startedAt : parts.now();
+      parts.streams.submit(this.attempt(nextRoute(parts, this.operation, noHistory, at), at, 1));
     }
   }
 
@@ -96,6 +119,8 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     }
     this.end();
     budget.recordSuccess();
+    this.onSuccess?.();
+    if (!anyReplica) this.dropFallbackValue();
     this.resolve(result as Result);
   }
 
@@ -130,7 +155,20 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     const retries = this.ensureRetries();
     this.end();
     this.parts.reachability.recordFailure(this.startedAt, failure);
-    this.reject(retries.finalError(failure));
+    // ⚑ failed-change-ends-reuse
+    if (this.operation.kind !== "get") this.dropFallbackValue();
+    const { key, parts } = this;
+    const error = retries.finalError(failure);
+    this.reject(key?.length && parts.outages ? parts.outages.onFailure(this, key, error) : error);
+  }
+
+  /** A value that was loaded without the cache may be older than what this operation has seen. */
+  private dropFallbackValue(): void {
+    const { key, parts, operation } = this;
+    if (parts.fallback?.values.isEmpty !== false || key === undefined) return;
+    // The caller of a write may have reused its buffer, so all keys are affected.
+    const isKnown = typeof key === "string" || operation.kind === "get";
+    parts.fallback.values.remove(this.namespace, { keys: isKnown ? [key] : [], tags: [] });
   }
 
   private ensureRetries(): Retries {

@@ -170,6 +170,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     reply.ttlMs = full.ttlMs ?? -1;
     reply.ageMs = full.ageMs;
     reply.loadStamp = full.loadStamp;
+    reply.tags = full.tags;
     this.#replicaRead?.seen?.note(this.slot, full.fence?.sequence ?? 0);
     this.#replicaRead?.onLoadRate?.(node, full.loadRate);
     const isHit = full.status === GetResponse.Status.HIT;

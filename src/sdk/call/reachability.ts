@@ -2,6 +2,7 @@
 // only the nodes of the client's region do. Either makes operations fail fast, while one background
 // loop probes for recovery. `NodeHealth` tracks the individual nodes.
 
+import { limits } from "../../model/limits.js";
 import { failureOf, outageError } from "./call-failure.js";
 import type { Detours } from "./detours.js";
 import type { NodeHealth } from "./node-health.js";
@@ -23,6 +24,8 @@ export type ReachabilityDeps = {
   readonly ping: (address: string) => Promise<boolean>;
   /** Records a responsive remote node as the relay for the unresponsive ones. */
   readonly detours?: Pick<Detours, "recordDetour">;
+  /** Called when an outage or a partition may have begun or ended. */
+  readonly onChange?: () => void;
 };
 
 /** The part of {@link ClusterReachability} that operations use. */
@@ -55,6 +58,11 @@ const reportTrustedMs = 5000;
 const concurrentProbesMax = 8;
 const distantPast = Number.NEGATIVE_INFINITY;
 const notSilent = Number.POSITIVE_INFINITY;
+
+/** Whether a call with this timeout keeps waiting for a shard that is known to be unavailable. */
+export function isPatient(timeoutMs: number): boolean {
+  return Math.round(timeoutMs) > limits.defaultDeadlineMs;
+}
 
 export class ClusterReachability {
   readonly #deps: ReachabilityDeps;
@@ -151,6 +159,8 @@ export class ClusterReachability {
   #schedule(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
+    // Deferred, since reading `isDown` can end an outage.
+    if (this.#deps.onChange !== undefined) queueMicrotask(this.#deps.onChange);
     if (!this.#isDown && this.#entry === undefined) return;
     const probe = async (): Promise<void> => {
       await (this.isDown ? this.#probeAny() : this.#probeNextRemote());

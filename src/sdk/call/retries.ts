@@ -5,7 +5,7 @@
 import type { CacheError } from "../../model/cache-error.js";
 import { isDuplicateWrite } from "../../model/duplicate-write.js";
 import { type Epoch, epoch } from "../../model/ids.js";
-import { notifyRetry, stopsRetrying } from "../call-options.js";
+import { isProbe, notifyRetry, stopsRetrying } from "../call-options.js";
 import type { FailedAttempt, Route } from "../map/router.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { Attempt } from "./attempt.js";
@@ -13,11 +13,11 @@ import { failureOf, noResponseError, outageError } from "./call-failure.js";
 import { finalError } from "./final-error.js";
 import { detourOf, nextRoute, type RouteHistory } from "./next-route.js";
 import { isMutation, type Operation } from "./operation.js";
-import { outageWaitMs } from "./reachability.js";
+import { isPatient, outageWaitMs } from "./reachability.js";
 import { nextDelay } from "./retry-policy.js";
 import type { Run, RunParts } from "./run-parts.js";
 
-/** Milliseconds that a retry is delayed when the retry budget is used up. */
+/** Milliseconds that a retry is delayed in an outage, or when the retry budget is used up. */
 const budgetPauseMs = 250;
 /**
  * The minimum time needed for another attempt: a quarter of the timeout, but at most this many
@@ -41,6 +41,8 @@ export class Retries implements RouteHistory {
   #fannedOut = false;
   /** The number of in-flight attempts. */
   #inFlight = 0;
+  /** Those of them that are not overdue. */
+  readonly #prompt = new Set<Attempt>();
   /** All attempts of a blocking operation. */
   #waiting: Attempt[] | undefined;
   /** Whether an attempt may have taken effect. */
@@ -88,6 +90,7 @@ export class Retries implements RouteHistory {
 
   /** Starts another attempt elsewhere. This one stays open. */
   onOverdue(attempt: Attempt): void {
+    this.#prompt.delete(attempt);
     if (this.#closingError !== undefined) return;
     const waited = this.#parts.now() - attempt.startedAt;
     if (this.#waiting !== undefined) this.#discountPause(attempt);
@@ -101,6 +104,7 @@ export class Retries implements RouteHistory {
 
   onFailure(attempt: Attempt, failure: CacheError): void {
     this.#inFlight--;
+    this.#prompt.delete(attempt);
     if (this.#waiting !== undefined) this.#discountPause(attempt);
     if (failure.outcome === "indeterminate" && !isDuplicateWrite(failure))
       this.#maybeApplied = true;
@@ -115,6 +119,10 @@ export class Retries implements RouteHistory {
     const isFinal = this.wasPartitioned && !this.#hasDetour() && this.#isIsolatedAt(attempt);
     if (!failure.retryable || details === undefined || isFinal) {
       this.#run.fail(failure);
+      return;
+    }
+    if (details.isUnavailable && !this.#waitsOutOutages()) {
+      this.#confirmOutage(attempt, failure);
       return;
     }
     const isDisconnected = details.kind === "unreachable" || details.kind === "dropped";
@@ -160,6 +168,30 @@ export class Retries implements RouteHistory {
       earlier?.retryable === false ? failure.retryable : isDuplicateWrite(failure);
     this.#closingError = keepsEarlier ? (earlier ?? failure) : failure;
     if (this.#inFlight === 0) this.#run.fail(this.#closingError);
+  }
+
+  #waitsOutOutages(): boolean {
+    const { deadline, startedAt, options } = this.#run;
+    const { kind, waitMs = 0 } = this.#operation;
+    return kind === "lock" || isProbe in options || isPatient(deadline - startedAt - waitMs);
+  }
+
+  /** The reporting node may be isolated, so the operation fails only if others agree. */
+  #confirmOutage({ address }: Attempt, failure: CacheError): void {
+    const { router, now, settings } = this.#parts;
+    const { slot } = this.#operation;
+    this.#markTried(address);
+    // ⚑ outage-needs-witnesses
+    const next = router.nextWitness(slot, new Set(this.tried.map((one) => one.address)), now());
+    // A concurrent attempt may yet reach the primary.
+    if (this.#prompt.size > 0) return;
+    if (next === undefined || this.#attempts >= settings.attemptsMax) {
+      this.#run.fail(failure);
+      return;
+    }
+    this.#notifyRetry(failure);
+    const latestEpoch = router.epochOf(slot);
+    this.#submit({ address: next, epoch: epoch(0), latestEpoch, settled: false }, now());
   }
 
   #hasDetour(): boolean {
@@ -210,6 +242,7 @@ export class Retries implements RouteHistory {
     this.#routedEpoch = epoch(attempt.route.latestEpoch ?? 0);
     this.#attempts++;
     this.#inFlight++;
+    this.#prompt.add(attempt);
     if (this.#operation.waitMs === undefined) return;
     this.#waiting ??= [];
     this.#waiting.push(attempt);
@@ -260,7 +293,7 @@ export class Retries implements RouteHistory {
     }
     this.#markTried(one.address);
     if (attempt >= attemptsMax || now() >= deadline) return undefined;
-    if (!budget.spend(now())) {
+    if (failureOf(failure)?.isUnavailable || !budget.spend(now())) {
       return now() + budgetPauseMs < deadline ? budgetPauseMs : undefined;
     }
     // No backoff is needed after a timeout.

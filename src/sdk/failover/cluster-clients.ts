@@ -17,7 +17,14 @@ function toOffline(deps: NamespaceDeps): NamespaceDeps {
   if (cached !== undefined) return cached;
   const reachability = { ...alwaysReachable, isDown: true };
   const fallback = new Fallback(deps.fallback);
-  const created = { ...deps, reachability, fallback, near: undefined, hot: undefined };
+  const created = {
+    ...deps,
+    reachability,
+    fallback,
+    near: undefined,
+    hot: undefined,
+    outages: undefined,
+  };
   offlineParts.set(deps, created);
   return created;
 }
@@ -52,6 +59,7 @@ export class ClusterClients<Value> {
     const { changes } = this.#failover;
     if (this.#bypass?.changes !== changes) {
       const parts = toOffline(this.#failover.cluster(0).access.parts);
+      parts.fallback.values.remove(this.#name, { keys: [], tags: [] });
       this.#bypass = { client: new NamespaceClient(this.#name, this.#codec, parts), changes };
     }
     return this.#bypass.client;

@@ -6,6 +6,7 @@ import type { AdminClient } from "../admin/admin-client.js";
 import { queryPeers } from "../call/hedged.js";
 import type { NodeHealth } from "../call/node-health.js";
 import { type CallPool, callUnary } from "../call/unary-call.js";
+import { neverReplayed } from "../call-options.js";
 import { bytes } from "../codec.js";
 import { healthCheck } from "../map/measured-region.js";
 import type { ClusterMap } from "../map/shard-view.js";
@@ -119,7 +120,7 @@ export class LinkedCluster {
     if (!this.isLinked(namespace)) return;
     const { parts } = this.access;
     const items = new NamespaceClient(namespace, bytes, parts);
-    const options = { soft, local: true, timeoutMs: requestMs };
+    const options = { soft, local: true, timeoutMs: requestMs, [neverReplayed]: true };
     if (kind === "whole") await items.invalidateAll(options);
     else if (kind === "keys") {
       const keys = names.map((name) => Buffer.from(name, "latin1"));

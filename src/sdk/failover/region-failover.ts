@@ -186,6 +186,12 @@ export class RegionFailover {
     this.#record(0, { namespace, kind: "whole", names: [], soft: false }, true);
   }
 
+  /** Records a change that failed before the client knew that its namespace is linked. */
+  recordUnsent(change: Change): void {
+    this.#usedNamespaces.add(change.namespace);
+    this.#record(0, change, false);
+  }
+
   /** Whether the active cluster serves a namespace until a preferred one has linked it. */
   #awaitsLink(number: number, namespace: string): boolean {
     if (number >= this.active || !this.cluster(this.active).isLinked(namespace)) return false;
@@ -315,7 +321,7 @@ export class RegionFailover {
     this.switches++;
     this.#errors.clear();
     // Closes the circuit breaker of `getOrLoad`, which the outage has opened.
-    this.cluster(event.to).access.parts.fallback.recordSuccess();
+    this.cluster(event.to).access.parts.fallback.recordRecovery();
     if (event.reason === "unavailable") for (const abandon of this.#abandonCallbacks) abandon();
     this.#wake();
     this.#listener.onSwitch(event);

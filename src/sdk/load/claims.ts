@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isAccessError } from "../access-errors.js";
+import { failureOf } from "../call/call-failure.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
 import type { LoadCalls, LoadHost, LoadQuery } from "./load-calls.js";
 import { type Claim, type NearValue, nearClaim } from "./load-operations.js";
@@ -108,6 +109,37 @@ export class Claims<Value> {
   /** Like {@link request}, but it may reject with any cache error. */
   #send(request: LoadQuery<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
     if (waitMs > 0) return this.#requestFromPrimary(request, waitMs);
+    const { cacheMs } = request.settings;
+    const pending = this.#sendFirst(request);
+    return cacheMs === undefined ? pending : this.#limitWait(request, pending, cacheMs);
+  }
+
+  /** The request continues after `cacheTimeout`, since only its result can reveal an outage. */
+  async #limitWait(
+    request: LoadQuery<Value>,
+    pending: Promise<Claim<Value> | undefined>,
+    cacheMs: number,
+  ): Promise<Claim<Value> | undefined> {
+    const { name: namespace, parts } = this.#host;
+    const requestedAt = parts.now();
+    const response = await within(
+      cacheMs,
+      pending.then((claim) => ({ claim })),
+    );
+    if (response !== undefined) return response.claim;
+    const { settings } = request;
+    this.#abandon(
+      request,
+      pending.catch((error) => this.#recordFailure(error, settings, requestedAt)),
+    );
+    const text = `the cache did not respond within the cacheTimeout of ${cacheMs} ms`;
+    const error = new CacheError("DEADLINE_EXCEEDED", text);
+    if (settings.strict) throw error;
+    parts.events.emit("loadTrouble", { namespace, what: "no-cache", error });
+    return undefined;
+  }
+
+  #sendFirst(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     // ⚑ nested-load-reads-primary
     if (request.settings.freshMs > 0) return this.#preferPrimary(request);
     const reading = this.#readNearby(request);
@@ -194,7 +226,9 @@ export class Claims<Value> {
     request: LoadQuery<Value>,
     waitMs: number,
   ): Promise<Claim<Value> | undefined> {
-    const { fallback, reachability, now } = this.#host.parts;
+    const { fallback, reachability, outages, now } = this.#host.parts;
+    if (!request.settings.strict && outages?.isBypassed(this.#host.name, request.key))
+      return Promise.resolve(undefined);
     // Another operation has already found the cluster unreachable.
     if (reachability.isDown && !fallback.isOpen)
       fallback.recordFailure(now(), Number.POSITIVE_INFINITY);
@@ -209,7 +243,7 @@ export class Claims<Value> {
    */
   async claimRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     const name = mapKeyOf(request.key);
-    if (this.#refreshing.has(name) || this.#host.parts.fallback.isOpen) return undefined;
+    if (this.#refreshing.has(name) || this.#calls.isBypassed(request.key)) return undefined;
     this.#refreshing.add(name);
     const claim = await this.#calls.claim(request, 0).catch(() => undefined);
     this.#refreshing.delete(name);
@@ -223,7 +257,9 @@ export class Claims<Value> {
     if (!(error instanceof CacheError) || isFatal(error, settings)) throw error;
     // A timeout shorter than one attempt's says nothing about the node's health.
     const hasShortTimeout = settings.hardMs < parts.settings.tryTimeoutMs;
-    if (!hasShortTimeout || error.code === "NO_PRIMARY")
+    // The breaker would also bypass the shards that are available.
+    const isShardOutage = failureOf(error)?.isUnavailable === true;
+    if (!isShardOutage && (!hasShortTimeout || error.code === "NO_PRIMARY"))
       fallback.recordFailure(now(), now() - requestedAt);
     events.emit("loadTrouble", { namespace, what: "no-cache", error });
     return undefined;

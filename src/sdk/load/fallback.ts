@@ -1,6 +1,7 @@
 // Protects the application and its database while the cache is unavailable. A circuit breaker keeps
 // callers from waiting for a dead cache, and a limit bounds the loads that bypass it.
 
+import { FallbackValues } from "./fallback-values.js";
 import { OriginRateLimiter } from "./origin-rate-limiter.js";
 import { SharedByKey } from "./shared-by-key.js";
 
@@ -33,8 +34,7 @@ export class Fallback {
   /** Loads that ended since the last check for a stall, and the timer of these checks. */
   #completedLoads = 0;
   #stallTimer: NodeJS.Timeout | undefined;
-  /** The number of successful cache requests so far. */
-  successes = 0;
+  readonly values = new FallbackValues();
   /** Load pacing by namespace, based on the nodes' reports about its origin. */
   readonly #limiters: Map<string, OriginRateLimiter>;
   readonly #sleepers = new Set<Sleeper>();
@@ -57,8 +57,14 @@ export class Fallback {
     return true;
   }
 
+  /** Records the end of an outage that need not have opened the breaker. */
+  recordRecovery(): void {
+    this.values.clear();
+    this.recordSuccess();
+  }
+
   recordSuccess(): void {
-    this.successes++;
+    if (this.#failures > 0) this.values.clear();
     this.#failures = 0;
     if (this.#sleepers.size === 0) return;
     for (const resume of this.#sleepers) resume();

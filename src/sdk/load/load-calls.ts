@@ -188,8 +188,14 @@ export class LoadCalls<Value> {
           resolve(this.#readWithoutLease(query, error));
         }
       };
-      new OperationRun(parts, operation, options, onClaim, failed).begin();
+      new OperationRun(parts, operation, options, onClaim, failed).on(this.#host.name, key).begin();
     });
+  }
+
+  /** Whether callers load the key without asking its primary. */
+  isBypassed(key: Key): boolean {
+    const { name, parts } = this.#host;
+    return parts.fallback.isOpen || parts.outages?.isBypassed(name, key) === true;
   }
 
   /** Records a result as an input of the loader that has requested it, if any. */
@@ -199,7 +205,7 @@ export class LoadCalls<Value> {
 
   async #checkCopy(key: Key, copy: InputVersion): Promise<InputVersion | undefined> {
     const { encodedName: namespace, parts } = this.#host;
-    if (parts.reachability.isDown || parts.fallback.isOpen) return undefined;
+    if (parts.reachability.isDown || this.isBypassed(key)) return undefined;
     const item = itemBytes(key);
     const request = { namespace, item, key, readMode: 0, near: false, load: withoutLease };
     const operation = new LoadOperation(noopHandlers, request, undefined);
@@ -247,7 +253,9 @@ export class LoadCalls<Value> {
         if (isAccessError(error)) this.#denied = undefined;
         reject(error);
       };
-      new OperationRun(parts, operation, this.#optionsFor(settings), resolve, failed).begin();
+      new OperationRun(parts, operation, this.#optionsFor(settings), resolve, failed)
+        .on(this.#host.name, key)
+        .begin();
     });
     parts.fallback.recordSuccess();
     if (claim.status === "HIT" || claim.status === "NEGATIVE") return claim;
@@ -283,7 +291,14 @@ export class LoadCalls<Value> {
       return false;
     }
     this.clearFailure(key);
-    return (await within(fillTimeoutMs, this.#store(key, claim, loaded, settings))) === true;
+    const { name, parts } = this.#host;
+    // The primary cannot reject a value that predates an invalidation which is still queued.
+    if (parts.outages?.isBypassed(name, key)) {
+      this.release(key, claim);
+      return false;
+    }
+    const waitMs = Math.min(fillTimeoutMs, settings.cacheMs ?? fillTimeoutMs);
+    return (await within(waitMs, this.#store(key, claim, loaded, settings))) === true;
   }
 
   /** Ends a load whose value was built from a stale one. The key backs off as after a failure. */

@@ -84,6 +84,17 @@ export type LoadOptions<Value> = {
    */
   readonly hardTimeout?: number | string | undefined;
   /**
+   * How long to wait for the cache's response before loading without it, and for storing the value.
+   * It does not limit the load, by this caller or another. Default: the client's `timeoutMs`.
+   */
+  readonly cacheTimeout?: number | string | undefined;
+  /**
+   * How long this process reuses a value that it loaded while the cache was unavailable. Changes by
+   * other processes go unseen for that long. Default: the client's `outageTtl`; without one, 0 in a
+   * `linearizable` namespace.
+   */
+  readonly outageTtl?: number | string | undefined;
+  /**
    * Shortens the TTL by a random amount up to this percentage, so that items do not expire
    * together. Default: the namespace's `ttl_jitter_pct`, but at least 10.
    */
@@ -113,6 +124,8 @@ export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
   graceMs: true,
   softTimeout: true,
   hardTimeout: true,
+  cacheTimeout: true,
+  outageTtl: true,
   ttlJitterPct: true,
   writeConcern: true,
   waitOnce: true,
@@ -132,6 +145,8 @@ export type LoadSettings<Value> = {
   readonly graceMs: number | undefined;
   readonly softMs: number;
   readonly hardMs: number;
+  readonly cacheMs: number | undefined;
+  readonly outageMs: number | undefined;
   readonly ttlJitterPct: number | undefined;
   readonly writeConcern: number;
   readonly waitOnce: boolean;
@@ -152,6 +167,7 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
   if (typeof ttl !== "function") ttlOf(ttl);
   if (onStatus !== undefined) checkFunction("onStatus", onStatus);
   if (ttlJitterPct !== undefined) checkedInteger("ttlJitterPct", ttlJitterPct, 0, 100);
+  const { cacheTimeout, outageTtl } = options;
   const { loadLeaseMs, loadLeaseMsMax: max } = limits;
   return {
     ttl,
@@ -161,6 +177,10 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
     graceMs: grace === undefined ? undefined : clampedDuration("grace", grace, 0),
     softMs: durationOf("softTimeout", softTimeout ?? 0, 0, max),
     hardMs: durationOf("hardTimeout", hardTimeout ?? loadLeaseMs, 1, max),
+    cacheMs:
+      cacheTimeout === undefined ? undefined : durationOf("cacheTimeout", cacheTimeout, 1, max),
+    outageMs:
+      outageTtl === undefined ? undefined : durationOf("outageTtl", outageTtl, 0, limits.ttlMsMax),
     ttlJitterPct,
     writeConcern: concernOf(options.writeConcern),
     waitOnce: options.waitOnce ?? false,

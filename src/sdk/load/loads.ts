@@ -10,10 +10,9 @@ import { checkedArray, copyKey, type Key, slotOfKey } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 import { nextTick } from "../next-tick.js";
 import { isMutable } from "../stored-form.js";
-import { busyError, Claims } from "./claims.js";
+import { Claims } from "./claims.js";
 import { isDeclined } from "./declined-load.js";
 import type { Fallback } from "./fallback.js";
-import { FallbackValues } from "./fallback-values.js";
 import { Flight } from "./flight.js";
 import { LoadCalls, type LoadHost, type LoadQuery, loadQueryOf } from "./load-calls.js";
 import { type Claim, nearClaim } from "./load-operations.js";
@@ -36,6 +35,7 @@ import {
 import { type LoaderResult, loaderResultOf, runLoader, toStoredForm } from "./run-loader.js";
 import { checkNoDeadlock, currentLoader, RunningLoader } from "./running-loads.js";
 import { mapKeyOf, SharedByKey } from "./shared-by-key.js";
+import { UncachedLoads } from "./uncached-loads.js";
 import { withTimeout } from "./within.js";
 
 /** A key that this caller has to load. */
@@ -77,8 +77,7 @@ export class Loads<Value> {
   readonly #fallback: Fallback;
   readonly #calls: LoadCalls<Value>;
   readonly #claims: Claims<Value>;
-  /** Values loaded while the cache was unavailable. */
-  readonly #fallbackValues = new FallbackValues<Value>();
+  readonly #uncached: UncachedLoads<Value>;
   readonly #flights = new SharedByKey<Flight<Value | undefined>>();
   /** Flights that began in this turn. */
   readonly #newFlights: Flight<Value | undefined>[] = [];
@@ -87,6 +86,7 @@ export class Loads<Value> {
     this.#host = host;
     this.#fallback = host.parts.fallback;
     this.#calls = new LoadCalls(host);
+    this.#uncached = new UncachedLoads(host);
     this.#claims = new Claims(host, this.#calls);
   }
 
@@ -309,7 +309,9 @@ export class Loads<Value> {
     for (const [at, key] of keys.entries()) {
       const claim = claims[at] ?? unavailableClaim;
       const awaitsRefresh = shouldAwaitRefresh(claim, settings);
-      if (held && claim.originBusy) deferred.push(at);
+      const reused = claim === unavailableClaim ? this.#uncached.find(key, settings) : undefined;
+      if (reused !== undefined) use(at, { provenance: outdated, ...reused });
+      else if (held && claim.originBusy) deferred.push(at);
       else if (claim.status === "LOADING" || awaitsRefresh) {
         const singleLoader: Loader<Value> = async (context) => {
           return checkLoaderResults([key], await loader([key], context))[0];
@@ -329,11 +331,10 @@ export class Loads<Value> {
     const isMissing = toLoad.some(({ claim }) => claim.status === "MISS");
     // The error of a refresh never reaches the outer loader.
     const load = () => this.#loadMany(toLoad, loader, settings, isMissing ? outer : undefined);
-    const isWithoutCache =
-      toLoad.length > 0 && toLoad.every(({ claim }) => claim === unavailableClaim);
+    const uncached = toLoad.every(({ claim }) => claim === unavailableClaim) && toLoad[0];
     for (const { key, claim } of toLoad)
       if (claim === unavailableClaim) this.#calls.recordInput(outer, key, unverified);
-    const fresh = isWithoutCache ? this.#loadWithoutCache(load, settings) : load();
+    const fresh = uncached ? this.#uncached.run(uncached.key, load, settings) : load();
     const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
     const softMs = isStale ? Math.max(settings.softMs, settings.freshMs) : 0;
     // If one key has to be waited for anyway, the others get their new values too.
@@ -346,24 +347,6 @@ export class Loads<Value> {
     const next = await this.#getOrLoadDistinct(rest, loader, options, settings);
     for (const [index, at] of deferred.entries()) results[at] = next[index] as KeyResult<Value>;
     return results;
-  }
-
-  /**
-   * Loads while the cache is unavailable, with limited concurrency and at the rate that the nodes
-   * last allowed.
-   * @throws {CacheError} ORIGIN_BUSY if the load could not start in time
-   */
-  async #loadWithoutCache<Result>(load: () => Promise<Result>, { hardMs }: LoadSettings<Value>) {
-    const delayMs = this.#reserveDelayMs(hardMs);
-    if (delayMs > 0) await this.#fallback.pause(delayMs);
-    return this.#fallback.run(load, hardMs);
-  }
-
-  #reserveDelayMs(hardMs: number): number {
-    const { name, parts } = this.#host;
-    const delayMs = this.#fallback.limiterOf(name).take(parts.now(), hardMs);
-    if (delayMs === undefined) throw busyError(hardMs);
-    return delayMs;
   }
 
   /**
@@ -402,50 +385,53 @@ export class Loads<Value> {
     loader: Loader<Value>,
     flight: Flight<Value | undefined>,
   ): Promise<Value | undefined> {
-    const { key, settings } = query;
+    const { settings } = query;
     const claim = await this.#claims.settle(query, first, startedAt);
     // ⚑ fallback-is-stale-input
     flight.provenance = claim === undefined ? unverified : freshlyLoaded;
-    if (claim === undefined) {
-      const { codec, parts } = this.#host;
-      const { now } = parts;
-      const name = mapKeyOf(key);
-      const successes = this.#fallback.successes;
-      const held = this.#fallbackValues.find(name, now(), successes);
-      if (held !== undefined) {
-        flight.provenance = outdated;
-        return held.value;
-      }
-      const delayMs = this.#reserveDelayMs(settings.hardMs);
-      const hasRecovered = delayMs > 0 && (await this.#fallback.pause(delayMs));
-      if (hasRecovered) {
-        const retried = await this.#claims.requestFirst(query, (response) => response, rethrow);
-        return this.#resume(
-          { query, claim: retried, startedAt: performance.now() },
-          loader,
-          flight,
-        );
-      }
-      const until = now() + this.#host.fallbackTtlMs();
-      const load = async (): Promise<LoaderResult<Value>> => {
-        flight.markValidFor(flight.callers);
-        flight.isLoading = true;
-        const running = this.#newLoader([key], settings, [unavailableClaim]);
-        const loaded = await running.run(() => runLoader(loader, { codec, settings, running }));
-        if (running.inputs.hasStaleValue) flight.provenance = outdated;
-        return loaded;
-      };
-      const { value } = await this.#fallback.run(load, settings.hardMs);
-      if (until > now()) this.#fallbackValues.store(name, { value, until, successes });
-      // Without the cache, no invalidations arrive, so one load must serve all callers.
-      if (this.#fallback.isOpen) flight.markValidFor(flight.callers);
-      return value?.asCacheHit();
-    }
+    if (claim === undefined) return this.#loadWithoutCache(query, loader, flight);
     if (!shouldAwaitRefresh(claim, settings))
       return this.#useClaim(query, loader, { claim, flight }, settings.freshMs);
     const until = performance.now() + settings.freshMs;
     const next = (await this.#claims.awaitRefresh(query)) ?? claim;
     return this.#useClaim(query, loader, { claim: next, flight }, until - performance.now());
+  }
+
+  async #loadWithoutCache(
+    query: LoadQuery<Value>,
+    loader: Loader<Value>,
+    flight: Flight<Value | undefined>,
+  ): Promise<Value | undefined> {
+    const { key, settings } = query;
+    const reused = this.#uncached.find(key, settings);
+    if (reused !== undefined) {
+      flight.provenance = outdated;
+      flight.markValidFor(flight.callers);
+      return reused.value;
+    }
+    const delayMs = this.#uncached.reserveDelayMs(settings.hardMs);
+    if (delayMs > 0 && (await this.#uncached.awaitTurn(key, delayMs))) {
+      const claim = await this.#claims.requestFirst(query, (response) => response, rethrow);
+      return this.#resume({ query, claim, startedAt: performance.now() }, loader, flight);
+    }
+    const load = async (): Promise<Value | undefined> => {
+      flight.markValidFor(flight.callers);
+      flight.isLoading = true;
+      const running = this.#newLoader([key], settings, [unavailableClaim]);
+      const parts = { codec: this.#host.codec, settings, running };
+      const end = this.#uncached.begin(key, settings);
+      const loaded = await running
+        .run(() => runLoader(loader, parts))
+        .catch((error: unknown) => {
+          end();
+          throw error;
+        });
+      if (running.inputs.hasStaleValue) flight.provenance = outdated;
+      // No invalidations arrive, so one load serves all callers until this client makes a change.
+      if (end(loaded) && this.#calls.isBypassed(key)) flight.markValidFor(flight.callers);
+      return loaded.value?.asCacheHit();
+    };
+    return this.#fallback.run(load, settings.hardMs);
   }
 
   /** @param freshMs how much longer a nested load may wait for the refresh of a stale value */
@@ -543,6 +529,9 @@ export class Loads<Value> {
     const keys = toLoad.map(({ key }) => key as Name);
     const claims = toLoad.map(({ claim }) => claim);
     const running = this.#newLoader(keys, settings, claims);
+    const ends = toLoad.map(({ key, claim }) =>
+      claim === unavailableClaim ? this.#uncached.begin(key, settings) : undefined,
+    );
     try {
       const loaderResult = await running.run(() =>
         withTimeout(settings.hardMs, (signal) => loader(keys, { signal })),
@@ -550,6 +539,7 @@ export class Loads<Value> {
       const values = checkLoaderResults(keys, loaderResult);
       loaded = Array.from(values, (value) => loaderResultOf(value, this.#host.codec, settings));
     } catch (error) {
+      for (const end of ends) end?.();
       for (const { key, claim } of toLoad) {
         this.#calls.onLoadFailed(key, claim);
         this.#calls.recordInput(outer, key, running.inputs.provenance(false));
@@ -559,6 +549,7 @@ export class Loads<Value> {
     const filled = loaded.map(async (one, index) => {
       const { key, claim } = toLoad[index] as KeyToLoad<Value>;
       const result = { inputs: running.inputs.state, ...one };
+      ends[index]?.(one);
       if (claim !== unavailableClaim) await this.#calls.fill(key, claim, result, settings);
       return loadedValueOf(one, claim, running);
     });

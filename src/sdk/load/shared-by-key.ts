@@ -7,7 +7,8 @@ import type { Key } from "../item-fields.js";
 import type { LoadSettings } from "./load-options.js";
 
 /** The settings that callers must have in common to share a request. */
-export type Timeouts = Pick<LoadSettings<never>, "softMs" | "hardMs" | "freshMs" | "strict">;
+export type Timeouts = Pick<LoadSettings<never>, "softMs" | "hardMs" | "freshMs" | "strict"> &
+  Partial<Pick<LoadSettings<never>, "cacheMs" | "outageMs">>;
 
 /** A hash table entry: the value that a key's callers share, and the next entry of its bucket. */
 type Entry<Shared> = KeyRequest & {
@@ -107,6 +108,8 @@ function haveSameTimeouts(one: Timeouts, other: Timeouts): boolean {
     one.freshMs === other.freshMs &&
     one.softMs === other.softMs &&
     one.hardMs === other.hardMs &&
+    one.cacheMs === other.cacheMs &&
+    one.outageMs === other.outageMs &&
     one.strict === other.strict
   );
 }

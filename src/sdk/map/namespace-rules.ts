@@ -20,6 +20,8 @@ export type NamespaceRules = {
   readonly link?: string;
   /** The setting `ttl_max`, if there is one. */
   readonly ttlMaxMs?: number;
+  /** With `one_slot`: the slot that stores all keys. */
+  readonly homeSlot?: number;
   /** Absent if the namespace neither reads from nor writes to an origin. */
   readonly origin?: OriginRules;
 };
@@ -38,13 +40,14 @@ export function updateRules(
   if (changed.length + removed.length === 0) return before;
   const rules = new Map(before);
   for (const name of removed) rules.delete(name);
-  for (const { name, droppable, ttlNegativeMs, link, ttlMaxMs, origin } of changed) {
+  for (const { name, droppable, ttlNegativeMs, link, ttlMaxMs, origin, homeSlot } of changed) {
     if (ttlNegativeMs === undefined || ttlNegativeMs === null) continue;
     const optional = { ...(link ? { link } : {}), ...(ttlMaxMs ? { ttlMaxMs } : {}) };
     rules.set(name ?? "", {
       droppable: droppable ?? false,
       negativeMs: ttlNegativeMs,
       ...optional,
+      ...(typeof homeSlot === "number" && { homeSlot }),
       ...(origin && { origin: originRulesOf(origin) }),
     });
   }

@@ -4,6 +4,7 @@
 import { type Epoch, epoch, type NodeId, type Slot } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
 import type { NodeHealth } from "../call/node-health.js";
+import { type Key, slotOfKey } from "../item-fields.js";
 import { type ClusterMap, emptyMap, isNewer, mapWithShards, type ShardView } from "./shard-view.js";
 
 export type Route = {
@@ -35,6 +36,8 @@ const failedNodesMax = 2;
  * cluster was recreated at the same addresses, or recovered from one voter's data.
  */
 const foreignClusterMs = 2000;
+/** How many nodes must agree that a shard is unavailable, if that many respond. */
+const witnessesMin = 3;
 const noEpoch = epoch(0);
 
 export class Router {
@@ -158,6 +161,25 @@ export class Router {
   shardOf(slot: Slot): ShardView | undefined {
     const index = this.#map.slotTable[slot];
     return index === undefined ? undefined : this.#map.shards[index];
+  }
+
+  /** The slot that stores a key. In a single-slot namespace, that is not the key's own. */
+  storedSlot(namespace: string, key: Key): Slot {
+    return (this.#map.rules.get(namespace)?.homeSlot as Slot | undefined) ?? slotOfKey(key);
+  }
+
+  /**
+   * The next node to ask after others have reported a shard unavailable; undefined if enough have.
+   * All its responsive replicas are asked, since one of them would be its new primary.
+   */
+  nextWitness(slot: Slot, asked: ReadonlySet<string>, now: number): string | undefined {
+    const replicas = (this.shardOf(slot)?.inSync ?? []).flatMap(
+      ({ node }) => this.addressOf(node) ?? [],
+    );
+    const others = asked.size < witnessesMin ? rotated(this.#addresses, this.#roundRobin++) : [];
+    return [...replicas, ...others].find(
+      (one) => !asked.has(one) && !this.#fenced.has(one) && !this.#health.isSuspect(one, now),
+    );
   }
 
   /** Whether the primary of the slot's shard is in another region than this client. */

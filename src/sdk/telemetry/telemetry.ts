@@ -75,6 +75,7 @@ export class Telemetry {
   readonly #reads: { add(value: number, attributes?: Attributes): void };
   readonly #switches: { add(value: number, attributes?: Attributes): void };
   readonly #degradations: { add(value: number, attributes?: Attributes): void };
+  readonly #dropped: { add(value: number, attributes?: Attributes): void };
 
   constructor(api: OpenTelemetry) {
     this.#api = api;
@@ -97,6 +98,14 @@ export class Telemetry {
       description: "Namespaces that became, or ceased to be, degraded after a region failover.",
       unit: "{change}",
     });
+    this.#dropped = meter.createCounter("holdfast.client.invalidations.dropped", {
+      description: "Queued invalidations of keys and tags that were not delivered, by reason.",
+      unit: "{invalidation}",
+    });
+  }
+
+  recordDropped(namespace: string, count: number, reason: string): void {
+    this.#dropped.add(count, { "db.namespace": namespace, "holdfast.reason": reason });
   }
 
   recordDegraded(namespace: string, isDegraded: boolean): void {
