@@ -6,6 +6,7 @@ import { isDuplicateWrite } from "../../model/duplicate-write.js";
 import type { CallOptions } from "../call-options.js";
 import { type HttpTarget, httpTargetOf } from "../http-target.js";
 import { CacheError, invalid } from "./fetch-error.js";
+import { type FetchOutage, outageOf, probeTimeoutMs, Witnesses } from "./fetch-outage.js";
 import { OwnWrites } from "./own-writes.js";
 import { encodeMessage, type ProtoField, ProtoMessage } from "./proto-bytes.js";
 
@@ -23,6 +24,8 @@ export type FetchOptions = {
    * load, or for `softTimeout` if that is set.
    */
   readonly waitUntil?: ((work: Promise<unknown>) => void) | undefined;
+  /** The default of the `getOrLoad` option `outageTtl`. Default: 0. */
+  readonly outageTtl?: number | string | undefined;
   /** The `fetch` implementation. Default: the global one. */
   readonly fetch?: typeof fetch | undefined;
 };
@@ -30,6 +33,8 @@ export type FetchOptions = {
 const defaultTimeoutMs = 5000;
 const attemptsMax = 4;
 const pauseMs = 50;
+/** How long a call waits before it fails in an outage, so that a retry loop does not spin. */
+const outagePauseMs = 100;
 /** Milliseconds without a response after which the next endpoint is tried as well. */
 const hedgeMsMax = 1000;
 /** Milliseconds for which new clients avoid an endpoint that did not respond. */
@@ -42,6 +47,8 @@ const avoidedUntil = new Map<string, number>();
 type RequestOptions = CallOptions & {
   /** How long the node may hold the request before it responds. */
   readonly waitMs?: number;
+  /** Whether the caller falls back to its origin, and so needs no pause in an outage. */
+  readonly hasFallback?: boolean;
   /** Receives the responses to hedged attempts that lost the race. */
   readonly onUnused?: (reply: ProtoMessage) => void;
 };
@@ -65,10 +72,15 @@ type ErrorBody = {
     readonly outcome: "refused" | "indeterminate";
     readonly retryable: boolean;
     readonly retryAfterMs?: number;
+    readonly unavailable?: boolean;
   };
 };
 
+/** The `cause` of a node's error. */
+type Hints = Pick<NonNullable<ErrorBody["error"]>, "retryAfterMs" | "unavailable"> | undefined;
+
 export class FetchCalls {
+  readonly outage: FetchOutage;
   readonly options: FetchOptions;
   readonly writes = new OwnWrites();
   /** The running loaders of this client. */
@@ -89,6 +101,7 @@ export class FetchCalls {
     if (token !== undefined && this.#targets.some(({ authorization }) => authorization)) {
       throw invalid("set either token or a password in the endpoint URLs, not both");
     }
+    this.outage = outageOf(options.fetch ?? fetch, given);
     const isUsable = ({ url }: HttpTarget) => (avoidedUntil.get(url) ?? 0) <= Date.now();
     this.#preferred = Math.max(0, this.#targets.findIndex(isUsable));
   }
@@ -97,31 +110,74 @@ export class FetchCalls {
     return this.options.timeoutMs ?? defaultTimeoutMs;
   }
 
-  /**
-   * Sends a request, and retries it after a connection failure or a retryable error. A slow attempt
-   * is hedged rather than cancelled, since it may be a large transfer.
-   */
+  /** Sends a request. In a known outage it fails fast, unless its timeout is above the default. */
   async call(
     method: string,
     fields: readonly ProtoField[],
-    { timeoutMs = this.timeoutMs, signal, onRetry, waitMs = 0, onUnused }: RequestOptions = {},
+    options: RequestOptions = {},
   ): Promise<ProtoMessage> {
+    const { timeoutMs = this.timeoutMs, signal, hasFallback } = options;
     if (!(timeoutMs >= 0)) throw invalid(`timeoutMs must be milliseconds, not ${timeoutMs}`);
     if (signal?.aborted) {
       const text = "aborted by the caller before it was sent";
       throw new CacheError("DEADLINE_EXCEEDED", text, { cause: signal.reason });
     }
+    const { outage } = this;
+    const reporter = failsFast(timeoutMs) ? outage.reporter : undefined;
+    const probeAndPause = async (): Promise<void> => {
+      this.#probe(fields);
+      if (!hasFallback) await raceWithTimeout(Math.min(timeoutMs, outagePauseMs));
+    };
+    try {
+      if (failsFast(timeoutMs) && outage.isSilent) await probeAndPause();
+      if (failsFast(timeoutMs) && outage.isSilent) {
+        const text = "no node responds; requests fail fast until one does";
+        throw new CacheError("NO_PRIMARY", text, { retryable: true });
+      }
+      return await this.#send(method, fields, options, reporter);
+    } catch (error) {
+      if (reporter !== undefined && ((error as Error).cause as Hints)?.unavailable)
+        await probeAndPause();
+      throw error;
+    } finally {
+      if (!/Get$|Fill$/.test(method)) outage.clearValues();
+    }
+  }
+
+  /** Reads the item of a failed request. With `accept_stale`, only its primary can respond. */
+  #probe(fields: readonly ProtoField[]): void {
+    const item = fields.filter(([number]) => number <= 2);
+    const probing = this.outage.probe(() =>
+      this.#send("CacheService/Get", [[2, "?"], ...item, [8, true]], { timeoutMs: probeTimeoutMs }),
+    );
+    if (probing !== undefined) this.options.waitUntil?.(probing);
+  }
+
+  /**
+   * Retries after a connection failure or a retryable error. A slow attempt is hedged rather than
+   * cancelled, since it may be a large transfer.
+   * @param reporter the endpoint to try first, whose report of an outage needs no confirmation
+   */
+  async #send(
+    method: string,
+    fields: readonly ProtoField[],
+    { timeoutMs = this.timeoutMs, signal, onRetry, waitMs = 0, onUnused }: RequestOptions,
+    reporter?: number,
+  ): Promise<ProtoMessage> {
     const body = encodeMessage(fields);
     const targets = this.#targets;
-    const deadline = Date.now() + timeoutMs + waitMs;
+    const startedAt = Date.now();
+    const deadline = startedAt + timeoutMs + waitMs;
     const hedgeMs = waitMs + Math.min(hedgeMsMax, timeoutMs / targets.length);
     const running = new Map<number, Promise<readonly [number, ProtoMessage | CacheError]>>();
+    const witnesses = new Witnesses(targets.length, reporter);
     let isInDoubt = false;
     let originError: CacheError | undefined;
     try {
       for (let attempt = 1; ; attempt++) {
-        let index = this.#preferred;
+        let index = witnesses.next ?? this.#preferred;
         while (running.has(index)) index = (index + 1) % targets.length;
+        witnesses.recordAttempt(index);
         const sent = this.#attempt(index, method, body, deadline - Date.now(), signal ?? undefined);
         running.set(
           index,
@@ -144,15 +200,20 @@ export class FetchCalls {
           if (isDuplicateWrite(result)) mayRetry = false;
           else isInDoubt ||= result.outcome !== "refused";
           if (result.code === "ORIGIN_FAILED") originError = result;
-          const backoffMs =
-            (result.cause as { retryAfterMs?: number })?.retryAfterMs ?? pauseMs * attempt;
+          const hints = result.cause as Hints;
+          const backoffMs = hints?.retryAfterMs ?? pauseMs * attempt;
+          const isOutage = hints?.unavailable && failsFast(timeoutMs) && witnesses.confirm(from);
           mayRetry &&= result.retryable && !signal?.aborted && Date.now() + backoffMs < deadline;
-          if (mayRetry) {
+          if (mayRetry && !isOutage) {
             onRetry?.(result as never);
             await raceWithTimeout(backoffMs);
             break;
           }
-          if ((result.retryable || result === originError) && running.size > 0) continue;
+          if ((result.retryable || result === originError) && running.size > 0 && !isOutage)
+            continue;
+          this.outage.recordReport(witnesses.undisputed);
+          if (result.outcome !== "refused" && !signal?.aborted)
+            this.outage.recordFailure(startedAt);
           const error = originError ?? result;
           // The last rejection does not rule out that another attempt took effect.
           throw isInDoubt || running.size > 0
@@ -199,11 +260,15 @@ export class FetchCalls {
         signal: controller.signal,
       });
       if (response.ok && response.headers.get("content-type") === "application/proto") {
+        this.outage.recordResponse();
         return new ProtoMessage(new Uint8Array(await response.arrayBuffer()));
       }
       // A partitioned node, or the proxy of a dead one, would return the same error again.
       if (response.status >= 500) this.#avoid(index);
-      return parseErrorResponse(await response.text(), response.status);
+      const text = await response.text();
+      const error = nodeErrorOf(text);
+      if (error !== undefined) this.outage.recordResponse();
+      return error ?? proxyErrorOf(text, response.status);
     } catch (cause) {
       this.#avoid(index);
       const isAborted = controller.signal.aborted;
@@ -219,7 +284,11 @@ export class FetchCalls {
   }
 }
 
-function parseErrorResponse(body: string, status: number): CacheError {
+function failsFast(timeoutMs: number): boolean {
+  return timeoutMs <= defaultTimeoutMs;
+}
+
+function nodeErrorOf(body: string): CacheError | undefined {
   let failure: ErrorBody = {};
   try {
     failure = JSON.parse(body) as ErrorBody;
@@ -227,11 +296,13 @@ function parseErrorResponse(body: string, status: number): CacheError {
     // The response came from a proxy.
   }
   const { error } = failure;
-  if (error?.code !== undefined) {
-    const { code, message, outcome, retryable, retryAfterMs } = error;
-    const cause = retryAfterMs === undefined ? undefined : { retryAfterMs };
-    return new CacheError(code, message, { outcome, retryable, cause });
-  }
+  if (error?.code === undefined) return undefined;
+  const { code, message, outcome, retryable, retryAfterMs, unavailable } = error;
+  const cause = retryAfterMs === undefined ? unavailable && { unavailable } : { retryAfterMs };
+  return new CacheError(code, message, { outcome, retryable, cause });
+}
+
+function proxyErrorOf(body: string, status: number): CacheError {
   const text = `the response is not from Holdfast (HTTP ${status}): ${body.slice(0, 200)}`;
   const isBusy = status >= 500 || status === 429;
   const code =

@@ -74,6 +74,8 @@ export class FetchLoad<Value> {
   readonly #options: LoadOptions<Value>;
   readonly #hardMs: number;
   readonly #softMs: number | undefined;
+  readonly #cacheMs: number | undefined;
+  readonly #outageMs: number;
   readonly #fillFields: readonly ProtoField[];
 
   /** @throws {CacheError} INVALID_ARGUMENT, before a lease is taken */
@@ -99,6 +101,12 @@ export class FetchLoad<Value> {
     // Without `waitUntil`, the runtime may drop a background load, so callers wait by default.
     const soft = options.softTimeout ?? (calls.options.waitUntil && 0);
     this.#softMs = soft === undefined ? soft : Math.min(hardMsMax, parseMs("softTimeout", soft));
+    const { cacheTimeout, outageTtl = calls.options.outageTtl ?? 0 } = options;
+    this.#cacheMs =
+      cacheTimeout === undefined
+        ? undefined
+        : Math.min(hardMsMax, parseMs("cacheTimeout", cacheTimeout));
+    this.#outageMs = parseMs("outageTtl", outageTtl);
     this.#fillFields = [
       [9, checkInteger("ttlJitterPct", options.ttlJitterPct, 100)],
       [11, grace === undefined ? undefined : parseMs("grace", grace)],
@@ -125,7 +133,8 @@ export class FetchLoad<Value> {
     const usableOutcome = outcomeFilter(group);
     // The first request does not block, so that an unresponsive node is noticed early.
     for (let waitMs = 0; ; waitMs = Math.max(1, until - Date.now())) {
-      const reply = await this.#getOrLease(waitMs);
+      const reply = await (waitMs === 0 ? this.#firstReply() : this.#getOrLease(waitMs));
+      if (reply !== undefined) this.#calls.outage.removeValue(group.name);
       const status = reply?.number(1);
       const lease = leaseOf(reply);
       const cached = status === hit || status === stale ? this.#decode(reply?.bytes(2)) : undefined;
@@ -144,6 +153,8 @@ export class FetchLoad<Value> {
         if (usableOutcome(load) === undefined) load = group.load;
       }
       const outcome = usableOutcome(load);
+      const reused = outcome === undefined && this.#reuse(group);
+      if (reused) return reused;
       if (outcome !== undefined) {
         await this.#fill(lease, releaseFields);
         if ("bytes" in outcome)
@@ -155,11 +166,38 @@ export class FetchLoad<Value> {
         throw outcome.error;
       }
       if (status !== loading) {
-        const fresh = this.#load(group, lease, cached);
+        const fresh = this.#load(group, reply, cached);
         return cached === undefined ? fresh : this.#freshOrCached(fromCache, fresh);
       }
       if (Date.now() >= until) throw this.#timeout(reply?.number(18) === 1);
     }
+  }
+
+  /** The value of an earlier load without the cache, if `outageTtl` allows it. */
+  #reuse({ name }: LoadGroup): Result<Value> | undefined {
+    const found = this.#calls.outage.findValue(name, this.#outageMs);
+    return (
+      found && { value: found.bytes && decodeValue(this.#codec, found.bytes), status: "STALE" }
+    );
+  }
+
+  /** The request continues after `cacheTimeout`, since only its result can reveal an outage. */
+  async #firstReply(): Promise<ProtoMessage | undefined> {
+    const pending = this.#getOrLease(0);
+    if (await this.#endsInTime(pending)) return pending;
+    const released = pending.then(
+      (late) => this.#fill(leaseOf(late), releaseFields),
+      () => false,
+    );
+    this.#calls.options.waitUntil?.(released);
+    if (!this.#options.strict) return undefined;
+    const text = `the cache did not respond within the cacheTimeout of ${this.#cacheMs} ms`;
+    throw new CacheError("DEADLINE_EXCEEDED", text, { retryable: true });
+  }
+
+  #endsInTime(request: Promise<unknown>): Promise<boolean | undefined> {
+    const ended = request.then(() => true);
+    return this.#cacheMs === undefined ? ended : raceWithTimeout(this.#cacheMs, [ended]);
   }
 
   /** Requests the value or the load lease. Returns undefined if the cache is unavailable. */
@@ -173,7 +211,7 @@ export class FetchLoad<Value> {
     const timeoutMs = Math.min(this.#calls.timeoutMs, this.#hardMs);
     const onUnused = (reply: ProtoMessage): void => void this.#fill(leaseOf(reply), releaseFields);
     const get = (all: readonly ProtoField[]) =>
-      this.#send("Get", all, { timeoutMs, waitMs, onUnused });
+      this.#send("Get", all, { timeoutMs, waitMs, onUnused, hasFallback: !this.#options.strict });
     const read = (all: readonly ProtoField[]) => this.#calls.writes.read(this.#item[1], all, get);
     // Without async context, any call may be the input of a running loader, which must be fresh.
     // ⚑ fetch-loader-reads-primary
@@ -228,7 +266,14 @@ export class FetchLoad<Value> {
   }
 
   /** Runs the loader, and passes its outcome to the group and the cache. */
-  async #load(group: LoadGroup, lease: Lease, cached: Value | undefined): Promise<Result<Value>> {
+  async #load(
+    group: LoadGroup,
+    reply: ProtoMessage | undefined,
+    cached: Value | undefined,
+  ): Promise<Result<Value>> {
+    const lease = leaseOf(reply);
+    const isKept = reply === undefined && this.#outageMs > 0;
+    const keep = isKept ? this.#calls.outage.beginLoad(group.name) : undefined;
     const load: SharedLoad = { until: Date.now() + this.#hardMs };
     group.load = load;
     this.#calls.loads.add(load);
@@ -241,12 +286,14 @@ export class FetchLoad<Value> {
     // A value that cannot be encoded cannot be shared either, so the other callers load their own.
     if (bytes === undefined && value !== undefined) load.until = 0;
     else load.outcome = { bytes };
+    const ttlMs = fields.find(([number]) => number === 7)?.[1];
+    if (load.outcome) keep?.(bytes, typeof ttlMs === "number" ? ttlMs : this.#outageMs);
     // Other callers would wait for the lease of a rejected value until it expires.
     const filled = this.#fill(lease, fields).then(
       (isDone) => isDone || this.#fill(lease, releaseFields),
     );
     const { waitUntil } = this.#calls.options;
-    if (waitUntil === undefined) await filled;
+    if (waitUntil === undefined) await this.#endsInTime(filled);
     else waitUntil(filled);
     // A miss must return the same types as a hit.
     const decoded = this.#decode(bytes);

@@ -13,7 +13,7 @@ export type SharedLoad = {
 };
 
 /** The calls of one key that are in flight, and the last load that one of them started. */
-export type LoadGroup = { callers: number; load?: SharedLoad };
+export type LoadGroup = { readonly name: string; callers: number; load?: SharedLoad };
 
 /** Calls that the runtime drops never leave their group, so the table is cleared when full. */
 const groupsMax = 10_000;
@@ -31,7 +31,7 @@ export async function inLoadGroup<Result>(
   const groups = tables.get(send) ?? new Map<string, LoadGroup>();
   if (groups.size >= groupsMax) groups.clear();
   const name = JSON.stringify([endpoints, token, item]);
-  const group = groups.get(name) ?? { callers: 0 };
+  const group = groups.get(name) ?? { name, callers: 0 };
   tables.set(send, groups.set(name, group));
   group.callers++;
   try {

@@ -1,0 +1,149 @@
+// What `holdfast/fetch` remembers about the outage of a cluster. Edge functions often create a
+// client for each request and drop its timers afterwards, so the state is shared, calls start the
+// probes, and what no probe has confirmed expires.
+
+/** Milliseconds without any response that count as an outage. A restart is shorter. */
+const silenceMs = 1000;
+const rememberMs = 5000;
+const probePauseMs = 250;
+export const probeTimeoutMs = 3000;
+/** The attempts that confirm an outage. One URL may lead to several nodes. */
+const attemptsMin = 3;
+const valuesMax = 1000;
+const clustersMax = 100;
+
+type LoadedValue = {
+  readonly bytes: Uint8Array | undefined;
+  readonly startedAt: number;
+  readonly ttlMs: number;
+};
+
+/** By `fetch` implementation and endpoints. */
+const outages = new WeakMap<object, Map<string, FetchOutage>>();
+
+export function outageOf(send: object, endpoints: readonly string[]): FetchOutage {
+  const byCluster = outages.get(send) ?? new Map<string, FetchOutage>();
+  const outage = byCluster.get(`${endpoints}`) ?? new FetchOutage();
+  if (byCluster.size >= clustersMax) byCluster.clear();
+  outages.set(send, byCluster.set(`${endpoints}`, outage));
+  return outage;
+}
+
+export class FetchOutage {
+  /** Values for `outageTtl`. It is replaced rather than cleared, which detaches running loads. */
+  #values = new Map<string, LoadedValue>();
+  #respondedAt = 0;
+  #silentSince: number | undefined;
+  #silentUntil = 0;
+  #report: { readonly from: number; readonly until: number } | undefined;
+  #probeAt = 0;
+
+  /** Whether no node responds. */
+  get isSilent(): boolean {
+    return Date.now() < this.#silentUntil;
+  }
+
+  /**
+   * The index of an endpoint that has reported an unavailable shard, which no other could serve.
+   * Requests still go there: it rejects them at once, and serves other shards and stale reads.
+   */
+  get reporter(): number | undefined {
+    return Date.now() < (this.#report?.until ?? 0) ? this.#report?.from : undefined;
+  }
+
+  /** Records any response from a node, including an error. */
+  recordResponse(): void {
+    if (this.#silentSince !== undefined) this.clearValues();
+    this.#respondedAt = Date.now();
+    this.#silentSince = undefined;
+    this.#silentUntil = 0;
+  }
+
+  /** Records that a call has failed after all its attempts. */
+  recordFailure(startedAt: number): void {
+    if (this.#respondedAt >= startedAt) return;
+    this.#report = undefined;
+    this.#silentSince = Math.min(this.#silentSince ?? startedAt, startedAt);
+    if (Date.now() - this.#silentSince >= silenceMs) this.#silentUntil = Date.now() + rememberMs;
+  }
+
+  recordReport(from: number | undefined): void {
+    if (from !== undefined) this.#report = { from, until: Date.now() + rememberMs };
+  }
+
+  /** Starts a probe unless one is running. The result never rejects. */
+  probe(readPrimary: () => Promise<unknown>): Promise<void> | undefined {
+    if (Date.now() < this.#probeAt) return undefined;
+    this.#probeAt = Date.now() + probeTimeoutMs;
+    const onRecovery = (): void => {
+      this.#report = undefined;
+      this.clearValues();
+    };
+    return readPrimary()
+      .then(onRecovery, () => undefined)
+      .then(() => {
+        this.#probeAt = Date.now() + probePauseMs;
+      });
+  }
+
+  findValue(name: string, ageMsMax: number): LoadedValue | undefined {
+    const value = this.#values.get(name);
+    return value && Date.now() - value.startedAt < Math.min(ageMsMax, value.ttlMs)
+      ? value
+      : undefined;
+  }
+
+  /** Returns the function that keeps the result of a load which begins now. */
+  beginLoad(name: string): (bytes: Uint8Array | undefined, ttlMs: number) => void {
+    const values = this.#values;
+    const startedAt = Date.now();
+    return (bytes, ttlMs) => {
+      if (values.size >= valuesMax) values.clear();
+      values.set(name, { bytes, startedAt, ttlMs });
+    };
+  }
+
+  removeValue(name: string): void {
+    this.#values.delete(name);
+  }
+
+  clearValues(): void {
+    this.#values = new Map();
+  }
+}
+
+/** The endpoints that one call asks about an outage. The first to report it may be isolated. */
+export class Witnesses {
+  readonly #untried: Set<number>;
+  readonly #trusted: number | undefined;
+  #attempts = 0;
+  #reportedBy: number | undefined;
+
+  /** @param trusted the endpoint to try first, whose report an earlier call has confirmed */
+  constructor(endpoints: number, trusted: number | undefined) {
+    this.#untried = new Set(Array(endpoints).keys());
+    this.#trusted = trusted;
+  }
+
+  /** The endpoint for the next attempt; undefined if any will do. */
+  get next(): number | undefined {
+    if (this.#attempts === 0) return this.#trusted;
+    return this.#reportedBy === undefined ? undefined : ([...this.#untried][0] ?? this.#reportedBy);
+  }
+
+  /** The reporting endpoint, once all others have been asked. */
+  get undisputed(): number | undefined {
+    return this.#untried.size === 0 && this.#attempts >= attemptsMin ? this.#reportedBy : undefined;
+  }
+
+  recordAttempt(endpoint: number): void {
+    this.#attempts++;
+    this.#untried.delete(endpoint);
+  }
+
+  /** Records a report, and returns whether the call should fail now. */
+  confirm(from: number): boolean {
+    this.#reportedBy = from;
+    return from === this.#trusted || from === this.undisputed;
+  }
+}

@@ -1,0 +1,87 @@
+// `holdfast/fetch` during outages, with a new client for each call, in virtual time.
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { cache } from "../../../src/gen/messages.js";
+import { type CacheError, connect, text } from "../../../src/sdk/fetch.js";
+
+type State = "up" | "killed" | "frozen" | "reporting";
+
+let states: State[];
+let send: typeof fetch;
+const endpoints = [0, 1, 2].map((at) => `http://127.0.0.1:750${at}`);
+const items = () => connect({ endpoints, fetch: send }).namespace("default", { codec: text });
+const page = (options = {}) => timed(items().getOrLoad("k", () => "loaded", options));
+
+async function respond(url: string, { signal, body }: RequestInit): Promise<Response> {
+  const stateOf = () => states[endpoints.indexOf(new URL(url).origin)];
+  while (stateOf() === "frozen" && !signal?.aborted)
+    await new Promise((wake) => setTimeout(wake, 50));
+  if (stateOf() === "killed" || signal?.aborted) throw new Error("no connection");
+  const isServed = stateOf() === "up" || Buffer.from(body as Uint8Array).includes("healthy");
+  const error = { code: "NO_PRIMARY", outcome: "refused", retryable: true, unavailable: true };
+  const hit = cache.v1.GetResponse.encode({ status: 1, value: Buffer.from("cached") }).finish();
+  // A real Response would read its body in real time.
+  return {
+    ok: isServed,
+    status: isServed ? 200 : 503,
+    headers: new Map([["content-type", "application/proto"]]),
+    text: async () => JSON.stringify({ error }),
+    arrayBuffer: async () => hit,
+  } as unknown as Response;
+}
+
+async function timed(call: Promise<unknown>): Promise<[unknown, number]> {
+  const startedAt = Date.now();
+  let outcome: [unknown, number] | undefined;
+  void call
+    .catch(({ code }: CacheError) => code)
+    .then((result) => {
+      outcome = [result, Date.now() - startedAt];
+    });
+  while (outcome === undefined) await vi.advanceTimersByTimeAsync(100);
+  return outcome;
+}
+
+beforeEach(() => {
+  vi.useFakeTimers({ now: 1e9, toFake: ["setTimeout", "clearTimeout", "Date"] });
+  send = (url, request = {}) => respond(`${url}`, request);
+});
+afterEach(() => void vi.useRealTimers());
+
+it.each<State[]>([
+  ["killed", "killed", "killed"],
+  ["frozen", "frozen", "frozen"],
+  ["killed", "reporting", "killed"],
+  ["frozen", "reporting", "frozen"],
+])("remembers the outage of %s, %s and %s nodes until they recover", async (...given) => {
+  states = given;
+  for (let count = 0; count < 4; count++) await page();
+  for (let count = 0; count < 150; count++) expect(await page()).toEqual(["loaded", 0]);
+  expect(await timed(items().delete("k"))).toEqual(["NO_PRIMARY", 100]);
+  expect((await timed(items().get("k", { timeoutMs: 6000 })))[1]).toBeGreaterThan(100);
+  states[0] = "up";
+  for (let count = 0; count < 40; count++) await page();
+  expect((await page())[0]).toBe("cached");
+});
+
+it("believes no isolated node, and keeps using healthy shards", async () => {
+  states = ["reporting", "reporting", "up"];
+  expect((await page())[0]).toBe("cached");
+  states[2] = "reporting";
+  await page();
+  expect(await timed(items().get("healthy"))).toEqual(["cached", 0]);
+});
+
+it("supports cacheTimeout and outageTtl", async () => {
+  states = ["frozen", "frozen", "frozen"];
+  let loads = 0;
+  const options = { cacheTimeout: 20, outageTtl: "1m" };
+  const read = () => timed(items().getOrLoad("k", () => `${++loads}`, options));
+  expect([await read(), await read()]).toEqual([
+    ["1", 20],
+    ["1", 20],
+  ]);
+  await timed(items().delete("k"));
+  expect(await read()).toEqual(["2", 0]);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect((await read())[0]).toBe("3");
+});
