@@ -147,6 +147,7 @@ type NodeParts = {
   readonly reload: Reload;
 };
 
+// tidy: wiring, one statement per part of the node
 async function compose(
   config: StartConfig,
   opened: OpenDirectory,
