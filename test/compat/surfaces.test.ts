@@ -67,6 +67,12 @@ describe("a public interface", () => {
     expect(breakingChanges(named, wider.slice(1))).toContain(`gone: ${named[0]}`);
   });
 
+  it("may reorder members, but not change their types", () => {
+    const pair = ["Pair: { a: string; b: number; }"];
+    expect(breakingChanges(pair, ["Pair: { b: number; a: string; }"])).toEqual([]);
+    expect(breakingChanges(pair, ["Pair: { b: string; a: number; }"])).toHaveLength(1);
+  });
+
   it("may not remove anything", () => {
     expect(breakingChanges(old, old.slice(1))).toEqual([`gone: ${old[0]}`]);
   });

@@ -18,14 +18,18 @@ export const surfaces: Readonly<Record<string, () => string[] | Promise<string[]
 
 /** The breaking changes: removed lines and new requirements. */
 export function breakingChanges(old: readonly string[], now: readonly string[]): string[] {
-  const [before, after] = [new Set(old), new Set(now)];
+  const before = new Set(old);
+  const after = new Set(now.map(sortMembers));
   const exists = (line: string): boolean => {
     // A flag's placeholder is only documentation, and may change.
     const flag = /^(?:holdfast|npm start) --\S+ /.exec(line)?.[0];
     // A line without a kind or value may have one now.
     const hasKind = now.some((one) => one.startsWith(flag ?? `${line} `));
     return (
-      after.has(line) || after.has(widenRecordType(line)) || hasKind || acceptsAllOf(line, old, now)
+      after.has(sortMembers(line)) ||
+      after.has(widenRecordType(line)) ||
+      hasKind ||
+      acceptsAllOf(line, old, now)
     );
   };
   const removed = old.filter((line) => !exists(line)).map((line) => `gone: ${line}`);
@@ -34,6 +38,13 @@ export function breakingChanges(old: readonly string[], now: readonly string[]):
     .filter((line) => isNewRequirement(line, old))
     .map((line) => `now demanded: ${line}`);
   return [...removed, ...required];
+}
+
+/** The compiler prints a mapped type's members in the order in which it first met their names. */
+function sortMembers(line: string): string {
+  return line.replace(/(?<=\{ )[^{}]+(?=; \})/g, (members) =>
+    members.split("; ").sort().join("; "),
+  );
 }
 
 /** A parameter that took a record of strings may also accept numbers and booleans. */
