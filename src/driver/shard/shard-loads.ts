@@ -17,7 +17,14 @@ import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.
 import { limits } from "../../model/limits.js";
 import { columnStateOf } from "../../model/pending-changes.js";
 import type { Settings } from "../../model/settings.js";
-import type { ReadResult, ShardStore } from "../../model/shard-store.js";
+import type {
+  ReadResult,
+  StoreDirtyItems,
+  StoreLoads,
+  StoreNamespaces,
+  StoreReads,
+  StoreWrites,
+} from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import type { DerivedFills } from "./derived-fills.js";
 import type { LoadEnds } from "./load-ends.js";
@@ -54,7 +61,7 @@ export type ShardLoadsOptions = {
   readonly origins: Origins;
   readonly loadEnds: Pick<LoadEnds, "report">;
   readonly derived: Pick<DerivedFills, "onLease" | "closedAt">;
-  readonly store: ShardStore;
+  readonly store: StoreNamespaces & StoreReads & StoreWrites & StoreLoads & StoreDirtyItems;
   readonly replica: Replica;
   /** Shared by all shards of the process. */
   readonly waiters: LoadWaiters;
