@@ -17,7 +17,7 @@ export function checkOriginCommits(calls: readonly OriginCall[], commits: readon
       demand(holds, "I16", () => {
         const name = value === undefined ? `delete of ${key}` : `set of ${key} to ${value}`;
         const times = own.map(({ at }) => at.toFixed(1)).join(", ");
-        return `the ${name} ${problem}: it ended at ${endedAt.toFixed(1)}, with commits at [${times}]`;
+        return `the ${name} ${problem}: ended at ${endedAt.toFixed(1)}, commits at [${times}]`;
       });
     check(own.length <= 1, "committed more than once");
     if (error?.outcome === "refused" || (typeof result === "object" && !result.stored)) {

@@ -1,5 +1,5 @@
-// Tracks whether a database URL leads to a primary or a standby. After a failover, its host name may
-// lead to the demoted server for a while, which rejects writes and may return old rows.
+// Tracks whether a database URL leads to a primary or a standby. After a failover, its host name
+// may lead to the demoted server for a while, which rejects writes and may return old rows.
 
 /** How long a standby is refused where a primary was. Afterwards, the change counts as intended. */
 const refusalMs = 30_000;
