@@ -5,7 +5,7 @@ import { connect, json } from "holdfast";
 import pg from "pg";
 
 const database = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-const cache = await connect(); // to HOLDFAST_ENDPOINTS, or to the cluster on this machine
+const cache = await connect({ lazy: true }); // to HOLDFAST_ENDPOINTS, or to the local cluster
 const users = cache.namespace("default", { codec: json() });
 
 async function userFromDatabase(id) {

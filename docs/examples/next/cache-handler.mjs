@@ -2,4 +2,4 @@
 import { connect } from "holdfast";
 import { createCacheHandler } from "holdfast/next";
 
-export default createCacheHandler(() => connect());
+export default createCacheHandler(() => connect({ lazy: true }));

@@ -21,7 +21,7 @@ const userTeam = relations(users, ({ one }) => ({
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 // The near cache answers from this process until the result changes.
-const cache = await connect({ near: { maxBytes: "64mb", namespaces: ["queries"] } });
+const cache = await connect({ lazy: true, near: { maxBytes: "64mb", namespaces: ["queries"] } });
 const schema = { teams, users, teamMembers, userTeam };
 const explain = process.env.EXPLAIN ? (line) => console.error(line) : undefined;
 const db = holdfastCache(cache, drizzle(pool, { schema }), { explain });
