@@ -25,6 +25,23 @@ function staleText(namespaces: readonly string[]): string {
   return `outage: the downtime exceeded trusted_outage, so items of ${names} became stale.`;
 }
 
+const promotionText =
+  "promotion: a read replica may have missed deletes, so its items were dropped. " +
+  "Namespaces with durable=true on_loss=restore keep theirs.";
+
+function namespacesOf(losses: readonly LossView[]): string[] {
+  return [...new Set(losses.flatMap(({ staleNamespaces }) => staleNamespaces ?? []))];
+}
+
+function totalOf(losses: readonly LossView[]): number {
+  return losses.reduce((sum, { lostCount }) => sum + (lostCount === "unknown" ? 0 : lostCount), 0);
+}
+
+function takeoverText({ promotion, staleNamespaces, clean }: LossView): string {
+  if (staleNamespaces) return promotion ? "promotion" : "outage";
+  return clean ? "clean" : "unclean";
+}
+
 function outOfSyncText(regions: readonly string[]): string {
   const names = regions.join(", ");
   return `Region ${names} is out of sync: new writes may not survive a region failure.`;
@@ -34,15 +51,16 @@ function summaryText(losses: readonly LossView[]): string {
   if (losses.length === 0) return "no losses recorded";
   const shardsWith = (matches: (loss: LossView) => boolean): number =>
     new Set(losses.filter(matches).map(({ shard }) => shard)).size;
-  const lost = losses.reduce(
-    (sum, one) => sum + (one.lostCount === "unknown" ? 0 : one.lostCount),
-    0,
-  );
+  const promotions = losses.filter(({ promotion }) => promotion);
+  const dropped = totalOf(promotions);
+  const lost = totalOf(losses) - dropped;
   const emptied = shardsWith(({ isEmptied }) => isEmptied);
   const unknown = shardsWith(({ isEmptied, lostCount }) => !isEmptied && lostCount === "unknown");
   const durable = shardsWith((loss) => loss.durable === "lossy" || loss.durable === "lost");
   const parts = [
     durable > 0 && `${countText(durable, "shard")} did not fully recover durable data`,
+    dropped > 0 &&
+      `${countText(dropped, "item")} of ${namespacesOf(promotions).join(", ")} dropped`,
     lost > 0 && `${countText(lost, "write")} lost`,
     emptied > 0 && `${countText(emptied, "shard")} lost all cached items`,
     unknown > 0 && `${countText(unknown, "shard")} may have lost recent writes`,
@@ -85,7 +103,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
           loss.shard,
           loss.fromEpoch,
           loss.toEpoch,
-          loss.staleNamespaces ? "outage" : loss.clean ? "clean" : "unclean",
+          takeoverText(loss),
           loss.isEmptied ? red(loss.durable ? "other items" : "all items") : count(loss.lostCount),
           ...(outcomes.size > 0
             ? [loss.unconfirmed ? "exact, unconfirmed" : (loss.durable ?? "–")]
@@ -93,8 +111,9 @@ export function addLosses(program: Command, register: RegisterVerb): void {
         ]),
       );
       const notes = hasUnknown ? [unknownText] : [];
-      const stale = new Set(losses.flatMap(({ staleNamespaces }) => staleNamespaces ?? []));
-      if (stale.size > 0) notes.push(staleText([...stale]));
+      const stale = namespacesOf(losses.filter(({ promotion }) => !promotion));
+      if (stale.length > 0) notes.push(staleText(stale));
+      if (losses.some(({ promotion }) => promotion)) notes.push(promotionText);
       if (outcomes.size > 0) notes.push([...outcomes].map((one) => durableTexts[one]).join("\n"));
       if (losses.some(({ unconfirmed }) => unconfirmed)) notes.push(unconfirmedText);
       if (leftOut.length > 0) notes.push(yellow(outOfSyncText(leftOut)));

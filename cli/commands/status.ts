@@ -114,21 +114,33 @@ function statusRecord(status: ClusterStatus) {
   return { ...head, ...versions, lostVotes, redisRejections, ...slow, ...regions, ...freshness };
 }
 
-function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][] {
+/** What the loss of the home region means now, and what the operator can do. */
+function lostHomeText({ leader, nodes, shards }: ClusterStatus): string {
+  if (leader === null) return "no failover is possible without a Raft quorum";
+  // A witness has no memory, so its region cannot become home.
+  const live = nodes.filter(
+    ({ state, pid, memoryBytes }) => state !== "GONE" && pid !== null && memoryBytes > 0,
+  );
+  const others = new Set(live.map(({ region }) => region));
+  const target = others.size === 1 ? [...others].join() : `<${[...others].join("|")}>`;
+  const command = `\`cachectl region home ${target} --lost\``;
+  if (shards.serving < shards.total) {
+    return `its shards are unavailable until the region_patience timeout; run ${command} to fail over now`;
+  }
+  const wait = shards.refusing
+    ? `; in-sync writes wait for region_patience, or for ${command}`
+    : "";
+  return `other regions are serving its shards${wait}`;
+}
+
+function homeText(status: ClusterStatus): [string, string][] {
+  const { regions, nodes } = status;
   if (regions === null) return [];
   const { home, survive, leftOut } = regions;
   const isAvailable = nodes.some(({ region, state, pid }) => {
     return region === home && state !== "GONE" && pid !== null;
   });
-  const live = nodes.filter(({ state, pid }) => state !== "GONE" && pid !== null);
-  const others = new Set(live.map(({ region }) => region));
-  const target = others.size === 1 ? [...others].join() : `<${[...others].join("|")}>`;
-  const fix = `run \`cachectl region home ${target} --lost\` to fail over now`;
-  const impact =
-    shards.serving === shards.total
-      ? "other regions are serving its shards"
-      : `its shards are unavailable until the region_patience timeout; ${fix}`;
-  if (!isAvailable) return [["home", `${home}, unreachable: ${impact}`]];
+  if (!isAvailable) return [["home", `${home}, unreachable: ${lostHomeText(status)}`]];
   const survived =
     leftOut.length > 0 ? `node only, since region ${leftOut.join(", ")} is out of sync` : survive;
   return [["home", `${home}; writes survive the loss of a ${survived}`]];

@@ -5071,6 +5071,9 @@ export namespace cache {
             /** Whether an exact journal could not be checked against those of all other in-sync replicas. */
             unconfirmed: boolean;
 
+            /** Whether the promotion of a read replica, not an outage, affected stale_namespaces. */
+            promotion: boolean;
+
             /**
              * Creates a new Loss instance using the specified properties.
              * @param [properties] Properties to set
@@ -5138,6 +5141,9 @@ export namespace cache {
 
                 /** Whether an exact journal could not be checked against those of all other in-sync replicas. */
                 unconfirmed?: (boolean|null)|undefined;
+
+                /** Whether the promotion of a read replica, not an outage, affected stale_namespaces. */
+                promotion?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -7732,6 +7732,7 @@ export const cache = $root.cache = (() => {
             Loss.prototype.staleNamespaces = $util.emptyArray;
             Loss.prototype.durable = "";
             Loss.prototype.unconfirmed = false;
+            Loss.prototype.promotion = false;
 
             let $oneOfFields;
 
@@ -7781,6 +7782,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(82).string(message.durable);
                 if (message.unconfirmed != null && $Object.hasOwnProperty.call(message, "unconfirmed") && message.unconfirmed !== false)
                     writer.uint32(88).bool(message.unconfirmed);
+                if (message.promotion != null && $Object.hasOwnProperty.call(message, "promotion") && message.promotion !== false)
+                    writer.uint32(96).bool(message.promotion);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7903,6 +7906,15 @@ export const cache = $root.cache = (() => {
                                 message.unconfirmed = value;
                             else
                                 delete message.unconfirmed;
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.promotion = value;
+                            else
+                                delete message.promotion;
                             continue;
                         }
                     }

@@ -132,7 +132,7 @@ function regionProblems({ shards, leftOut = [] }: HealthInput): Problem[] {
   const { refusing = 0, total } = shards;
   if (refusing === 0) return [];
   const why = "their in-sync replicas are all in one region";
-  return [severe(`${refusing} of ${total} shards reject deletes and in-sync writes: ${why}`)];
+  return [severe(`${refusing} of ${total} shards reject in-sync writes: ${why}`)];
 }
 
 function replicaProblems({ shards, members, copies }: HealthInput): Problem[] {

@@ -138,4 +138,6 @@ export const introducedIn = {
   tablePartAcks: 7,
   /** Status reports list the warnings of their node. */
   warningReports: 7,
+  /** A region that is declared lost is not awaited, and promotions report unevictable items. */
+  lostRegions: 7,
 } as const;

@@ -18,9 +18,11 @@ function unknownWord(words: readonly string[]): string | undefined {
     const next = subcommand(current, word);
     if (next !== undefined) path.push(next);
     else if (/^--?[a-z]/.test(word)) {
-      const flags = path.flatMap(({ options }) =>
-        options.flatMap(({ long, short }) => [long, short]),
-      );
+      // Commander has no public accessor for the default subcommand.
+      const implied = subcommand(current, Reflect.get(current, "_defaultCommandName")) ?? [];
+      const flags = path
+        .concat(implied)
+        .flatMap(({ options }) => options.flatMap(({ long, short }) => [long, short]));
       if (![...flags, "--help"].includes(word.replace(/=.*/, ""))) return word;
     } else if (/^[a-z-]+$/.test(word) && current.registeredArguments.length === 0) {
       if (current.commands.length > 0) return word;

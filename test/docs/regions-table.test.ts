@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { tableCases } from "../../jepsen-like/scenarios/directed/what-fails.js";
 
-const columns = ["fails", "serves", "reads", "lost", "cure"] as const;
+const columns = ["fails", "serves", "reads", "outage", "lost", "cure"] as const;
 
 it("has a scenario for each table cell, and a cell for each scenario", () => {
   const page = readFileSync("docs/operations/multi-region.md", "utf8");

@@ -24,7 +24,7 @@ it("reports no problem when nothing is missing", () => {
 it("reports when one region has all replicas, and when it runs without the others", () => {
   const refusing = health({ shards: { ...shards, refusing: 8 } });
   expect(refusing.isHealthy).toBe(false);
-  expect(refusing.summary).toContain("8 of 8 shards reject deletes and in-sync writes");
+  expect(refusing.summary).toContain("8 of 8 shards reject in-sync writes");
   const alone = health({ leftOut: ["us"] });
   expect(alone.isHealthy).toBe(false);
   expect(alone.problems).toEqual([expect.stringContaining("until us has caught up")]);

@@ -34,6 +34,7 @@ import { nearScenarios } from "./near-caches.js";
 import { nearFleetScenarios } from "./near-fleets.js";
 import { nestedLoadScenarios } from "./nested-loads.js";
 import { newcomerScenarios } from "./newcomers.js";
+import { oneRegionScenarios } from "./one-region.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
 import { originScenarios } from "./origins.js";
 import { outageScenarios } from "./outages.js";
@@ -109,6 +110,7 @@ export const directedScenarios: readonly Directed[] = [
   ...ageScenarios,
   ...upgradeScenarios,
   ...recoveryScenarios,
+  ...oneRegionScenarios,
   ...restartScenarios,
   ...journalScenarios,
   ...diskScenarios,

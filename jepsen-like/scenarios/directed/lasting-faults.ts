@@ -3,7 +3,7 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
-import { memberText } from "../../../src/model/shard-map.js";
+import { memberText, type SlotRange } from "../../../src/model/shard-map.js";
 import { checkAvailability, type TimedRequest } from "../../invariants/lasting-fault.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -23,7 +23,9 @@ const intervalMs = 200;
 const timeoutMs = 2000;
 const lowCapacity = 1024 ** 2;
 
-const requestKinds: Readonly<Record<string, (key: string) => DataRequest>> = {
+export type RequestKinds = Readonly<Record<string, (key: string, slots: SlotRange) => DataRequest>>;
+
+const requestKinds: RequestKinds = {
   reads: (key) => getRequest(key, "linearizable", "default"),
   sets: (key) => setRequest(key, "page", { namespace: "default" }),
   deletes: (key) => ({ kind: "delete", namespace: "default", key: utf8(key) }),
@@ -31,17 +33,22 @@ const requestKinds: Readonly<Record<string, (key: string) => DataRequest>> = {
 };
 
 /** Sends every kind of request to every shard at a fixed rate, without retries. */
-function sendSteadily(stage: Stage, via: readonly SimNode[], forMs: number): TimedRequest[] {
+export function sendSteadily(
+  stage: Stage,
+  via: readonly SimNode[],
+  forMs: number,
+  kinds = requestKinds,
+): TimedRequest[] {
   const { listener, control, random } = stage.cluster;
   const requests: TimedRequest[] = [];
   let sent = 0;
   for (const from = stage.now; stage.now < from + forMs; stage.runFor(intervalMs)) {
     const sentAt = stage.now - from;
-    for (const { id: shard } of control.newest.shards) {
-      for (const [name, requestOf] of Object.entries(requestKinds)) {
+    for (const { id: shard, slots } of control.newest.shards) {
+      for (const [name, requestOf] of Object.entries(kinds)) {
         // Each kind has its own key, since a read waits for a pending delete of its key.
         const key = stage.keyIn(shard, name);
-        const request = { kind: "data", request: requestOf(key), epoch: 0 } as const;
+        const request = { kind: "data", request: requestOf(key, slots), epoch: 0 } as const;
         sent++;
         listener.ask(random.pick([...via]).id, request, timeoutMs, (attempt) => {
           const error = attempt.kind === "reply" ? undefined : statusText(attempt);

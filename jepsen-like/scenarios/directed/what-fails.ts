@@ -5,6 +5,7 @@
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
+import { requireRemovals } from "./one-region.js";
 import { call, getRequest, setRequest, statusText } from "./parts.js";
 import { staleReadStatus, threeRegions } from "./regions.js";
 import type { Stage } from "./stage.js";
@@ -14,6 +15,7 @@ export type Cells = {
   readonly fails: string;
   readonly serves?: string;
   readonly reads?: string;
+  readonly outage?: string;
   readonly lost?: string;
   readonly cure?: string;
 };
@@ -125,7 +127,8 @@ const alone: TableCase = {
   name: "what-fails-us-of-two",
   cells: {
     fails: oneLeft,
-    serves: "`eu`; in-sync writes are rejected until `region_patience` has passed",
+    serves:
+      "`eu`; in-sync writes other than removals are rejected until `region_patience` has passed",
     reads: `${untilBound}; all others in \`eu\``,
     cure: "none: `us` rejoins automatically",
   },
@@ -275,6 +278,41 @@ const survived: TableCase = {
   },
 };
 
+/**
+ * Checks the documented time after which reads and removals succeed again.
+ * @param inject returns the nodes that the clients use
+ */
+function timed(row: TableCase, outage: string, inject: (stage: Stage) => SimNode[]): TableCase {
+  return {
+    ...row,
+    name: `${row.name}-outage`,
+    cells: { fails: row.cells.fails, outage },
+    script: (stage) => requireRemovals(stage, inject(stage), 1000 * Number.parseFloat(outage)),
+  };
+}
+
+function cutLink(stage: Stage): SimNode[] {
+  stage.cut(stage.region("us"), stage.region("eu"));
+  return stage.region("eu");
+}
+
+const killRegion =
+  (name: string) =>
+  (stage: Stage): SimNode[] => {
+    for (const node of stage.region(name)) stage.kill(node);
+    return stage.region(name === "eu" ? "us" : "eu");
+  };
+
+function cutHomeBriefly(stage: Stage): SimNode[] {
+  const home = stage.region("eu");
+  stage.cut(home, stage.others(...home));
+  stage.runFor(10_000);
+  stage.reconnect(home, stage.others(...home));
+  return home;
+}
+
+const witnessByDefault = threeRegions({ survive: "region" }, "ap");
+
 export const tableCases: readonly TableCase[] = [
   link,
   abroad,
@@ -285,6 +323,12 @@ export const tableCases: readonly TableCase[] = [
   fromReplicas,
   givenUp,
   survived,
+  timed(link, "0 s", cutLink),
+  timed(abroad, "0 s", killRegion("us")),
+  timed({ ...alone, knobs: witnessByDefault }, "2 s", killRegion("us")),
+  timed(briefly, "1 s after it returns", cutHomeBriefly),
+  timed({ ...empty, knobs: threeRegions() }, "67 s", killRegion("eu")),
+  timed({ ...survived, knobs: witnessByDefault }, "6 s", killRegion("eu")),
 ];
 
 export const whatFailsScenarios: readonly Directed[] = tableCases.map(({ cells, ...scenario }) => ({

@@ -41,7 +41,7 @@ export class ShardFastPath {
   readonly uses: KeyUses;
   readonly #deps: ShardFastPathDeps;
   /** The acknowledgement requirements of the last `insync` set. */
-  #requirement: AckRequirement = { insync: true, minInSync: 1 };
+  #requirement: AckRequirement = { needsRegions: true, minInSync: 1 };
 
   constructor(deps: ShardFastPathDeps) {
     this.#deps = deps;
@@ -123,7 +123,8 @@ export class ShardFastPath {
     if (evictions === undefined) return item.replyCode === 0 && this.#evaluate(item, now);
     if (!item.insync) return this.#commit(item, item, evictions, 0, now);
     const minInSync = this.store.configOf(item.namespace)?.config.minInSync ?? 1;
-    if (this.#requirement.minInSync !== minInSync) this.#requirement = { insync: true, minInSync };
+    if (this.#requirement.minInSync !== minInSync)
+      this.#requirement = { needsRegions: true, minInSync };
     return mayWait && this.#commit(item, item, evictions, minInSync, now);
   }
 

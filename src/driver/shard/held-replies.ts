@@ -11,8 +11,8 @@ import { type HeldFailure, unackedReadError, unackedWriteError } from "./refusal
 
 /** The acknowledgement requirements of a write. */
 export type AckRequirement = {
-  /** Whether all in-sync replicas must have the write. */
-  readonly insync: boolean;
+  /** Whether `survive=region` applies to the write. */
+  readonly needsRegions: boolean;
   readonly minInSync: number;
 };
 

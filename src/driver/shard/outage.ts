@@ -58,18 +58,22 @@ export function staleReport(
   outage: Outage,
   { store, shard }: { readonly store: StoreReports; readonly shard: Shard },
 ): Command | undefined {
-  // The promotion of a read replica has its own loss record.
-  if (clusterVersion < introducedIn.staleItemLosses || outage.beganStale) return undefined;
+  const { beganStale } = outage;
+  const version = beganStale ? introducedIn.lostRegions : introducedIn.staleItemLosses;
+  if (clusterVersion < version) return undefined;
   const populated = new Set(store.populatedNamespaces());
   const isAffected = ({ id, config }: NamespaceRecord): boolean =>
-    config.eviction === "none" && scopeOf(config, outage) !== "none" && populated.has(id);
+    (beganStale ? isUnevictable(config) : config.eviction === "none") &&
+    scopeOf(config, outage) !== "none" &&
+    populated.has(id);
   const affected = [...namespaces.values()].filter(isAffected);
   if (affected.length === 0) return undefined;
   const counts = store.countStale(new Set(affected.map(({ id }) => id)));
   const names = affected.filter(({ id }) => counts.has(id)).map(({ name }) => name);
   if (names.length === 0) return undefined;
   const items = [...counts.values()].reduce((sum, count) => sum + count, 0);
-  return { kind: "report-stale", shard: shard.id, epoch: shard.epoch, namespaces: names, items };
+  const report = { shard: shard.id, epoch: shard.epoch, namespaces: names, items };
+  return { kind: "report-stale", ...report, ...(beganStale && { isPromotion: true }) };
 }
 
 /** `loaded` covers the items that have tags or were stored by a load. */

@@ -15,6 +15,7 @@ export type ReplicaRequirementsOptions = {
   readonly store: Pick<ShardStore, "resolve">;
   readonly settings: Settings;
   readonly regionOf: (member: Member) => string | undefined;
+  readonly isDurable: (namespace: string) => boolean;
 };
 
 export class ReplicaRequirements {
@@ -34,12 +35,23 @@ export class ReplicaRequirements {
   survivesRegion(): boolean {
     const { home, survive, leftOut } = this.#settings;
     if (home === "" || survive !== "region") return true;
-    // Degraded mode: no node in the excluded region could take over, and invalidations must
-    // proceed.
+    // Degraded mode: no node in the excluded region could take over.
     if (leftOut !== "") return true;
     const { replica, regionOf } = this.#options;
     // ⚑ two-regions-in-every-set
     return replica.inSyncSets().every((set) => new Set(set.map(regionOf)).size > 1);
+  }
+
+  /**
+   * Whether an in-sync write needs two regions. A removal does not: rejecting it would leave the old
+   * value readable, and a replica that misses it is out of sync, so its items are never promoted as
+   * current. Only a durable namespace continues from such a replica.
+   */
+  needsRegions(request: MutationRequest, evaluation: Evaluation): boolean {
+    // ⚑ removal-needs-one-region
+    if (!onlyRemoves(request, evaluation)) return true;
+    // ⚑ durable-removal-needs-two-regions
+    return this.#options.isDurable(request.namespace);
   }
 
   /** The number of in-sync replicas that an in-sync write needs. */
@@ -51,9 +63,9 @@ export class ReplicaRequirements {
   }
 
   /** Why a write that needs this many replicas, and perhaps two regions, cannot be applied now. */
-  blocker(minInSync: number, insync: boolean): CacheError | undefined {
+  blocker(minInSync: number, needsRegions: boolean): CacheError | undefined {
     // ⚑ two-regions-before
-    if (insync && !this.survivesRegion()) {
+    if (needsRegions && !this.survivesRegion()) {
       const message =
         "survive=region needs in-sync replicas in two regions, but all are in one; writes " +
         "resume after region_patience";
@@ -67,6 +79,17 @@ export class ReplicaRequirements {
     }
     return undefined;
   }
+}
+
+/** A write-behind delete is not included, since it is the only record of a change to the origin. */
+function onlyRemoves({ kind }: MutationRequest, evaluation: Evaluation): boolean {
+  if (kind !== "step") return kind === "delete" || kind === "invalidate";
+  // The result of an earlier attempt does not show what that has changed.
+  if (evaluation.kind !== "apply")
+    return evaluation.kind === "answer" && evaluation.status !== "REPEATED";
+  const record = evaluation.records.at(-1);
+  if (record?.kind !== "group" && record?.kind !== "paged-group") return false;
+  return record.changes.length > 0 && record.changes.every((change) => change.kind === "delete");
 }
 
 /** The highest sequence that a step's result depends on. */

@@ -117,7 +117,13 @@ export class ShardDriver {
     // Never spread this first: V8 would give each shard's options their own hidden class.
     const shared = { store, replica, mayServe, append };
     this.uses = new KeyUses(hotKeys, store);
-    this.#requirements = new ReplicaRequirements({ store, replica, settings, regionOf });
+    this.#requirements = new ReplicaRequirements({
+      store,
+      replica,
+      settings,
+      regionOf,
+      isDurable: (name) => options.state().namespaces.get(name)?.config.durable === true,
+    });
     this.#responses = new ShardResponses({
       requirements: this.#requirements,
       hasLease: () => this.hasLease(),

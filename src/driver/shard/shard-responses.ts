@@ -121,7 +121,7 @@ export class ShardResponses {
         continue;
       }
       // ⚑ two-regions-at-ack
-      if (requirement?.insync && !requirements.survivesRegion()) {
+      if (requirement?.needsRegions && !requirements.survivesRegion()) {
         waiter.fail(indeterminate("all in-sync replicas are in one region"), ticket);
       } else waiter.release(requiredSequence, ticket);
     }

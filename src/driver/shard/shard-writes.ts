@@ -27,6 +27,7 @@ import type {
 } from "../../model/shard-store.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { NodeWarnings } from "../node-warnings.js";
+import type { AckRequirement } from "./held-replies.js";
 import type { KeyHolds } from "./key-holds.js";
 import type { WriteCause } from "./link-records.js";
 import type { LongSteps } from "./long-steps.js";
@@ -82,7 +83,11 @@ type ShardWritesDeps = {
 };
 
 /** A request that can wait. `insync` means its caller waits for the backups anyway. */
-type Source = WriteCause & { readonly call: ShardCall; readonly insync: boolean };
+type Source = WriteCause & {
+  readonly call: ShardCall;
+  readonly insync: boolean;
+  readonly needsRegions: boolean;
+};
 
 type Rejected = Extract<Evaluation, { kind: "refuse" }>;
 type Accepted = Exclude<Evaluation, Rejected>;
@@ -181,7 +186,10 @@ export class ShardWrites {
     // A long operation has left the background thread by now. The owner may need that thread.
     // ⚑ held-key-blocks-writes
     if (holds.blocks(driver, change, source)) return undefined;
-    const blocker = source !== undefined || minInSync > 0 ? this.#blocker(minInSync) : undefined;
+    const blocker =
+      source !== undefined || minInSync > 0
+        ? this.#blocker(minInSync, source?.needsRegions)
+        : undefined;
     if (blocker !== undefined) return blocker;
     if (throttles.has(driver)) {
       if (!source || throttles.delays(driver, source.request, source.call, source.insync))
@@ -198,10 +206,10 @@ export class ShardWrites {
     return change.sequence;
   }
 
-  #blocker(minInSync: number): CacheError | undefined {
+  #blocker(minInSync: number, needsRegions = minInSync > 0): CacheError | undefined {
     const { requirements, responses } = this.#deps;
     return (
-      requirements.blocker(minInSync, minInSync > 0) ?? (responses.full ? overloaded() : undefined)
+      requirements.blocker(minInSync, needsRegions) ?? (responses.full ? overloaded() : undefined)
     );
   }
 
@@ -212,10 +220,12 @@ export class ShardWrites {
     const mutation = !isRead(request) && !isEmptyStep(evaluation);
     const isStrict = insync && mutation && evaluation.acceptsFewReplicas !== true;
     const minInSync = isStrict ? requirements.replicasFor(request) : 0;
+    const needsRegions = isStrict && requirements.needsRegions(request, evaluation);
+    const requirement = { needsRegions, minInSync };
     const sequence =
       evaluation.kind === "apply"
-        ? this.#apply(request, evaluation, call, minInSync)
-        : (this.#blocker(minInSync) ?? evaluation.dependsOn);
+        ? this.#apply(request, evaluation, call, requirement)
+        : (this.#blocker(minInSync, needsRegions) ?? evaluation.dependsOn);
     if (sequence === undefined) return true;
     if (typeof sequence !== "number") {
       // Never tell a retry that the write did not happen: the first attempt may have succeeded.
@@ -236,12 +246,7 @@ export class ShardWrites {
     }
     // The changes that it reveals may have been sent long ago.
     if (evaluation.kind === "answer" || requiredSequence !== sequence) replica.requestAcks();
-    responses.write(
-      call,
-      reply,
-      requiredSequence,
-      mutation ? { insync: isStrict, minInSync } : undefined,
-    );
+    responses.write(call, reply, requiredSequence, mutation ? requirement : undefined);
     return true;
   }
 
@@ -249,12 +254,12 @@ export class ShardWrites {
     request: MutationRequest,
     evaluation: Extract<Evaluation, { kind: "apply" }>,
     call: ShardCall,
-    minInSync: number,
+    { minInSync, needsRegions }: AckRequirement,
   ): Sequence | CacheError | undefined {
     const { step, elsewhere, records } = evaluation;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     // ⚑ link-sends-absent
-    const source = { request, call, insync, recreated: step?.recreated };
+    const source = { request, call, insync, needsRegions, recreated: step?.recreated };
     const sequence = this.commit(records, elsewhere, minInSync, call.now, source);
     if (typeof sequence !== "number" || request.kind !== "step") return sequence;
     if (request.identity && step && hasLargeResult(evaluation)) {

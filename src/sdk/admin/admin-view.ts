@@ -191,6 +191,8 @@ export type LossView = {
   readonly isEmptied: boolean;
   /** Present if no failover happened, but an outage made items of these namespaces stale. */
   readonly staleNamespaces?: readonly string[];
+  /** Set if the promotion of a read replica, not an outage, affected `staleNamespaces`. */
+  readonly promotion?: true;
   /**
    * The outcome for durable namespaces, if it differs. `closed`: a later entry has the outcome.
    * `lossy`: recent writes may be missing, and deleted items may be back.
@@ -374,6 +376,7 @@ export function lossViewOf(loss: cache.v1.Loss.$Properties): LossView {
     isEmptied: !loss.clean && !loss.keptThrough && !loss.staleNamespaces?.length,
     ...(loss.unconfirmed ? { unconfirmed: true as const } : {}),
     ...(loss.durable ? { durable: loss.durable as NonNullable<LossView["durable"]> } : {}),
+    ...(loss.promotion ? { promotion: true } : {}),
     ...(loss.staleNamespaces?.length ? { staleNamespaces: loss.staleNamespaces } : {}),
     time: loss.time ?? null,
   };

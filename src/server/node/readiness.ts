@@ -3,6 +3,7 @@
 import type { NodeDriver } from "../../driver/node.js";
 import { type HealthInput, healthOf } from "../../model/cluster-health.js";
 import { healthFacts } from "../../service/admin/health-facts.js";
+import { readReplicaBuilds } from "../../service/admin/read-replica-builds.js";
 import type { StartUp } from "./start-up.js";
 
 /** Why clients should not use this node now; undefined if they may. */
@@ -31,9 +32,9 @@ export function servesStale(node: NodeDriver): boolean {
  */
 export function unhealthyReason(node: NodeDriver, hasTimedOut: boolean): string | undefined {
   const facts = localHealthFacts(node);
-  if (hasTimedOut && facts.silent.length > 0) return undefined;
+  if (hasTimedOut && facts.silent.length > 0) return readReplicaBuilds(node);
   const { isHealthy, problems } = healthOf(facts);
-  return isHealthy ? undefined : problems.join("; ");
+  return isHealthy ? readReplicaBuilds(node) : problems.join("; ");
 }
 
 /** The cluster's health from local state alone. */

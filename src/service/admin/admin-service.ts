@@ -29,6 +29,7 @@ import { ControlReader, flagIfUnconfirmed, type StateAge } from "./control-reade
 import { DelayMeter } from "./delay-meter.js";
 import { type NodeReport, nodeReportFormat } from "./node-report.js";
 import { queryNodes } from "./query-nodes.js";
+import { readReplicaBuilds } from "./read-replica-builds.js";
 import { Waiters } from "./waiters.js";
 
 /** The result of a change: committed, or failed with an error. */
@@ -142,7 +143,10 @@ export class AdminService {
       bytesUsed,
       delays: this.delays.report(),
       links: this.#links?.(),
-      warnings: this.#node.warnings.list().map(({ text }) => text),
+      warnings: this.#node.warnings
+        .list()
+        .map(({ text }) => text)
+        .concat(readReplicaBuilds(this.#node) ?? []),
       serving: this.#node.servingShards(),
       coldStarts: Array.from(this.#node.coldStartDeadlines, ([shard, at]) => ({
         shard,

@@ -131,6 +131,10 @@ function* exportWarnings(
   if (summary === undefined && restores.length > 0) {
     yield "an export from 0.5.0 counts as old, and does not mark loaded or unflushed items";
   }
+  if (restores.length > 0) {
+    yield "keys deleted since the export will return; " +
+      "keep applications stopped until the import ends";
+  }
   for (const { report } of restores) {
     const name = namespaces.get(report.database)?.name;
     if (name !== report.namespace) yield `restoring the keys of ${name} into ${report.namespace}`;

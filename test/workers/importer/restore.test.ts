@@ -84,7 +84,8 @@ it.each([
     expect(await present()).toEqual(expected);
     expect(reports).toMatchObject([{ omitted: { stale: all.length - expected.length } }]);
     const isWarned = expected.length > 0 && expected !== all;
-    expect(warnings).toEqual(isWarned ? [expect.stringMatching(/items are \w+ old/)] : []);
+    const others = warnings.filter((warning) => !warning.includes("deleted since the export"));
+    expect(others).toEqual(isWarned ? [expect.stringMatching(/items are \w+ old/)] : []);
     await restoreAfter(hour, { includeStale: true });
     expect(await present()).toEqual(all);
   }

@@ -179,6 +179,7 @@ function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {
     from: loss.from ?? null,
     staleNamespaces: [...(loss.staleIn ?? [])],
     durable: loss.durable ?? "",
+    promotion: loss.isPromotion === true,
     unconfirmed: loss.isUnconfirmed === true,
   };
 }

@@ -368,6 +368,7 @@ const command = union({
       epoch: counter<Epoch>(),
       namespaces: list(text()),
       items: counter(),
+      isPromotion: omittable(since(7, optional(flag), undefined), undefined),
     }),
   ),
   /** Reports the data that a node's journal holds for closed shards. */

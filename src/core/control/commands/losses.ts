@@ -13,10 +13,18 @@ function isTakeover({ staleIn, durable }: LossRecord): boolean {
 }
 
 export function applyReportStale(draft: Draft, command: ReportStale): CommandResult {
-  const { shard, epoch, namespaces: staleIn, items: lostCount } = command;
+  const { shard, epoch, namespaces: staleIn, items: lostCount, isPromotion } = command;
   const where = { shard, fromEpoch: epoch, toEpoch: epoch, from: undefined };
-  draft.addLoss({ ...where, clean: false, keptThrough: 0, lostCount, staleIn });
-  const reason = `${lostCount} items of ${staleIn.join(", ")} are stale after an outage`;
+  draft.addLoss({
+    ...where,
+    clean: false,
+    keptThrough: 0,
+    lostCount,
+    staleIn,
+    ...(isPromotion && { isPromotion }),
+  });
+  const cause = isPromotion ? "the promotion of a read replica" : "an outage";
+  const reason = `${lostCount} items of ${staleIn.join(", ")} are stale after ${cause}`;
   draft.record({ kind: "loss", shards: [shard], reason });
   return done(draft);
 }

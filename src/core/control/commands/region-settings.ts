@@ -1,6 +1,7 @@
 // Validates and applies changes to the multi-region settings (PROTOCOL §13).
 
 import type { Duration } from "../../../base/time.js";
+import { introducedIn } from "../../../model/feature-versions.js";
 import { defaultSettings, type Settings } from "../../../model/settings.js";
 import { withLeaseGoal } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
@@ -72,8 +73,7 @@ export function regionChange(
     nextRegion: change.nextRegion ?? before.nextRegion,
     // Changing the home region cancels the request to continue without the old one.
     givenUp: change.givenUp ?? (change.home === undefined ? before.givenUp : ""),
-    // Changing `home` or `survive` ends degraded mode.
-    leftOut: change.home === undefined && change.survive === undefined ? before.leftOut : "",
+    leftOut: excludedAfter(draft, change),
   };
   const named = [change.home, change.nextRegion].filter((region) => region);
   const refusal = named.map((region = "") => unknownRegionRefusal(draft, region)).find(Boolean);
@@ -90,6 +90,16 @@ export function regionChange(
     change.givenUp === undefined ? [] : [`region ${change.givenUp || "none"} is given up`],
   ];
   return { settings, changes: changes.flat() };
+}
+
+/** The regions that in-sync writes do not wait for after a change of settings. */
+function excludedAfter({ settings, clusterVersion }: Draft, change: RegionChange): string {
+  const { home = settings.home, survive = settings.survive, givenUp = "" } = change;
+  const isDeclaredLost = givenUp !== "" && home !== "" && survive === "region";
+  // ⚑ lost-region-is-not-awaited
+  if (isDeclaredLost && clusterVersion >= introducedIn.lostRegions) return givenUp;
+  // Changing `home` or `survive` ends degraded mode.
+  return change.home === undefined && change.survive === undefined ? settings.leftOut : "";
 }
 
 /**

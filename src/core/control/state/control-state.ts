@@ -132,6 +132,8 @@ const loss = struct({
   durable: omittable(since(4, optional(enumOf(durableOutcomes)), undefined), undefined),
   /** Set if an exact journal could not be checked against those of all other in-sync replicas. */
   isUnconfirmed: omittable(since(5, optional(flag), undefined), undefined),
+  /** Set if the promotion of a read replica, not an outage, made the items of `staleIn` stale. */
+  isPromotion: omittable(since(7, optional(flag), undefined), undefined),
 });
 export type LossRecord = ValueOf<typeof loss>;
 

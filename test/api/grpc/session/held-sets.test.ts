@@ -21,7 +21,7 @@ function setUp() {
     { since = 0, deadline = 100 } = {},
   ): void => {
     const ticket = sets.add(tag, row, meter, instant(since));
-    const requirement = { insync: true, minInSync: 1 };
+    const requirement = { needsRegions: true, minInSync: 1 };
     replies.push({
       requiredSequence,
       deadline: instant(deadline),

@@ -1,12 +1,11 @@
 // With `survive=region`, in-sync writes need replicas in two regions. This suspends that
 // requirement once the second region has been out of sync for `region_patience` (PROTOCOL §13),
-// since it would otherwise block even deletes and invalidations, and restores it once that region
-// has caught up.
+// and restores it once every shard is in sync in two regions again.
 
 import { after, type Instant } from "../../../../base/time.js";
 import { introducedIn } from "../../../../model/feature-versions.js";
 import type { ShardId } from "../../../../model/ids.js";
-import type { Shard } from "../../../../model/shard-map.js";
+import type { Member, Shard } from "../../../../model/shard-map.js";
 import { holdsItems } from "../../state/registry.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
@@ -18,8 +17,8 @@ export class ExcludedRegions {
   /** When each shard's in-sync replicas became confined to one region. */
   readonly #singleRegionSince = new Map<ShardId, Instant>();
 
-  plan({ state, time }: LeaderView, proposals: ProposalTracker): void {
-    const { home, survive, copies, leftOut, regionPatienceMs } = state.settings;
+  plan({ state, time, roster }: LeaderView, proposals: ProposalTracker): void {
+    const { home, survive, copies, leftOut, givenUp, regionPatienceMs } = state.settings;
     if (
       state.clusterVersion < introducedIn.regionSurvival ||
       home === "" ||
@@ -27,8 +26,13 @@ export class ExcludedRegions {
       copies < 2
     )
       return;
-    const regionsOf = ({ inSync }: Shard): ReadonlySet<string> =>
-      new Set(inSync.flatMap(({ node }) => state.nodes.get(node)?.region ?? []));
+    const regionOf = (member: Member): string[] => {
+      const region = state.nodes.get(member.node)?.region;
+      // A region may be declared lost before its replicas have left the in-sync sets.
+      const isLost = givenUp !== "" && region === givenUp && !roster.isLive(member);
+      return region === undefined || isLost ? [] : [region];
+    };
+    const regionsOf = ({ inSync }: Shard): ReadonlySet<string> => new Set(inSync.flatMap(regionOf));
     const singleRegion = state.shards.filter(
       (shard) => shard.epoch > 0 && regionsOf(shard).size < 2,
     );
