@@ -3,11 +3,13 @@
 
 import { Random } from "../../src/base/random.js";
 import { after } from "../../src/base/time.js";
+import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import { limits } from "../../src/model/limits.js";
-import { counterThresholds } from "../../src/model/sequence.js";
+import { counterOf, counterThresholds } from "../../src/model/sequence.js";
 import { demand } from "../invariants/violation.js";
 import type { ClusterAge } from "../world/sim/old-cluster.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
+import type { SimNode } from "../world/sim/sim-node.js";
 import { identityOf, setRequest } from "./directed/parts.js";
 
 const yearMs = 365 * 24 * 3_600_000;
@@ -25,7 +27,7 @@ export function drawAge(seed: number, isReleased = false): ClusterAge {
     lastIndex: justBelow(random.pick([2 ** 31, 2 ** 32])),
     lastTerm: random.pick([2 ** 31, 2 ** 32]) - 2,
     pastEpochs: random.pick([2 ** 14, 2 ** 16]) - 3,
-    removedNodes: random.chance(0.15) && !isReleased ? limits.nodesMax : 40,
+    removedNodes: seed % 5 === 0 && !isReleased ? limits.nodesMax : 40,
     counters: Array.from({ length: 8 }, () => justBelow(random.pick(limitsAhead))),
     dedupeBytesMax: 32 * 1024,
   };
@@ -53,21 +55,27 @@ export class UnackedLoad {
     this.#isStopped = true;
   }
 
-  /** Checks the budget in the healed cluster. Backups have the tables of their primaries (I21). */
+  /** Checks the primaries of the healed cluster. Backups have the same tables (I21). */
   check(): void {
-    const cluster = this.#cluster;
-    const bytesMax = cluster.knobs.age?.dedupeBytesMax ?? limits.dedupeBytesMax;
-    // The budget is enforced at ticks, so a node that has just gained a primary may exceed it.
-    for (const node of cluster.nodes.values()) {
+    const { nodes, knobs } = this.#cluster;
+    const bytesMax = knobs.age?.dedupeBytesMax ?? limits.dedupeBytesMax;
+    for (const node of nodes.values()) {
       const bytes = (): number =>
-        [...(node.running?.driver.copies() ?? [])]
-          .filter(({ replica }) => replica.role() === "primary")
-          .reduce((sum, { store }) => sum + store.outcomes.bytes, 0);
-      for (let waits = 0; bytes() > bytesMax && waits < 20; waits++) cluster.runFor(100);
-      demand(bytes() <= bytesMax, "tables", () => {
-        return `${node.id} stores ${bytes()} bytes of outcomes; its budget is ${bytesMax}`;
-      });
+        primariesOf(node).reduce((sum, { store }) => sum + store.outcomes.bytes, 0);
+      const fits = this.#holdsWithin(2000, () => bytes() <= bytesMax);
+      demand(fits, "tables", () => `${node.id} has ${bytes()} bytes of outcomes, over ${bytesMax}`);
+      const isRenewed = this.#holdsWithin(15_000, () =>
+        primariesOf(node).every(
+          ({ replica }) => counterOf(replica.last()) < counterThresholds.renew,
+        ),
+      );
+      demand(isRenewed, "I22", () => `${node.id} stays in an epoch of more than 2³¹ records`);
     }
+  }
+
+  #holdsWithin(ms: number, holds: () => boolean): boolean {
+    for (let waited = 0; waited < ms && !holds(); waited += 100) this.#cluster.runFor(100);
+    return holds();
   }
 
   #send(numbers: readonly number[]): void {
@@ -80,4 +88,10 @@ export class UnackedLoad {
       }
     });
   }
+}
+
+function primariesOf({ running }: SimNode): ShardDriver[] {
+  return [...(running?.driver.copies() ?? [])].filter(
+    ({ replica }) => replica.role() === "primary",
+  );
 }

@@ -15,8 +15,11 @@ export type OutcomeCut = {
 export type StoredOutcomes = {
   /** The estimated heap memory that cuts can free. */
   readonly bytes: number;
-  /** The cuts that discard the outcomes which were logged up to a sequence. */
-  cutsThrough(sequence: Sequence): OutcomeCut[];
+  /**
+   * The cuts that discard the outcomes which were logged up to a sequence.
+   * @param sparedBytes omits a client that uses no more than this, and has no later outcome
+   */
+  cutsThrough(sequence: Sequence, sparedBytes?: number): OutcomeCut[];
   /** The cuts that discard the older half of each client's outcomes. */
   halvingCuts(): OutcomeCut[];
 };

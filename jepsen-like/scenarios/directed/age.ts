@@ -125,12 +125,12 @@ export const ageScenarios: readonly Directed[] = [
     knobs: { ...slowPair, age: ageWith([]) },
     script(stage) {
       // The budget holds 256 outcomes.
-      writeAll(stage, "earlier", 1, 100);
+      for (let client = 0; client < 25; client++) writeAll(stage, `earlier-${client}`, 1, 5);
       stage.runFor(limits.retryWindowMs + 20_000);
       writeAll(stage, "modest", 1, 5);
       writeAll(stage, "flood", 1, 200);
       stage.runFor(1000);
-      expectWrite(stage, "earlier", 100, "REQUEST_EXPIRED");
+      expectWrite(stage, "earlier-0", 5, "REQUEST_EXPIRED");
       expectWrite(stage, "flood", 1, "STORED");
       writeAll(stage, "flood", 201, 300);
       stage.runFor(1000);

@@ -52,9 +52,6 @@ type Session = {
   newer: Session | undefined;
 };
 
-/** An idle session up to this size is left to expire as a whole, since a cut would prolong it. */
-const smallSessionBytes = 1024;
-
 const newRequest: DedupeLookup = { kind: "new" };
 const expired: DedupeLookup = { kind: "expired" };
 
@@ -119,15 +116,16 @@ export class DedupeTable implements StoredOutcomes {
     return this.#bytes;
   }
 
-  cutsThrough(sequence: Sequence): OutcomeCut[] {
+  cutsThrough(sequence: Sequence, sparedBytes = 0): OutcomeCut[] {
     return this.#cuts((rows) => {
       const count = rows.countThrough(sequence);
-      return count === rows.size && rows.bytes <= smallSessionBytes ? 0 : count;
+      return count === rows.size && rows.bytes <= sparedBytes ? 0 : count;
     });
   }
 
   halvingCuts(): OutcomeCut[] {
-    return this.#cuts((rows) => Math.ceil(rows.size / 2));
+    // Round up even for two rows, since the first may be that of an earlier cut.
+    return this.#cuts((rows) => Math.floor(rows.size / 2) + 1);
   }
 
   /** @param countOf how many of a session's oldest rows to discard */

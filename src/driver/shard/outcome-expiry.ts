@@ -19,6 +19,8 @@ const markIntervalMs = 15_000;
 const cutsPerPassMax = 2048;
 /** A pass frees more than the excess, so that a full node does not search its tables each time. */
 const targetRatio = 0.75;
+/** An idle session up to this size is left to expire as a whole, since a cut would prolong it. */
+const smallSessionBytes = 1024;
 
 /** A replica's last sequence at some time. Outcomes carry a sequence, but no time. */
 type Mark = { readonly at: Instant; readonly last: Sequence };
@@ -71,7 +73,7 @@ export class OutcomeExpiry {
     const [oldest] = marks;
     if (oldest === undefined || now - oldest.at < limits.clientSessionMs) return;
     if (this.#cutsLeft === 0 || !driver.mayServe()) return;
-    for (const cut of driver.store.outcomes.cutsThrough(oldest.last)) {
+    for (const cut of driver.store.outcomes.cutsThrough(oldest.last, smallSessionBytes)) {
       if (this.#cutsLeft === 0) return;
       this.#log(driver, cut, now);
     }
