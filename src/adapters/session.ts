@@ -159,7 +159,14 @@ class Sessions {
   }
 
   async destroy(id: string): Promise<void> {
-    const items = await this.#source.itemsWithoutRules();
+    let items: Items;
+    try {
+      // Waiting like the other methods keeps the calls in order.
+      items = await this.#source.items();
+    } catch {
+      // A lazy client queues the delete.
+      items = await this.#source.itemsWithoutRules();
+    }
     const key = `${this.#prefix}${id}`;
     // This succeeds only once the client is connected, and so knows the rules.
     await items.delete(key);

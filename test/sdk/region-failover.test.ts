@@ -42,7 +42,7 @@ async function start(homeId = "eu") {
   const [home, fallback] = [regionOf(homeId), regionOf("us")];
   const states: boolean[] = [];
   const clusters = [home, fallback].map((router) => ({
-    parts: { router, fallback: { recordSuccess: () => undefined } },
+    parts: { router, fallback: { recordRecovery: () => undefined } },
     health: { respondedAt: 0 },
   }));
   const failover = new RegionFailover(clusters as unknown as ClusterAccess[], {

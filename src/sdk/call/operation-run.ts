@@ -90,7 +90,7 @@ export class OperationRun<Result> implements AttemptOwner, GatedRun {
     this.onSuccess = onSuccess;
     if (parts.reachability.isDown) this.ensureRetries().awaitRecovery();
     else {
-      const at = onSuccess === undefined ? this.startedAt : parts.now();
+      const at = parts.now();
       parts.streams.submit(this.attempt(nextRoute(parts, this.operation, noHistory, at), at, 1));
     }
   }

@@ -175,7 +175,7 @@ export class FetchCalls {
     let originError: CacheError | undefined;
     try {
       for (let attempt = 1; ; attempt++) {
-        let index = witnesses.next ?? this.#preferred;
+        let index = witnesses.next(this.#preferred);
         while (running.has(index)) index = (index + 1) % targets.length;
         witnesses.recordAttempt(index);
         const sent = this.#attempt(index, method, body, deadline - Date.now(), signal ?? undefined);

@@ -125,10 +125,11 @@ export class Witnesses {
     this.#trusted = trusted;
   }
 
-  /** The endpoint for the next attempt; undefined if any will do. */
-  get next(): number | undefined {
-    if (this.#attempts === 0) return this.#trusted;
-    return this.#reportedBy === undefined ? undefined : ([...this.#untried][0] ?? this.#reportedBy);
+  /** The endpoint for the next attempt. Concurrent calls move `preferred`, possibly past one. */
+  next(preferred: number): number {
+    if (this.#attempts === 0) return this.#trusted ?? preferred;
+    if (this.#untried.has(preferred)) return preferred;
+    return [...this.#untried][0] ?? this.#reportedBy ?? preferred;
   }
 
   /** The reporting endpoint, once all others have been asked. */

@@ -38,11 +38,11 @@ export class HeldCalls {
     else call.fail(obstacle.error());
   }
 
-  /** Checks all calls again, once for all changes of this turn. */
+  /** Checks all calls again, before new ones can overtake them. */
   wake(): void {
     if (this.#isWaking || this.#timers.size === 0) return;
     this.#isWaking = true;
-    setImmediate(() => {
+    queueMicrotask(() => {
       this.#isWaking = false;
       for (const call of [...this.#timers.keys()]) this.admit(call);
     });

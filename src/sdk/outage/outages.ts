@@ -275,7 +275,7 @@ export class Outages implements CallGate {
       slots.length === 0 || includes(slots, this.#deps.router.storedSlot(namespace, key));
     const key = keys.find(isAffected);
     if (key !== undefined) this.#shards.add({ namespace, key: copyKey(key) });
-    this.#update();
+    this.#publish();
   }
 
   #mayQueue({ code, retryable }: CacheError, options: CallOptions): boolean {
@@ -286,6 +286,7 @@ export class Outages implements CallGate {
 
   #queue(terms: Terms, names: readonly string[], error: CacheError): CacheError {
     this.replayer.add(terms, names);
+    this.#publish();
     return asQueued(error);
   }
 
@@ -294,7 +295,13 @@ export class Outages implements CallGate {
     this.refresh();
   }
 
+  /** Call this after a change that may release held calls. */
   #update(): void {
+    this.#held.wake();
+    this.#publish();
+  }
+
+  #publish(): void {
     const { inFlight, onStatus } = this.#deps;
     const hasBacklog = !this.replayer.queue.isEmpty;
     // `close` waits for the backlog as it does for a write.
@@ -302,7 +309,6 @@ export class Outages implements CallGate {
     if (!hasBacklog && this.#hasBacklog) inFlight.onEnd();
     this.#hasBacklog = hasBacklog;
     this.isQuiet = this.#connecting === undefined && this.#shards.isEmpty && !hasBacklog;
-    this.#held.wake();
     const [status, previous] = [this.status, this.#status];
     this.#status = status;
     if (status !== previous) onStatus({ status, previous, error: this.#connecting?.error });

@@ -34,7 +34,7 @@ export type ReplayerDeps = {
   ) => Promise<Receipt>;
   /** Whether a request for these slots is known to fail. */
   readonly isFutile: (slots: readonly Range[]) => boolean;
-  /** Called after entries were added or removed. */
+  /** Called after entries may have been removed. */
   readonly onChange: () => void;
   readonly onDropped: (event: Dropped) => void;
 };
@@ -67,7 +67,6 @@ export class Replayer {
       names.map((name) => ({ name, queuedAt })),
     );
     this.#schedule();
-    this.#deps.onChange();
   }
 
   /**

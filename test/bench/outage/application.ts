@@ -24,9 +24,10 @@ export type Addresses = { readonly grpc: readonly string[]; readonly http: reado
 export class Application implements AsyncDisposable {
   oldReads = 0;
   failedInvalidations = 0;
-  /** When the cluster served again. */
+  /** Whether the cluster has served a row again, and when it had served all. */
+  isServing = false;
   recoveredAt = Number.POSITIVE_INFINITY;
-  /** When each route had its first hit after that. */
+  /** When each route had its first hit from the serving cluster. */
   readonly firstHits = new Map<Route, number>();
   /** A row's value is its version. */
   readonly #database = new Map<string, number>();
@@ -105,8 +106,7 @@ export class Application implements AsyncDisposable {
     const query = () => delay(queryMs, this.#database.get(key) ?? 0);
     const onStatus = (status: string): void => {
       const isFirst = status === "HIT" && !this.firstHits.has(route);
-      if (isFirst && performance.now() >= this.recoveredAt)
-        this.firstHits.set(route, performance.now());
+      if (isFirst && this.isServing) this.firstHits.set(route, performance.now());
     };
     const options = { ttl: "1h", tags: [key], onStatus };
     const version = await (this.#rows[route]?.getOrLoad(key, query, options) ?? query());

@@ -80,14 +80,21 @@ async function withTraffic({ url }: Application, work: () => Promise<unknown>): 
   return Promise.all(pages);
 }
 
-/** Resolves when every row's primary has responded. Uses neither of the measured clients. */
-async function untilServing({ http }: Addresses): Promise<void> {
+/** Resolves when the rows' primaries have responded. Uses neither of the measured clients. */
+async function untilServing({ http }: Addresses, keys: readonly string[]): Promise<void> {
   const signal = AbortSignal.timeout(waitMsMax);
   const isServed = (key: string): Promise<boolean> =>
     fetch(`${http.at(-1)}/exists/${key}`, { headers: { authorization: "Bearer none" } })
       .then(async (response) => (await response.text()).includes('"result"'))
       .catch(() => false);
-  for (const key of rowKeys) while (!(await isServed(key))) await delay(20, undefined, { signal });
+  await Promise.all(
+    keys.map(async (key) => {
+      while (!(await isServed(key))) {
+        signal.throwIfAborted();
+        await delay(50);
+      }
+    }),
+  );
 }
 
 async function measure(outage: Outage, { basePort }: BenchOptions): Promise<Result> {
@@ -104,20 +111,24 @@ async function measure(outage: Outage, { basePort }: BenchOptions): Promise<Resu
     ? await Application.start(addresses)
     : undefined;
   const application = restarted ?? first;
+  let servingAt = 0;
   const pages = await withTraffic(application, async () => {
     for (let count = 0; performance.now() < beganAt + outageMs; count++) {
       void application.update(count);
       await delay(updateIntervalMs);
     }
     for (const node of affected) outage.end(node);
-    await untilServing(addresses);
+    await untilServing(addresses, rowKeys.slice(0, 1));
+    servingAt = performance.now();
+    application.isServing = true;
+    await untilServing(addresses, rowKeys);
     application.recoveredAt = performance.now();
     await delay(deliveryMs + checkMs);
   });
   const during = pages.filter(
     ({ startedAt }) => startedAt >= beganAt + detectionMs && startedAt < beganAt + outageMs,
   );
-  const { firstHits, recoveredAt, oldReads, failedInvalidations } = application;
+  const { firstHits, oldReads, failedInvalidations } = application;
   // A route without a hit counts with the whole time for which it was observed.
   const lastHitAt = Math.max(...cachedRoutes.map((one) => firstHits.get(one) ?? performance.now()));
   const addedMs =
@@ -126,7 +137,7 @@ async function measure(outage: Outage, { basePort }: BenchOptions): Promise<Resu
     failedPages: pages.filter(({ isOk }) => !isOk).length,
     addedP99Ms: Math.max(0, Math.round(addedMs * 10) / 10),
     oldReads,
-    recoverySeconds: Math.round((lastHitAt - recoveredAt) / 10) / 100,
+    recoverySeconds: Math.round((lastHitAt - servingAt) / 10) / 100,
     pages: pages.length,
     failedInvalidations,
   };

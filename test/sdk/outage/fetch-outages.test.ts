@@ -63,6 +63,14 @@ it.each<State[]>([
   expect((await page())[0]).toBe("cached");
 });
 
+it("keeps confirming the outage while one client has many calls", async () => {
+  states = ["killed", "killed", "reporting"];
+  const shared = items();
+  const read = () => shared.getOrLoad("k", () => "loaded");
+  await timed(read());
+  for (let count = 0; count < 150; count++) expect(await timed(read())).toEqual(["loaded", 0]);
+});
+
 it("believes no isolated node, and keeps using healthy shards", async () => {
   states = ["reporting", "reporting", "up"];
   expect((await page())[0]).toBe("cached");

@@ -140,7 +140,7 @@ let fixture: Fixture;
 let items: NamespaceClient<string>;
 
 beforeEach(() => {
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance"] });
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   vi.spyOn(process, "emitWarning").mockReturnValue();
   fixture = new Fixture();
   ({ items } = fixture);
