@@ -49,6 +49,7 @@ const waits: Readonly<Record<InvalidateWait, cache.v1.InvalidateRequest.Wait>> =
   all: Wait.ALL,
 };
 
+/** @inline */
 type InvalidateWait = "primary" | "in-sync" | "region" | "all";
 
 /** Options of invalidations. */

@@ -433,12 +433,21 @@ export class NamespaceClient<Value> {
    * @throws {CacheError} DEADLINE_EXCEEDED if the lock is not acquired within `wait`
    * @throws {CacheError} CONFLICT if the lock was lost while `work` ran
    */
-  async lock<Result>(
+  lock<Result>(
+    key: Key,
+    work: (held: Held) => Promise<Result> | Result,
+    options?: LockOptions,
+  ): Promise<Result>;
+  /** The same, with the options before the work. */
+  lock<Result>(
     key: Key,
     options: LockOptions,
     work: (held: Held) => Promise<Result> | Result,
-  ): Promise<Result> {
-    return new LockCall(this.#sender(key), key, lockSettings(options)).run(work);
+  ): Promise<Result>;
+  async lock(key: Key, second: unknown, third: unknown = {}): Promise<unknown> {
+    const [work, options] = typeof second === "function" ? [second, third] : [third, second];
+    const call = new LockCall(this.#sender(), key, lockSettings(options as LockOptions));
+    return call.run(work as (held: Held) => unknown);
   }
 
   /**

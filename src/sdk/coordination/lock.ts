@@ -106,7 +106,7 @@ export class LockCall {
    */
   async run<Result>(work: (held: Held) => Promise<Result> | Result): Promise<Result> {
     if (typeof work !== "function") {
-      throw new CacheError("INVALID_ARGUMENT", "work must be a function: lock(key, options, work)");
+      throw new CacheError("INVALID_ARGUMENT", "work must be a function: lock(key, work, options)");
     }
     const fence = await this.#acquire();
     const lost = new AbortController();

@@ -37,11 +37,11 @@ it("releases the lock on failure, and leaves the queue when the caller aborts", 
   await expect(broken).rejects.toThrow("broken");
   const holder = new AbortController();
   const held = locks.lock("a", { signal: holder.signal }, untilAborted);
-  const once = locks.lock("a", { wait: 0 }, () => "never");
+  const once = locks.lock("a", () => "never", { wait: 0 });
   await expect(once).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
   const aborted = locks.lock("a", { signal: AbortSignal.timeout(30) }, () => "never");
   await expect(aborted).rejects.toMatchObject({ name: "TimeoutError" });
-  const next = locks.lock("a", {}, () => "next");
+  const next = locks.lock("a", () => "next");
   holder.abort();
   await held;
   expect(await next).toBe("next");
