@@ -92,7 +92,17 @@ export class PurgeWorker implements AsyncDisposable {
         fix: "list the namespaces that pages depend on, such as namespaces: [pages]",
       });
     }
-    return new PurgeWorker(settings, listener, await connect(settings.client));
+    const cache = await connect(settings.client);
+    // It may still be created, so the worker keeps running. Early releases report no rules.
+    const { rules } = cache.map;
+    for (const namespace of settings.namespaces) {
+      if (rules.size === 0 || rules.has(namespace)) continue;
+      listener.onWarning("a namespace does not exist, or this user may not see it", {
+        namespace,
+        fix: "compare namespaces with cachectl namespace list; no page is purged for this one",
+      });
+    }
+    return new PurgeWorker(settings, listener, cache);
   }
 
   status(): PurgeStatus {

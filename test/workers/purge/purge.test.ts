@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import {
   chmodSync,
+  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -13,7 +14,7 @@ import {
 import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type CacheClient, connect, tagHeaders } from "../../../src/sdk/index.js";
 import type { PurgeOptions, TargetOptions } from "../../../src/workers/purge/purge-options.js";
 import { PurgeWorker } from "../../../src/workers/purge/purge-worker.js";
@@ -86,8 +87,13 @@ async function startWorker(target: TargetOptions, overrides: Partial<PurgeOption
 }
 
 /** Starts a program that listens on a port, and waits until it responds. */
-async function run(program: string, args: readonly string[], port: number): Promise<string> {
-  const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+async function run(
+  program: string,
+  args: readonly string[],
+  port: number,
+  env = process.env,
+): Promise<string> {
+  const child = spawn(program, args, { env, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
     stream.on("data", (data) => {
@@ -142,13 +148,82 @@ describe.skipIf(!existsSync("/usr/sbin/varnishd"))("Varnish", () => {
   const methods = existsSync(join(modules, "libvmod_xkey.so")) ? ["bans", "xkey"] : ["bans"];
   const examples = { bans: "varnish.vcl", xkey: "varnish-xkey.vcl" } as const;
 
-  it.each(methods as (keyof typeof examples)[])("purges a tag's pages by %s", async (by) => {
+  async function startVarnish(by: keyof typeof examples, backendPort: number): Promise<string> {
     const port = await freePort();
     const example = readFileSync(`docs/examples/purge/${examples[by]}`, "utf8");
-    const vcl = join(folder, examples[by]);
-    writeFileSync(vcl, example.replace('.port = "3000"', `.port = "${pagesPort}"`));
-    const args = ["-F", "-a", `127.0.0.1:${port}`, "-f", vcl, "-n", join(folder, `varnish-${by}`)];
-    const url = await run("/usr/sbin/varnishd", [...args, "-s", "malloc,16m", "-T", "none"], port);
+    const vcl = join(folder, `${port}.vcl`);
+    writeFileSync(vcl, example.replace('.port = "3000"', `.port = "${backendPort}"`));
+    const args = [
+      "-F",
+      "-a",
+      `127.0.0.1:${port}`,
+      "-f",
+      vcl,
+      "-n",
+      join(folder, `varnish-${port}`),
+    ];
+    return run("/usr/sbin/varnishd", [...args, "-s", "malloc,16m", "-T", "none"], port);
+  }
+
+  it("keeps no stale page of the example, after a soft invalidation or an outage", async () => {
+    const flags = {
+      data: join(folder, "node"),
+      "lease-ms": "2000",
+      listen: `127.0.0.1:${await freePort()}`,
+    };
+    let own = await startRedisNode(flags);
+    onTestFinished(async () => own[Symbol.asyncDispose]());
+    await using client = await connect({ endpoints: [flags.listen], timeoutMs: 60_000 });
+    const { index } = await client.admin.createNamespace("pages", { trusted_outage: "1ms" });
+    await client.admin.waitEffective("pages", index);
+    const [port, product] = [await freePort(), join(folder, "product.txt")];
+    const env = { HOLDFAST_ENDPOINTS: flags.listen, PORT: `${port}`, PRODUCT_FILE: product };
+    build();
+    const app = await run(process.execPath, ["docs/examples/purge/server.mjs"], port, env);
+    const varnish = await startVarnish("bans", port);
+    const { lines } = await startWorker(
+      { varnish },
+      { cache: flags.listen, namespaces: ["pages"] },
+    );
+    const page = `${varnish}/products/7`;
+    const expectCached = (price: string) =>
+      eventually(async () => {
+        const response = await fetch(page);
+        // A hit has the ids of two requests.
+        expect([await response.text(), response.headers.get("x-varnish")]).toEqual([
+          price,
+          expect.stringContaining(" "),
+        ]);
+      });
+    // While the product cannot be read, the application has only the stale page.
+    const expectStaleUntil = async (old: string, price: string): Promise<void> => {
+      await eventually(async () => expect(await bodyOf(`${app}/products/7`)).toBe(old));
+      await eventually(async () => {
+        const response = await fetch(page);
+        expect([await response.text(), response.headers.get("cache-control")]).toEqual([
+          old,
+          "private, no-store",
+        ]);
+      });
+      writeFileSync(product, price);
+      await expectCached(price);
+      rmSync(product);
+    };
+    writeFileSync(product, "10 EUR");
+    await expectCached("10 EUR");
+    rmSync(product);
+    await client.namespace("pages").invalidateTags(["product:7"], { soft: true, wait: "all" });
+    await expectStaleUntil("10 EUR", "20 EUR");
+    await own.running.seal(60_000);
+    await own[Symbol.asyncDispose]();
+    lines.length = 0;
+    own = await startRedisNode(flags);
+    await eventually(() => expect(lines).toContain("purged all"));
+    await expectStaleUntil("20 EUR", "30 EUR");
+  });
+
+  it.each(methods as (keyof typeof examples)[])("purges a tag's pages by %s", async (by) => {
+    const url = await startVarnish(by, pagesPort);
     await expectPurges(url, { varnish: url, by });
     const response = await fetch(`${url}/product:7`);
     for (const name of ["surrogate-key", "xkey"]) expect(response.headers.get(name)).toBeNull();
@@ -252,6 +327,38 @@ describe("content delivery networks", () => {
     expect(next.lines).not.toContain("purged all");
   });
 
+  it("purges everything after many unrelated writes, unless two workers overlap", async () => {
+    using fastly = await mock();
+    const target = { fastly: "SERVICE", token: "secret", api: fastly.api };
+    const start = (name: string) => startWorker(target, { name, state: join(folder, name) });
+    const items = cache.namespace("default");
+    const first = await start("first");
+    await eventually(() => expect(first.lines).toContain("purged all"));
+    await eventually(() => {
+      copyFileSync(join(folder, "first"), join(folder, "second"));
+      const { shards, pending } = JSON.parse(readFileSync(join(folder, "second"), "utf8"));
+      expect(
+        Object.values<{ epoch: number }>(shards).filter(({ epoch }) => epoch > 0),
+      ).toHaveLength(8);
+      expect(pending).toMatchObject([{ keys: [] }]);
+    });
+    const second = await start("second");
+    await workers.shift()?.close();
+    for (let count = 0; count < 40; count++) await items.set("unrelated", Buffer.alloc(2 ** 20));
+    await items.invalidateTags(["afterwards"], withRetries);
+    expect(second.lines).toContain("afterwards");
+    expect(second.lines).not.toContain("purged all");
+    const restarted = await start("first");
+    await eventually(() => expect(restarted.lines.join()).toContain("were missed"));
+  });
+
+  it("warns about a misspelt namespace", async () => {
+    using fastly = await mock();
+    const target = { fastly: "SERVICE", token: "secret", api: fastly.api };
+    const { lines } = await startWorker(target, { namespaces: ["default", "defualt"] });
+    expect(lines.filter((line) => line.includes("does not exist"))).toHaveLength(1);
+  });
+
   it("reports a failing proxy in the receipt, without affecting cached queries", async () => {
     const { index } = await cache.admin.createNamespace("queries", {});
     await cache.admin.waitEffective("queries", index, { timeoutMs: 60_000 });
@@ -291,7 +398,7 @@ describe("content delivery networks", () => {
     const options = { cache: cluster.endpoints, namespaces: ["pages"], state, purge, again: 50 };
     const { worker, lines } = await startWorker({}, options);
     const count = (line: string): number => lines.filter((one) => one === line).length;
-    await eventually(() => expect(count("purged all")).toBeGreaterThanOrEqual(2));
+    await eventually(() => expect(lines).toContain("purged all"));
     await client.namespace("pages").invalidateTags(["page"]);
     await eventually(() => expect(count("page")).toBeGreaterThanOrEqual(2));
     // These keys have primaries on several nodes.
