@@ -107,7 +107,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} dropped items with invalid tags that an older release stored"
-          runbook: Its log lists the shards. Fix the client that sends HOLDFAST.SET with empty, overlong or more than 16 tags.
+          runbook: Its log lists the shards. Fix the client that sends HOLDFAST.SET with empty, overlong or too many tags.
       - alert: HoldfastMemoryShort
         expr: holdfast_memory_allowance < 1
         for: 5m

@@ -19,7 +19,7 @@ export type WriteOptions = CallOptions & {
 
 /** Options of `set`, with at most one condition. */
 export type SetOptions = WriteOptions & {
-  /** Tags for `invalidateTags`: at most 16, each 1 to 256 bytes. Default: none. */
+  /** Tags for `invalidateTags`: at most 127, each 1 to 256 bytes. Default: none. */
   readonly tags?: readonly string[] | undefined;
   /** Writes only if the key does not exist, like `SET NX` in Redis. */
   readonly ifAbsent?: boolean | undefined;

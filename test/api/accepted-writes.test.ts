@@ -186,9 +186,9 @@ it("rejects invalid tags of HOLDFAST.SET with their cause, and keeps the old val
   const redis = node.client();
   const set = (tags: string[]) => redis.call("HOLDFAST.SET", "key", "new", "TAGS", ...tags);
   await redis.set("key", "old");
-  await expect(set(numberedTags(17))).rejects.toThrow("tags has 17 entries; at most 16");
+  await expect(set(numberedTags(128))).rejects.toThrow("tags has 128 entries; at most 127");
   await expect(set([""])).rejects.toThrow("a tag has 0 bytes");
   await expect(set(["ü".repeat(129)])).rejects.toThrow("a tag has 258 bytes");
   expect(await redis.get("key")).toBe("old");
-  expect(await set([...numberedTags(16), "t0"])).toBe("OK");
+  expect(await set([...numberedTags(127), "t0"])).toBe("OK");
 });

@@ -11,7 +11,7 @@ import { decodeStreamRecord } from "../../src/core/replication/stream-record.js"
 import { rareFields } from "../../src/model/data-record.js";
 import { ItemRun } from "../../src/model/item-run.js";
 import { readCheckpoint } from "../core/replication/read-checkpoint.js";
-import { invalidItemsFile, invalidTags } from "./invalid-items.js";
+import { invalidItemsFile, invalidTags, keptKey } from "./invalid-items.js";
 import { unpack } from "./stores.js";
 
 it("are omitted from the checkpoints that eb621196 wrote", async () => {
@@ -21,15 +21,18 @@ it("are omitted from the checkpoints that eb621196 wrote", async () => {
   const nodes = await Promise.all(["n1", "n2", "n3"].map((id) => readCheckpoint(join(folder, id))));
   const items = nodes.flatMap((node) => node.items);
   const keys = Object.keys(invalidTags);
-  expect(nodes.reduce((sum, { dropped }) => sum + dropped, 0)).toBe(keys.length);
-  expect(items.filter(({ value }) => fromUtf8(value) === "invalid")).toEqual([]);
+  expect(nodes.reduce((sum, { dropped }) => sum + dropped, 0)).toBe(keys.length - 1);
+  const kept = items.filter(({ value }) => fromUtf8(value) === "invalid");
+  expect(kept.map(({ key }) => fromUtf8(key))).toEqual([keptKey]);
   const present = new Set(items.map(({ key }) => fromUtf8(key)));
   for (const key of ["item-1", "hash", ...keys.map((one) => `{${one}}later`)]) {
     expect(present).toContain(key);
   }
 });
 
-describe.each(Object.entries(invalidTags))("with %s tags from an older primary", (_name, tags) => {
+const stillInvalid = { ...invalidTags, [keptKey]: Array.from({ length: 128 }, (_, at) => `${at}`) };
+
+describe.each(Object.entries(stillInvalid))("with %s tags from an older primary", (_name, tags) => {
   const head = { shard: 5, epoch: 7, round: 1, time: 1000 };
   const fields = { value: utf8("value"), stamp: 9, ...rareFields.usual };
   const valid = { key: utf8("valid"), ...fields, tags: ["tag"] };

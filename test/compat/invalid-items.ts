@@ -6,6 +6,9 @@ export const acceptingRelease = "eb62119690013b99c00726c48c058c264b4aa59e";
 /** Data directories whose checkpoints contain these items, and those of checkpoint-items.ts. */
 export const invalidItemsFile = join(import.meta.dirname, "eb62119", "invalid-items.br");
 
+/** Its tags are valid from cluster version 7, so it is no longer dropped. */
+export const keptKey = "many";
+
 /** The tags by key. */
 export const invalidTags: Readonly<Record<string, readonly string[]>> = {
   many: Array.from({ length: 17 }, (_, at) => `tag-${at}`),

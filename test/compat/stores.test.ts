@@ -20,7 +20,7 @@ import { startRedisNode } from "../redis/redis-node.js";
 import { startOneNode } from "../server/one-node.js";
 import { expectedItems, readBack } from "./checkpoint-items.js";
 import { durableSince, exportsSince, queueContents, readQueue } from "./durable-items.js";
-import { invalidItemsFile, invalidTags } from "./invalid-items.js";
+import { invalidItemsFile, invalidTags, keptKey } from "./invalid-items.js";
 import { folderOf, readFixture, releases } from "./releases.js";
 import { type RecordedState, unpack } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
@@ -178,7 +178,7 @@ it("checkpoints with invalid items lose only those, and report them", async () =
   const { nodes } = await cluster.untilHealthy();
   expect(await readBack(cluster.client, cluster.redisPort)).toEqual(expectedItems);
   const redis = new Redis(cluster.redisPort, { db: 3 });
-  const keys = Object.keys(invalidTags);
+  const keys = Object.keys(invalidTags).filter((key) => key !== keptKey);
   const values = await redis.mget(keys.flatMap((key) => [key, `{${key}}later`]));
   redis.disconnect();
   expect(values).toEqual(keys.flatMap(() => [null, "valid"]));

@@ -178,7 +178,7 @@ export function clientConformance(
 
   it("rejects out-of-range arguments, before starting any load", async () => {
     const [key = ""] = uniqueKeys("range");
-    const tags = Array.from({ length: 17 }, (_, index) => `${index}`);
+    const tags = Array.from({ length: limits.tagsPerItemMax + 1 }, (_, index) => `${index}`);
     const wrong: Pick<SetOptions, "tags" | "ttlJitterPct" | "graceMs">[] = [
       { tags },
       { tags: [""] },
@@ -289,6 +289,19 @@ export function clientConformance(
     expect(await users.getOrLoad(key, () => ({ org: "7" }), options)).toEqual({ org: "7" });
     expect(await users.getOrLoad(`${key}?`, noRow, { ttl: ({ org }) => org })).toBeNull();
   });
+
+  it.each([20, limits.tagsPerItemMax])(
+    "caches a list with %i tags, each given twice",
+    async (count) => {
+      const rows = uniqueKeys(...Array.from({ length: count }, (_, at) => `${at}`));
+      const tags = rows.map((row) => row.padEnd(limits.tagBytesMax, "."));
+      const [key = ""] = rows;
+      await items().getOrLoad(key, () => "list", { tags: () => [...tags, ...tags] });
+      expect(await items().get(key)).toBe("list");
+      await items().invalidateTags(tags.slice(-1));
+      expect(await items().get(key)).toBeUndefined();
+    },
+  );
 
   it("returns the same types on a miss as on a hit", async () => {
     const [key = ""] = uniqueKeys("types");

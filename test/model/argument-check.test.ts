@@ -16,8 +16,8 @@ it("reports the argument, its value and the allowed range", () => {
     code: "ITEM_TOO_LARGE",
     message: "value has 8388609 bytes; at most 8388608 are allowed",
   });
-  expect(tagsProblem(Array(17).fill("t"))?.message).toBe(
-    "tags has 17 entries; at most 16 are allowed",
+  expect(tagsProblem(Array(128).fill("t"))?.message).toBe(
+    "tags has 128 entries; at most 127 are allowed",
   );
   expect(tagsProblem(["ü".repeat(129)])?.message).toBe("a tag has 258 bytes; expected 1 to 256");
   expect(countProblem("keys", 3, 2)?.message).toBe("keys has 3 entries; at most 2 are allowed");

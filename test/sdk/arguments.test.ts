@@ -66,7 +66,7 @@ const byLoadedTags: Record<string, (items: Items, tags: string[]) => Promise<unk
 
 const rows = <Call>(calls: Record<string, Call>): [string, Call][] => Object.entries(calls);
 const surrogate = "😀".slice(0, 1);
-const tooManyTags = Array.from({ length: 17 }, (_, at) => `t${at}`);
+const tooManyTags = Array.from({ length: 128 }, (_, at) => `t${at}`);
 
 describe.each(["the client", "the fake cache"])("%s", (which) => {
   const fake = new FakeCache();
@@ -113,7 +113,7 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     await expectRefused(
       call(items, tooManyTags),
       "INVALID_ARGUMENT",
-      /^tags has 17 entries; at most 16/,
+      /^tags has 128 entries; at most 127/,
     );
     await expectRefused(call(items, [""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
     await expectRefused(call(items, ["t".repeat(257)]), "INVALID_ARGUMENT", /^a tag has 257 bytes/);
@@ -121,7 +121,7 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
   });
 
   it.each(rows(byLoadedTags))("rejects invalid tags of a load: %s", async (_, call) => {
-    const message = /^tags has 17 entries; at most 16/;
+    const message = /^tags has 128 entries; at most 127/;
     await expect(call(namespaceOf("default"), tooManyTags)).rejects.toThrow(message);
     await expect(call(namespaceOf("default"), ["a", surrogate])).rejects.toThrow(
       /^a tag is malformed text/,

@@ -1,5 +1,5 @@
-// Checks whether tags were invalidated since a load stamp (a shard sequence number). An item has at
-// most 16 fixed tags, but a Next.js entry has any number and each reader adds more. So the tags go
+// Checks whether tags were invalidated since a load stamp (a shard sequence number). An item has a
+// few fixed tags, but a Next.js entry has any number and each reader adds more. So the tags go
 // on guards: small items in the entry's slot, written with its load stamp. The cluster rejects a
 // guard whose tag was invalidated after the stamp, and removes it on a later invalidation. An
 // evicted guard is simply rewritten.
@@ -19,7 +19,7 @@ export type Baseline = {
   readonly ttlMs: number;
 };
 
-/** The cluster's limits on tags. */
+/** The limits of every cluster version. Instances of all releases must form the same guards. */
 export const tagsPerItemMax = 16;
 const tagBytesMax = 256;
 

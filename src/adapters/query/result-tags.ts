@@ -27,7 +27,7 @@ export type Dependency = {
   readonly description: string;
 };
 
-/** The server's limits on an item's tag count and tag size. */
+/** The limits on an item's tag count and tag size that hold in every cluster version. */
 export const tagsMax = 16;
 const tagBytesMax = 256;
 

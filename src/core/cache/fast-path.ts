@@ -10,6 +10,7 @@ import { limits } from "../../model/limits.js";
 import { mayBePageKey } from "../../model/page-key.js";
 import { noClient, type PlainItem } from "../../model/plain-item.js";
 import type { Eviction } from "../../model/shard-store.js";
+import { fewTagsMax } from "../../model/tag-limit.js";
 import { evictionsFor, noEvictions, noItems } from "./budget/budget.js";
 import type { Demand } from "./budget/demand.js";
 import { hasNodeRoom } from "./budget/node-room.js";
@@ -103,8 +104,11 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   return hasRoom ? evictions : undefined;
 }
 
+/** More tags depend on the cluster version, and would make this search slow. */
 function areValidAndDistinct(tags: readonly string[]): boolean {
-  return tagsProblem(tags) === undefined && tags.every((tag, at) => tags.indexOf(tag) === at);
+  return (
+    tagsProblem(tags, fewTagsMax) === undefined && tags.every((tag, at) => tags.indexOf(tag) === at)
+  );
 }
 
 /**

@@ -1,6 +1,7 @@
 // The table of all Redis data commands, which run on a shard, with lookup by name.
 
 import { tagsProblem } from "../../model/argument-check.js";
+import { tagVersionProblem } from "../../model/tag-limit.js";
 import { bitCommands } from "./bits.js";
 import { blockingListCommands, blockingSetCommands } from "./blocking.js";
 import { type ItemCommand, itemCommands, throwIfProblem } from "./command.js";
@@ -33,7 +34,10 @@ const taggedCommands = itemCommands("tags", {
     {
       writes: true,
       run: set,
-      precheck: (args) => throwIfProblem(tagsProblem(setOptions(args, 0).tags)),
+      precheck: (args, _slotOf, clusterVersion) => {
+        const { tags } = setOptions(args, 0);
+        throwIfProblem(tagsProblem(tags) ?? tagVersionProblem(tags, clusterVersion));
+      },
     },
   ],
 });

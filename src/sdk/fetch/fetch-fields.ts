@@ -8,7 +8,7 @@ import type { ProtoField } from "./proto-bytes.js";
 
 const concerns: readonly unknown[] = [undefined, "async", "coherent", "insync"];
 // Importing model/limits.ts would bundle all limits. The conformance suite checks these.
-const tagsPerItemMax = 16;
+const tagsPerItemMax = 127;
 const tagBytesMax = 256;
 const durationMsMax = 10 * 365 * 86_400_000;
 

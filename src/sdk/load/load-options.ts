@@ -22,7 +22,7 @@ export type LoadContext<Value> = {
   readonly signal: AbortSignal;
   /** The stale value, if one is still within its grace period. */
   readonly stale: Value | undefined;
-  /** Adds tags to the loaded value. At most 16, including those from the options. */
+  /** Adds tags to the loaded value. At most 127, including those from the options. */
   readonly setTags: (tags: readonly string[]) => void;
   /**
    * Return its result if the origin has no such value (negative caching). `ttl` sets how long the

@@ -15,13 +15,15 @@ import type { NodeDriver } from "../../driver/node.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
-import type { DataRecord } from "../../model/data-record.js";
+import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { itemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
+import { isUnevictable } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
+import { fewTagsMax } from "../../model/tag-limit.js";
 
 /** See ExportShardRequest. */
 export type ExportRequest = {
@@ -49,6 +51,10 @@ type Session = {
   /** The newest format that the caller reads. */
   readonly version: ClusterVersion;
   readonly ids: readonly NamespaceId[];
+  /** The namespaces that are more than caches, if the caller would drop items with many tags. */
+  readonly atRisk: readonly NamespaceId[];
+  /** Whether the caller would drop an item of those. */
+  isLossy: boolean;
   readonly shard: Shard;
   readonly driver: ShardDriver;
   readonly stopObserving: () => void;
@@ -100,6 +106,11 @@ export class ShardExports {
       wall: clock.wall(),
     };
     if (session.end === undefined) frames.push(...scan(session, position));
+    if (session.isLossy) {
+      this.#close(session);
+      const text = `this cachectl cannot export items with more than ${fewTagsMax} tags; update it`;
+      throw new CacheError("INVALID_ARGUMENT", text);
+    }
     // Otherwise the export could contain writes that a failover rolls back.
     const done = session.end !== undefined && replica.acked() >= position.last;
     if (done) this.#close(session);
@@ -124,11 +135,16 @@ export class ShardExports {
       throw new CacheError("OVERLOADED", `a node exports at most ${sessionsMax} shards at a time`);
     }
     const populated = new Set(driver.store.populatedNamespaces());
+    const kept = [...state.namespaces.values()].filter(
+      ({ id, config }) => ids.includes(id) && (config.durable || isUnevictable(config)),
+    );
     const session: Session = {
       id: options.ports.identity.unique(),
       names: namespaces.join(),
       version: clusterVersion,
       ids,
+      atRisk: clusterVersion < introducedIn.manyTags ? kept.map(({ id }) => id) : [],
+      isLossy: false,
       shard,
       driver,
       stopObserving: driver.replica.observe((entry) => this.#buffer(session, entry)),
@@ -178,6 +194,10 @@ export class ShardExports {
     if (bytes > bufferedBytesMax) this.#close(slowest);
     if (!this.#sessions.has(session.id)) return;
     const { sequence, time, record } = entry;
+    checkTagCounts(
+      session,
+      flattenRecord(record).filter((one) => one.kind === "set"),
+    );
     const readable = inVersion(record, session.version);
     encodeStreamRecord(
       session.records,
@@ -203,6 +223,15 @@ function inVersion(record: DataRecord, version: number): DataRecord {
   return { ...record, dedupe: { ...record.dedupe, outcome: storedOutcome } };
 }
 
+function checkTagCounts(
+  session: Session,
+  items: Iterable<{ readonly namespace: NamespaceId; readonly tags: readonly string[] }>,
+): void {
+  if (session.atRisk.length === 0) return;
+  for (const { namespace, tags } of items)
+    session.isLossy ||= tags.length > fewTagsMax && session.atRisk.includes(namespace);
+}
+
 /** The buffered records, then the next chunks, which already show their effects. */
 function* scan(session: Session, position: Position): Iterable<ExportFrame> {
   yield { kind: frameKinds.records, body: session.records.finish() };
@@ -215,6 +244,7 @@ function* scan(session: Session, position: Position): Iterable<ExportFrame> {
     chunks++
   ) {
     const { items, to } = driver.store.walkAll(session.cursor, remainingBytes, undefined, ids);
+    checkTagCounts(session, items);
     const writer = new Writer(items.bytes.length + 8);
     itemRun.write(writer, items);
     yield { kind: frameKinds.items, body: writer.finish() };

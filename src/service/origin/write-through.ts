@@ -18,6 +18,7 @@ import { duplicateWriteText, isDuplicateWrite } from "../../model/duplicate-writ
 import { introducedIn } from "../../model/feature-versions.js";
 import type { WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
+import { tagVersionProblem } from "../../model/tag-limit.js";
 import { releaseLease } from "../release-lease.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
@@ -29,7 +30,6 @@ type WriteRequest = SetRequest | DeleteRequest;
 
 export type WriteThroughDeps = OriginDeps & {
   readonly random: Random;
-  readonly clusterVersion: () => number;
 };
 
 type Write = {
@@ -65,6 +65,12 @@ export class WriteThrough {
       const text =
         "write_through supports only conditions on an existing item: its presence or its version";
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
+      return;
+    }
+    const problem =
+      request.kind === "set" && tagVersionProblem(request.tags, this.#deps.clusterVersion());
+    if (problem) {
+      respond({ ok: false, error: new CacheError(problem.code, problem.message) });
       return;
     }
     const claim = { token: random.u32() * 2 ** 16 + (random.u32() >>> 16), ifVersion: undefined };
@@ -192,7 +198,8 @@ export class WriteThrough {
 
   #fill(write: Write, claimed: DeleteReply, lease: number, outcome: TaskOutcome): void {
     const { request, respond } = write;
-    const fields = request.kind === "set" ? request : {};
+    const clusterVersion = this.#deps.clusterVersion();
+    const fields = request.kind === "set" ? { clusterVersion, ...request } : {};
     const item = outcome.kind === "item" && outcome.ttlMs !== 0 ? outcome : undefined;
     const loaded = outcome.kind === "item" && item === undefined ? "unused" : item;
     const fill = { ...fillRequest(request, lease, loaded, fields), isWrite: true };

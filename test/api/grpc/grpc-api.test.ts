@@ -258,9 +258,9 @@ describe("refusals", () => {
     [
       "too many tags",
       "Set",
-      { ...key("k"), tags: Array(17).fill("t") },
+      { ...key("k"), tags: Array(128).fill("t") },
       "INVALID_ARGUMENT",
-      /17.*16/,
+      /128.*127/,
     ],
     ["an empty tag", "Set", { ...key("k"), tags: [""] }, "INVALID_ARGUMENT", /tag has 0 bytes/],
     [

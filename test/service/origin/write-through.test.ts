@@ -28,7 +28,13 @@ function setUp(condition = "none") {
     execute: ({ kind }: DataRequest) => void requests.push(kind),
   };
   const writes = new WriteThrough({ cache, clock, workers, ...node });
-  const request = { kind: "set", namespace: "users", condition: { kind: condition } } as SetRequest;
+  const tags: readonly string[] = [];
+  const request = {
+    kind: "set",
+    namespace: "users",
+    tags,
+    condition: { kind: condition },
+  } as SetRequest;
   const options = { deadline: after(now, 5000), mayForward: true, epoch: 0 };
   writes.write(request, options, (executed) => results.push(executed));
   const advance = (ms: number) => {

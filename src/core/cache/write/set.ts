@@ -45,7 +45,7 @@ export function decideSet(
   request: SetOrFill,
   isNegative = false,
 ): Evaluation {
-  const malformed = checkSet(request);
+  const malformed = checkSet(request, decision.state.rules.clusterVersion);
   if (malformed !== undefined) return malformed;
   const { namespace, last } = decision;
   const tags = request.tags.length < 2 ? request.tags : [...new Set(request.tags)];
@@ -94,7 +94,10 @@ export function rejectLateSet(
   const version = items.version(target.present);
   // ⚑ stamped-set-keeps-newer
   if (version <= loadStamp) return undefined;
-  return checkSet(request) ?? decision.conditionFailed(target, true, version);
+  return (
+    checkSet(request, decision.state.rules.clusterVersion) ??
+    decision.conditionFailed(target, true, version)
+  );
 }
 
 /** The `isLoaded` flag costs memory, so it is set only where it is needed. */

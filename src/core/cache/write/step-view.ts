@@ -149,7 +149,8 @@ export class StepView implements StepItems {
   set(key: Uint8Array, value: Uint8Array, { ttl, tags, pages }: StepWrite): void {
     const draft = this.#draftForWrite(key);
     const distinct = tags.length < 2 ? tags : [...new Set(tags)];
-    assertValid(checkValue(value) ?? checkItemTags(distinct));
+    const { clusterVersion } = this.#decision.state.rules;
+    assertValid(checkValue(value) ?? checkItemTags(distinct, clusterVersion));
     // Only the last value written to a key is in the record.
     this.#count(value.length - (draft.change === "set" ? draft.value.length : 0));
     const isRetained = ttl === "keep" && draft.exists;

@@ -38,6 +38,7 @@ const anyVariation = fc.record({
     fc.subarray(["a", "user:17"]),
     fc.subarray(["é", "x".repeat(127), "y".repeat(128)]),
     fc.constant(Array.from({ length: 16 }, (_, at) => `${at}`.padEnd(127, "t"))),
+    fc.constant(Array.from({ length: 127 }, (_, at) => `${at}`.padEnd(at, "t"))),
   ),
   graceMs: fc.constantFrom(0, 60_000),
   sourceVersion: fc.constantFrom(0, 2 ** 40),

@@ -69,7 +69,7 @@ describe("a refusal", () => {
       ["load_stamp is -1;", { loadStamp: -1 }],
       ["if_version is -1;", { condition: { kind: "if-version", version: -1 } }],
       ["source_version is 0.5;", { condition: { kind: "source-version", version: 0.5 } }],
-      ["tags has 17 entries; at most 16 are allowed", { tags: new Array(17).fill("t") }],
+      ["tags has 128 entries; at most 127 are allowed", { tags: new Array(128).fill("t") }],
       ["a tag has 257 bytes; expected 1 to 256", { tags: ["t".repeat(257)] }],
       ["a tag has 258 bytes; expected 1 to 256", { tags: ["ü".repeat(129)] }],
       ["a tag has 0 bytes", { tags: [""] }],
