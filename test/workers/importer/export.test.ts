@@ -174,7 +174,7 @@ it("exports only the requested namespaces", async () => {
   expect(bytesOf("default")).not.toMatch(/confidential|private/);
 });
 
-it.each([5, supportedVersions.newest])("sends the formats of version %d", async (version) => {
+it.each([5, 6, supportedVersions.newest])("sends the formats of version %d", async (version) => {
   // The scan must take several parts, so that it is interleaved with records.
   for (let at = 0; at < 6; at++) await node.client().set(`{k}${at}`, "x".repeat(500_000));
   const key = Buffer.from("k");
@@ -198,7 +198,8 @@ it.each([5, supportedVersions.newest])("sends the formats of version %d", async 
     const { record } = decodeStreamRecord(reader);
     if (record.kind === "set") fingerprints.push(record.dedupe?.outcome.fingerprint);
   }
-  expect(fingerprints).toEqual([version === 5 ? undefined : expect.any(Number)]);
+  // Earlier versions get a placeholder for every outcome, since they lack those of deletes.
+  expect(fingerprints).toEqual([version < 7 ? undefined : expect.any(Number)]);
 });
 
 it.each([
