@@ -1,4 +1,5 @@
-// How a primary discards the outcomes of writes that their clients never acknowledged (PROTOCOL §5).
+// How a primary discards the outcomes of writes that their clients never acknowledged (PROTOCOL
+// §5).
 
 import type { DataRecord } from "./data-record.js";
 import { type ClientId, type Sequence, shardTime } from "./ids.js";

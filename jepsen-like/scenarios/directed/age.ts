@@ -1,5 +1,5 @@
-// Scripts for a cluster that has run for a long time: epochs that run out of sequences, and outcomes
-// that their clients never acknowledge.
+// Scripts for a cluster that has run for a long time: epochs that run out of sequences, and
+// outcomes that their clients never acknowledge.
 
 import { reportedKind } from "../../../src/core/control/state/history.js";
 import { limits } from "../../../src/model/limits.js";

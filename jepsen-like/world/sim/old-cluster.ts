@@ -1,5 +1,5 @@
-// Starts a simulated cluster as if it had run for years: with a compacted Raft log, many past epochs
-// and nodes, old clocks, and counters that are about to pass 2³¹ or 2³².
+// Starts a simulated cluster as if it had run for years: with a compacted Raft log, many past
+// epochs and nodes, old clocks, and counters that are about to pass 2³¹ or 2³².
 
 import { encodeControlState } from "../../../src/core/control/codec.js";
 import { applyCommand } from "../../../src/core/control/commands/apply.js";
@@ -45,7 +45,7 @@ export function simulatedAgeOf({ counters, pastEpochs, uptimeMs }: ClusterAge): 
   });
 }
 
-/** What each voter has on its disk. The shards have no replicas, so they begin with a cold start. */
+/** Each voter's Raft store. The shards have no replicas, so they begin with a cold start. */
 export function oldRaftStore(cluster: OldCluster): StoreBatch {
   const lastIndex = ids.logIndex(cluster.age.lastIndex);
   const lastTerm = ids.term(cluster.age.lastTerm);

@@ -1,5 +1,5 @@
-// Bounds the outcomes that primaries store for retries, by age and by memory (PROTOCOL §5). A client
-// that never sends `acked_up_to` would otherwise keep thousands in every shard.
+// Bounds the outcomes that primaries store for retries, by age and by memory (PROTOCOL §5). A
+// client that never sends `acked_up_to` would otherwise keep thousands in every shard.
 //
 // Invariant: an outcome is discarded only by a record that raises its client's floor, so replicas
 // stay equal (I21) and a late retry is rejected instead of running again (I16).

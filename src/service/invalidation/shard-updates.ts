@@ -164,7 +164,7 @@ export class ShardReader {
       const isCached = this.#reportsAll || config.nearAllowed;
       this.#namespaces.set(id, { name, isCached, asOf: driver.replica.last() });
     }
-    // Delayed subscribers need the names of recently deleted namespaces. Without one, they get a gap.
+    // Delayed subscribers need the names of recently deleted namespaces, or they get a gap.
     for (const id of this.#namespaces.keys()) {
       if (this.#namespaces.size <= namesMax) break;
       if (driver.store.configOf(id) === undefined) this.#namespaces.delete(id);
