@@ -39,26 +39,24 @@ export function buildExamples(): void {
   run("javac", ["-d", output, ...sources]);
 }
 
-export function startExamples(env: Environment): ExampleApp[] {
+/** @param only the names of the examples to start. Default: all */
+export function startExamples(env: Environment, only?: RegExp): ExampleApp[] {
   const truststore = join(output, "ca.jks");
   rmSync(truststore, { force: true });
   const store = ["-keystore", truststore, "-storetype", "JKS", "-storepass", "changeit"];
   run("keytool", ["-importcert", "-noprompt", "-file", env["HOLDFAST_CA"] ?? "", ...store]);
   const python = ["/usr/bin/python3", "-B", join(drivers, "load.py")];
   const pythonEnv = { ...env, PYTHONPATH: `${output}:${examples}` };
-  return [
-    new ExampleApp("grpc-python", [...python, "grpc"], pythonEnv),
+  const apps: ConstructorParameters<typeof ExampleApp>[] = [
+    ["grpc-python", [...python, "grpc"], pythonEnv],
     // Debian's old grpc-go ignores retry policies by default.
-    new ExampleApp("grpc-go", [join(output, "load")], { ...env, GRPC_GO_RETRY: "on" }),
-    new ExampleApp("redis-py", [...python, "redis"], pythonEnv),
-    new ExampleApp("redis-rb", ["ruby", join(drivers, "load.rb")], env),
-    new ExampleApp("phpredis", ["php", join(drivers, "load.php")], env, concurrency),
-    new ExampleApp(
-      "java",
-      ["java", "-cp", output, `-Djavax.net.ssl.trustStore=${truststore}`, "Load"],
-      env,
-    ),
+    ["grpc-go", [join(output, "load")], { ...env, GRPC_GO_RETRY: "on" }],
+    ["redis-py", [...python, "redis"], pythonEnv],
+    ["redis-rb", ["ruby", join(drivers, "load.rb")], env],
+    ["phpredis", ["php", join(drivers, "load.php")], env, concurrency],
+    ["java", ["java", "-cp", output, `-Djavax.net.ssl.trustStore=${truststore}`, "Load"], env],
   ];
+  return apps.filter(([name]) => only?.test(name) ?? true).map((app) => new ExampleApp(...app));
 }
 
 export class ExampleApp {
@@ -69,7 +67,7 @@ export class ExampleApp {
   #log = "";
 
   constructor(name: string, [program = "", ...args]: string[], env: Environment, processes = 1) {
-    this.name = name;
+    this.name = env["CLIENT"] ? `${name}-${env["CLIENT"]}` : name;
     const log = (text: unknown): void => {
       this.#log = `${this.#log}${text}`.slice(-1000);
     };

@@ -64,6 +64,29 @@ async function checkOutcomes(
   return { how: "outcomes", client: app.name, passed: cases.length };
 }
 
+/** An application's own clients, and the option for replica reads. */
+const variants: readonly [env: Record<string, string>, only: RegExp][] = [
+  [{ CLIENT: "pooled" }, /redis-py/],
+  [{ CLIENT: "cluster" }, /redis/],
+  [{ CLIENT: "bounded", BOUNDED: "1" }, /./],
+];
+
+async function checkVariants(
+  origin: Origin,
+  items: NamespaceClient<string>,
+  apps: ExampleApp[],
+): Promise<Row[]> {
+  const check = async (app: ExampleApp): Promise<Row[]> => [
+    await checkOutcomes(origin, items, app),
+    await checkStampede(origin, app.name, Array(concurrency).fill(app)),
+  ];
+  try {
+    return (await Promise.all(apps.map(check))).flat();
+  } finally {
+    for (const app of apps) app.stop();
+  }
+}
+
 /** Neither rejected fills nor a failed early refresh may fail a caller. */
 async function checkFailures(
   origin: Origin,
@@ -135,6 +158,7 @@ export async function checkLoads(basePort: number): Promise<Row[]> {
     basePort,
     shards: 6,
     secure: true,
+    redisClusterPorts: true,
   });
   const { admin } = cluster.client;
   await admin.setNamespace("default", { max_item_bytes: `${itemBytesMax}`, ttl_negative: "1m" });
@@ -143,14 +167,16 @@ export async function checkLoads(basePort: number): Promise<Row[]> {
   const origin = new Origin();
   await using server = origin.server.listen(0, "127.0.0.1");
   await once(server, "listening");
-  const apps = startExamples({
+  const env = {
     ...(await cluster.environment()),
     HOLDFAST_TOKEN: (await admin.users.newToken("app")).token,
     NODES: cluster.addresses.join(),
     PROXY_PORT: `${balancer.port}`,
+    CLUSTER_PORT: `${basePort + 150}`,
     ORIGIN: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
     no_proxy: "localhost,127.0.0.1",
-  });
+  };
+  const apps = startExamples(env);
   try {
     const items = cluster.client.namespace("default", { codec: text });
     const rows: Row[] = [];
@@ -162,6 +188,10 @@ export async function checkLoads(basePort: number): Promise<Row[]> {
       await checkStampede(origin, "all", Array(concurrency).fill(apps).flat().slice(0, 50)),
     );
     await Promise.all(apps.map((app) => checkFailures(origin, items, app)));
+    for (const [variant, only] of variants)
+      rows.push(
+        ...(await checkVariants(origin, items, startExamples({ ...env, ...variant }, only))),
+      );
     return [...rows, ...(await checkRestarts(cluster, apps))];
   } finally {
     for (const app of apps) app.stop();

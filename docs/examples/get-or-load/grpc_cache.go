@@ -54,11 +54,17 @@ func Connect(nodes []string, serverName, caFile, token string) (*grpc.ClientConn
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(16<<20)))
 }
 
+// Bounded is an option of GetOrLoad that lets a replica in this region serve a hit.
+func Bounded(get *cachev1.GetRequest) { get.ReadMode = cachev1.ReadMode_BOUNDED }
+
 // GetOrLoad returns the cached value, or that of load.
 func GetOrLoad(ctx context.Context, cache cachev1.CacheServiceClient, key string, tags []string,
-	load func(context.Context) ([]byte, error)) ([]byte, error) {
+	load func(context.Context) ([]byte, error), options ...func(*cachev1.GetRequest)) ([]byte, error) {
 	get := &cachev1.GetRequest{
 		Namespace: "default", Key: []byte(key), Lease: cachev1.GetRequest_IF_MISS, WaitMs: 5000,
+	}
+	for _, option := range options {
+		option(get)
 	}
 	// The timeout outlasts the lease of a loader that has crashed.
 	getCtx, cancelGet := context.WithTimeout(ctx, 15*time.Second)

@@ -28,10 +28,16 @@ def connect(target, server_name, ca_file, token):
     return CacheServiceStub(grpc.secure_channel(target, credentials, options))
 
 
-def get_or_load(cache, key, tags, load):
-    """Returns the cached value, or that of `load`: bytes, or None if there is no such row."""
+def get_or_load(cache, key, tags, load, bounded=False):
+    """Returns the cached value, or that of `load`: bytes, or None if there is no such row.
+
+    With `bounded`, a replica in this region may serve a hit.
+    """
     item = {"namespace": "default", "key": key}
-    found = _get(cache, api.GetRequest(lease=api.GetRequest.IF_MISS, wait_ms=5000, **item))
+    request = api.GetRequest(lease=api.GetRequest.IF_MISS, wait_ms=5000, **item)
+    if bounded:
+        request.read_mode = api.BOUNDED
+    found = _get(cache, request)
     if not found.HasField("lease"):
         if found.status == api.GetResponse.MISS:
             return load()

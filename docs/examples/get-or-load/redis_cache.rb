@@ -1,22 +1,34 @@
-# Get-or-load with redis-rb, on the proxy port.
+# Get-or-load with redis-rb. RedisCache.new takes an application's own client, cluster client or
+# ConnectionPool.
 #
-#   cache = RedisCache.new("cache.internal", 7451, "ca.pem", token)
+#   cache = RedisCache.connect("cache.internal", 7451, "ca.pem", token)
 #   user = cache.get_or_load("user:42", ["org:7"]) { read_user(42) }
 
+require "connection_pool"
 require "openssl"
 require "redis"
 
 class RedisCache
   TRANSIENT = /\A(CLUSTERDOWN|TRYAGAIN|TIMEOUT|BUSY|INDETERMINATE|NOREPLICAS)/
-  DISCONNECTED = [Redis::BaseConnectionError, OpenSSL::SSL::SSLError, SystemCallError].freeze
+  DISCONNECTED = [
+    Redis::BaseConnectionError, OpenSSL::SSL::SSLError, SystemCallError, ConnectionPool::TimeoutError
+  ].freeze
+  # A waiting caller occupies a shared connection, which the loading caller may need for its fill.
+  WAIT_MS = 50
 
-  def initialize(host, port, ca_file, token)
-    @options = { host:, port:, password: token, timeout: 10, ssl: true, ssl_params: { ca_file: } }
+  def self.connect(host, port, ca_file, token)
+    options = { host:, port:, password: token, timeout: 10, ssl: true, ssl_params: { ca_file: } }
+    new(ConnectionPool.new(size: 5) { Redis.new(**options) })
+  end
+
+  def initialize(redis)
+    @redis = redis
   end
 
   # Returns the cached value, or that of the block: a string, or nil if there is no such row.
-  def get_or_load(key, tags)
-    cached, token = get(key)
+  # With `bounded`, a replica in this region may serve a hit.
+  def get_or_load(key, tags, bounded: false)
+    cached, token = get(key, *("BOUNDED" if bounded))
     return cached unless token
 
     result = ["FAILED"]
@@ -31,14 +43,13 @@ class RedisCache
 
   private
 
-  # WAIT blocks a connection, so each thread has its own. It reconnects after a failure.
-  def redis = Thread.current[:"redis_cache_#{object_id}"] ||= Redis.new(**@options)
+  def call(*command) = @redis.with { |redis| redis.call(*command) }
 
-  def get(key)
+  def get(key, *options)
     deadline = now + 15 # Outlasts the lease of a loader that has crashed.
     while now < deadline
       begin
-        status, value, token = redis.call("HOLDFAST.LOAD", key, "WAIT", 5000)
+        status, value, token = call("HOLDFAST.LOAD", key, "WAIT", WAIT_MS, *options)
         return value, token unless status == "LOADING"
       rescue Redis::CommandError, *DISCONNECTED => cause
         raise if cause.is_a?(Redis::CommandError) && !TRANSIENT.match?(cause.message)
@@ -49,7 +60,7 @@ class RedisCache
   end
 
   def fill(key, *args)
-    redis.call("HOLDFAST.FILL", key, *args)
+    call("HOLDFAST.FILL", key, *args)
   rescue Redis::BaseError, *DISCONNECTED => error
     warn "#{key} was not cached: #{error.message}"
   end

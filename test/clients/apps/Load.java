@@ -7,7 +7,8 @@ import java.util.concurrent.Executors;
 public final class Load {
   public static void main(String[] args) {
     int port = Integer.parseInt(System.getenv("PROXY_PORT"));
-    var cache = new RedisCache("localhost", port, System.getenv("HOLDFAST_TOKEN"));
+    var client = RedisCache.connect("localhost", port, System.getenv("HOLDFAST_TOKEN"));
+    var cache = new RedisCache(client, System.getenv("BOUNDED") != null);
     var threads = Executors.newCachedThreadPool();
     for (var input = new Scanner(System.in); input.hasNext(); ) {
       String call = input.next();

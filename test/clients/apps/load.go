@@ -38,11 +38,15 @@ func main() {
 		log.Fatal(err)
 	}
 	cache := cachev1.NewCacheServiceClient(conn)
+	var options []func(*cachev1.GetRequest)
+	if os.Getenv("BOUNDED") != "" {
+		options = append(options, grpccache.Bounded)
+	}
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		call, key, _ := strings.Cut(input.Text(), " ")
 		go func() {
 			loader := func(context.Context) ([]byte, error) { return load(key) }
-			switch value, err := grpccache.GetOrLoad(context.Background(), cache, key, []string{key}, loader); err {
+			switch value, err := grpccache.GetOrLoad(context.Background(), cache, key, []string{key}, loader, options...); err {
 			case nil:
 				fmt.Printf("%s %.20s\n", call, value)
 			case grpccache.ErrNotFound:
