@@ -38,6 +38,8 @@ export type AuthMode = "all" | "willing" | "nobody";
 export type GuardOptions = {
   readonly authMode: AuthMode;
   readonly users: () => Users;
+  /** Whether the node has not caught up with a leader since it started. */
+  readonly mayLackUsers?: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -117,10 +119,11 @@ export class Guard {
 
   /**
    * Authenticates a caller.
+   * @param mayDefer whether a starting node rejects an unknown token with the retryable NO_LEADER
    * @throws {CacheError} UNAUTHENTICATED when its credentials are missing, invalid, expired or
    * revoked
    */
-  authenticate(credentials: Credentials): Caller {
+  authenticate(credentials: Credentials, mayDefer = false): Caller {
     const { authMode, clock } = this.#options;
     const { address, user, certificate } = credentials;
     // A token read from a file may end with a newline.
@@ -148,8 +151,14 @@ export class Guard {
     }
     const caller = new Caller(this.#nameOf(credential), credential);
     const principal = this.#check(caller);
-    if (principal instanceof CacheError)
-      throw this.#rejectLogin(address, credential.kind, principal.message, token);
+    if (principal instanceof CacheError) {
+      const rejection = this.#rejectLogin(address, credential.kind, principal.message, token);
+      // The token may be newer than this node's state, and clients do not fall back on a rejection.
+      if (mayDefer && caller.name === undefined && this.#options.mayLackUsers?.()) {
+        throw new CacheError("NO_LEADER", "unknown token; no Raft leader to check if it is new");
+      }
+      throw rejection;
+    }
     if (id !== undefined) this.#accepted.add(id);
     return caller;
   }

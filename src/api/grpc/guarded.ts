@@ -124,7 +124,7 @@ function authorizeCall(
   request: unknown,
 ): Caller {
   if (rule.action === "none" || guard.isOpen) return anonymous;
-  const caller = guard.authenticate(credentials());
+  const caller = guard.authenticate(credentials(), true);
   // The handler rejects requests that cannot be decoded.
   if (rule.requirement === "each part" || request instanceof MalformedRequest) return caller;
   const {

@@ -73,7 +73,7 @@ export async function openTls(
  */
 export function createGuard(
   tls: NodeTls | undefined,
-  node: Pick<NodeDriver, "state" | "machine" | "onTick" | "warnings">,
+  node: Pick<NodeDriver, "state" | "machine" | "onTick" | "warnings" | "member">,
   deps: SecurityDeps,
 ): Guard {
   const authMode = tls === undefined ? "nobody" : tls.allowPlaintext ? "willing" : "all";
@@ -82,6 +82,7 @@ export function createGuard(
     authMode,
     warnings: node.warnings,
     users: () => node.state.users,
+    mayLackUsers: () => node.member === undefined,
     clock: systemClock,
   });
   node.machine.listen(() => guard.refresh());

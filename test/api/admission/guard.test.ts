@@ -32,7 +32,7 @@ beforeEach(() => {
   [counts, logged] = [[], []];
 });
 
-function createGuard(authMode: AuthMode = "all"): Guard {
+function createGuard(authMode: AuthMode = "all", isStarting = false): Guard {
   const log = (message: string, fields: unknown) => logged.push(message + JSON.stringify(fields));
   const clock = { now: () => instant(now), wall: () => now };
   warnings = new NodeWarnings({ clock, logger: { warn: () => undefined } });
@@ -40,6 +40,7 @@ function createGuard(authMode: AuthMode = "all"): Guard {
     warnings,
     authMode,
     users: () => users,
+    mayLackUsers: () => isStarting,
     clock,
     logger: { debug: log, info: log, warn: log, error: log } as never,
     metrics: {
@@ -172,4 +173,12 @@ it("warns while a token that expires soon is in use, until it is revoked", () =>
   expect(guard.allows(caller, "read", "orders")).toBe(false);
   users = new Map([["ana", { ...ana, tokens: [record("a")] }]]);
   expect(warnings.list()).toEqual([]);
+});
+
+it("rejects an unknown token retryably until the node has caught up", () => {
+  const login = (isStarting: boolean) => () =>
+    createGuard("all", isStarting).authenticate(credentials({ token: "new" }), true);
+  expect(login(true)).toThrow(expect.objectContaining({ code: "NO_LEADER" }));
+  expect(login(false)).toThrow(expect.objectContaining({ code: "UNAUTHENTICATED" }));
+  expect(counts).toEqual(["token", "token"]);
 });
