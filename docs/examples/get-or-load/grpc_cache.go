@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	_ "google.golang.org/grpc/health" // Enables healthCheckConfig.
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/resolver/manual"
 
@@ -51,6 +52,8 @@ func Connect(nodes []string, serverName, caFile, token string) (*grpc.ClientConn
 	return grpc.Dial("holdfast:///"+serverName, grpc.WithResolvers(list),
 		grpc.WithTransportCredentials(tls), grpc.WithPerRPCCredentials(bearer(token)),
 		grpc.WithDefaultServiceConfig(serviceConfig),
+		// A frozen node fails no health check. Only unanswered pings take it out of use.
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(16<<20)))
 }
 

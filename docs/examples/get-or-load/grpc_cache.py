@@ -23,6 +23,11 @@ def connect(target, server_name, ca_file, token):
         ("grpc.service_config", Path(__file__).with_name("service-config.json").read_text()),
         ("grpc.default_authority", server_name),
         ("grpc.max_reconnect_backoff_ms", 2000),
+        # A frozen node fails no health check. Only unanswered pings take it out of use.
+        ("grpc.keepalive_time_ms", 10_000),
+        ("grpc.keepalive_timeout_ms", 2000),
+        ("grpc.http2.ping_timeout_ms", 2000),
+        ("grpc.http2.max_pings_without_data", 0),
         ("grpc.max_receive_message_length", 16 << 20),
     ]
     return CacheServiceStub(grpc.secure_channel(target, credentials, options))
