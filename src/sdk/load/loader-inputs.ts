@@ -7,7 +7,7 @@ import { within } from "./within.js";
 /** `stale` includes everything that is not known to be valid. */
 export type Inputs = "none" | "valid" | "stale";
 
-/** Asks the primary about a copy. Returns the version that is valid there, if any. Never rejects. */
+/** Asks the primary about a copy. Returns the valid version there, if any. Never rejects. */
 export type CopyCheck = (copy: InputVersion) => Promise<InputVersion | undefined>;
 
 type CheckedCopy = {

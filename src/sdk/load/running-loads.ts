@@ -68,7 +68,7 @@ export class RunningLoader {
     if (outer !== undefined) this.#deadline = Math.min(this.#deadline, outer.#deadline);
   }
 
-  /** Runs the loader, so that its own calls to the cache can be recognized, and settles its inputs. */
+  /** Runs the loader, so that its calls to the cache are recognized, and settles its inputs. */
   async run<Result>(load: () => Promise<Result>): Promise<Result> {
     for (const name of this.#loads) {
       const others = running.get(name);
