@@ -200,5 +200,6 @@ it("forgets the stream and the breaker of a node that has left", () => {
   streams.prune(() => true);
   expect([streams.hasStreams, health.suspectUntil("a:1")]).toEqual([true, 1000]);
   streams.prune(() => false);
-  expect([streams.hasStreams, health.suspectUntil("a:1")]).toEqual([false, -Infinity]);
+  expect(streams.hasStreams).toBe(false);
+  expect(health.suspectUntil("a:1")).toBe(Number.NEGATIVE_INFINITY);
 });
