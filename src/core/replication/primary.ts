@@ -113,8 +113,9 @@ export class Primary {
     this.#timeLoggedAt = now;
     const age = options.simulatedAge?.(shard);
     if (age !== undefined && age.time > data.clock.now(now)) data.clock.beginAt(age.time, now);
+    const firstCounter = age?.records ?? 0;
     // ⚑ epoch-begins-higher
-    this.#start = (firstSequence(shard.ordinal) + (age?.records ?? 0)) as Sequence;
+    this.#start = (firstSequence(shard.ordinal) + firstCounter) as Sequence;
     assertSameProcess(shard.primary ?? data.self, data.self);
     assert(
       this.#start > data.last,
