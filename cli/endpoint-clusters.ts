@@ -1,5 +1,5 @@
-// Checks that all endpoints lead to one cluster. A client uses whichever responds first, so a second
-// cluster among them would otherwise go unnoticed.
+// Checks that all endpoints lead to one cluster. A client uses whichever responds first, so a
+// second cluster among them would otherwise go unnoticed.
 
 import { CacheClient } from "../src/sdk/index.js";
 import type { Context } from "./context.js";

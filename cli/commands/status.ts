@@ -125,7 +125,8 @@ function lostHomeText({ leader, nodes, shards }: ClusterStatus): string {
   const target = others.size === 1 ? [...others].join() : `<${[...others].join("|")}>`;
   const command = `\`cachectl region home ${target} --lost\``;
   if (shards.serving < shards.total) {
-    return `its shards are unavailable until the region_patience timeout; run ${command} to fail over now`;
+    const impact = "its shards are unavailable until the region_patience timeout";
+    return `${impact}; run ${command} to fail over now`;
   }
   const wait = shards.refusing
     ? `; in-sync writes wait for region_patience, or for ${command}`

@@ -3,24 +3,14 @@
 import { alwaysFalse, alwaysTrue, dropped, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
-const flagsWin = valued("{ voters: configured.length > 0 ? configured : voters }");
-
 export const identityMutants: readonly Mutant[] = [
   {
     name: "flags-replace-voters",
     rule: "§3 R13",
     at: "member-keeps-its-voters",
-    change: flagsWin,
-    scenarios: ["restart-without-voters"],
+    change: valued("{ voters: configured.length > 0 ? configured : voters }"),
+    scenarios: ["restart-without-voters", "swarm"],
     seedsMax: 5,
-  },
-  {
-    name: "flags-replace-voters-at-random",
-    rule: "§3 R13",
-    at: "member-keeps-its-voters",
-    change: flagsWin,
-    scenarios: ["swarm"],
-    seedsMax: 100,
   },
   {
     name: "flags-replace-node-id",

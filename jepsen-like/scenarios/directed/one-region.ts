@@ -1,5 +1,5 @@
-// Scenarios with two data regions and a witness, in which a shard's in-sync replicas are left in one
-// region (PROTOCOL §13).
+// Scenarios with two data regions and a witness, in which a shard's in-sync replicas are left in
+// one region (PROTOCOL §13).
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest } from "../../../src/model/data-request.js";

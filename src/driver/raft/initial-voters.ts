@@ -20,7 +20,9 @@ export type InitialVotersInput = {
 };
 
 export type InitialVoters = {
-  /** Empty if unknown. The node then follows a leader, but neither campaigns nor compacts its log. */
+  /**
+   * Empty if unknown. The node then follows a leader, but neither campaigns nor compacts its log.
+   */
   readonly voters: readonly GroupMember[];
   readonly mustStore?: boolean;
   readonly warning?: string;
@@ -105,9 +107,10 @@ function overwrittenWarning(input: InitialVotersInput, voters: readonly GroupMem
   const mayHaveLed =
     entries.at(-1)?.term === hardState.term &&
     voters.some(({ id, storeId }) => storeId === input.storeId && id === hardState.votedFor);
+  const repair = repairAdvice(input);
   return mayHaveLed
-    ? `${problem}. Its log may have forked: ${forkRemedy}. If it never led alone, ${repairAdvice(input)}`
-    : `${problem}; ${repairAdvice(input)}`;
+    ? `${problem}. Its log may have forked: ${forkRemedy}. If it never led alone, ${repair}`
+    : `${problem}; ${repair}`;
 }
 
 /** Only the operator knows of a voter that never registered, so the repair is not automatic. */
@@ -119,7 +122,7 @@ function repairAdvice({ log, names }: InitialVotersInput): string {
     .filter((name) => !log.registered.some(({ id }) => id === name))
     .map((name) => `${name}=STOREID@HOST:PORT`);
   const list = [...known, ...unknown].join(",") || "ID=STOREID@HOST:PORT,…";
-  return `start it once with the original --voters, adding any that this list lacks: --voters ${list}`;
+  return `start it once with the original --voters, adding any missing here: --voters ${list}`;
 }
 
 function namesOf(members: readonly GroupMember[]): string {

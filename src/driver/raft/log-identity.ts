@@ -21,7 +21,9 @@ export type LogIdentity = {
   readonly initialVoters: readonly (GroupMember & { readonly term: Term })[];
   /** The membership entries after the snapshot, oldest first. */
   readonly changes: readonly (Membership & { readonly term: Term })[];
-  /** The membership in effect; undefined if the first release wrote the log and never changed it. */
+  /**
+   * The membership in effect; undefined if the first release wrote the log and never changed it.
+   */
   readonly membership: Membership | undefined;
 };
 

@@ -43,9 +43,9 @@ export class ReplicaRequirements {
   }
 
   /**
-   * Whether an in-sync write needs two regions. A removal does not: rejecting it would leave the old
-   * value readable, and a replica that misses it is out of sync, so its items are never promoted as
-   * current. Only a durable namespace continues from such a replica.
+   * Whether an in-sync write needs two regions. A removal does not: rejecting it would leave the
+   * old value readable, and a replica that misses it is out of sync, so its items are never
+   * promoted as current. Only a durable namespace continues from such a replica.
    */
   needsRegions(request: MutationRequest, evaluation: Evaluation): boolean {
     // ⚑ removal-needs-one-region

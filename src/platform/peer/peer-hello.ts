@@ -87,7 +87,9 @@ export class Handshake {
   }
 }
 
-/** The cluster of a peer that has rejected a hello, which every release names only in the reason. */
+/**
+ * The cluster of a peer that has rejected a hello, which every release names only in the reason.
+ */
 export function rejectingCluster(reason: string): string {
   return / belongs to cluster \S+, (?:but )?\S+ to (\S+)$/.exec(reason)?.[1] ?? "";
 }

@@ -176,6 +176,7 @@ function normalizeField(folder: string, name: string, given: Field): Field {
   return { text: nodeFields[name]?.isPath ? resolve(folder, text) : text, origin };
 }
 
+// tidy: wiring, it has one line for each field
 function validate(given: RawFields): NodeConfig {
   const text = (name: string): string | undefined => given.get(name)?.text;
   const orDefault = (name: string): string => text(name) ?? nodeFields[name]?.default ?? "";

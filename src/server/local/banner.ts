@@ -87,7 +87,8 @@ export function exitNotice(node: PlannedNode, reason: string, storeIsLost: boole
   const headline = `${pc.yellow(`${node.id} has ended`)} (${reason}).`;
   if (!storeIsLost) return `${headline} Start it again with\n  ${restartCommand(node)}\n`;
   return (
-    `${headline} Its data directory is unusable. To set it aside, and rejoin with an empty one as a learner:\n  ` +
+    `${headline} Its data directory is unusable. ` +
+    "To set it aside, and rejoin with an empty one as a learner:\n  " +
     `${withEmptyDirectory(displayPath(node.directory), restartCommand(node))}\n`
   );
 }

@@ -51,7 +51,9 @@ const silent = (reason: string): SearchResult => ({
   voters: [],
 });
 
-/** Where the node asks for its cluster: at `--join`, or at initial voters that do not include it. */
+/**
+ * Where the node asks for its cluster: at `--join`, or at initial voters that do not include it.
+ */
 export function joinAddressesOf({ id, founders, join: addresses }: NodeConfig): readonly string[] {
   if (founders.some((one) => one.id === id)) return [];
   return addresses?.split(",") ?? founders.map(({ address }) => address);
@@ -130,9 +132,8 @@ export async function refreshAddresses(
       return;
     }
     addresses.delete(address);
-    warn(
-      `${flag} is ignored: ${address} belongs to cluster ${found.clusterId}, but ${node.self} to ${own}`,
-    );
+    const reason = `${address} belongs to cluster ${found.clusterId}, but ${node.self} to ${own}`;
+    warn(`${flag} is ignored: ${reason}`);
   };
   while (addresses.size > 0 && !node.stopped && node.member === undefined) {
     await Promise.all([...addresses].map(query));
