@@ -224,6 +224,12 @@ class Sessions {
   }
 }
 
+/** @inline */
+type Closable = {
+  /** Closes the client if the store created it through a connect function. */
+  close(): Promise<void>;
+};
+
 /**
  * Creates an express-session store: `session({ store: sessionStore(session, cache), … })`.
  *
@@ -236,10 +242,7 @@ export function sessionStore<Store>(
   session: { readonly Store: abstract new () => Store },
   cache: CacheSource,
   options: SessionStoreOptions = {},
-): Store & {
-  /** Closes the client if the store created it through a connect function. */
-  close(): Promise<void>;
-} {
+): Store & Closable {
   const sessions = new Sessions(cache, options);
   // The base class must come from the application's own copy of express-session.
   const Base = session.Store as unknown as new () => EventEmitter & SessionFactory;
