@@ -4,14 +4,11 @@
 import { cache } from "../gen/messages.js";
 import { assertValid, namespaceProblem, type Problem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
-import type { IdentitySource } from "../model/identity-source.js";
 import type { Slot } from "../model/ids.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { slotOf } from "../model/slot.js";
-import type { SlotSequences } from "../model/slot-sequences.js";
 import { readModes } from "../protocol/wire/read-modes.js";
 import { type Encoded, noFields } from "../protocol/wire/request-frames.js";
-import type { InFlightWrites } from "./call/in-flight-writes.js";
 import { commonFields, itemBytes } from "./call/item-bytes.js";
 import {
   DeleteOperation,
@@ -25,7 +22,6 @@ import {
   type SetResult,
 } from "./call/operation.js";
 import { OperationRun } from "./call/operation-run.js";
-import type { RunParts } from "./call/run-parts.js";
 import { type CallOptions, checkCallOptions, checksTags, noOptions } from "./call-options.js";
 import type { Codec, TextFor } from "./codec.js";
 import { type LeaderOptions, Leadership } from "./coordination/leader.js";
@@ -33,12 +29,7 @@ import { consumeRateLimit, type LimitOptions, type LimitResult } from "./coordin
 import { type Held, LockCall, type LockOptions, lockSettings } from "./coordination/lock.js";
 import type { RequestSender } from "./coordination/request-sender.js";
 import { inBatches } from "./in-batches.js";
-import {
-  copyOnly,
-  type InvalidateOptions,
-  type InvalidateTargets,
-  type Invalidator,
-} from "./invalidator.js";
+import { copyOnly, type InvalidateOptions, type InvalidateTargets } from "./invalidator.js";
 import {
   checkedArray,
   checkedInteger,
@@ -52,8 +43,7 @@ import {
   ttlOf,
   valueBytes,
 } from "./item-fields.js";
-import { decodeKey, firstPageRequest, type KeyScanner, type KeysOptions } from "./key-scanner.js";
-import type { Fallback } from "./load/fallback.js";
+import { decodeKey, firstPageRequest, type KeysOptions } from "./key-scanner.js";
 import { type Claim, nearbyClaim } from "./load/load-operations.js";
 import {
   type Loader,
@@ -69,11 +59,10 @@ import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { ReadPolicy } from "./map/read-policy.js";
 import type { SeenSlots } from "./map/seen-slots.js";
 import type { ClusterMap } from "./map/shard-view.js";
-import type { HotKeys, HotNamespace } from "./near/hot-keys.js";
-import type { NearCache } from "./near/near-cache.js";
+import type { NamespaceDeps } from "./namespace-deps.js";
+import type { HotNamespace } from "./near/hot-keys.js";
 import { type CachedItem, NearReader } from "./near/near-reader.js";
 import { dropCopy, isUnstorable, withOldValueOutcome } from "./old-value.js";
-import type { Outages } from "./outage/outages.js";
 import { avoidingTags } from "./outage/tag-checked-read.js";
 import { fallbackTtlOf, freshnessOf, requestedMode } from "./read-freshness.js";
 import { type GetOptions, getOptionNames, loaderOption, type ReadOptions } from "./read-options.js";
@@ -100,22 +89,6 @@ export type IncrementResult = {
   readonly value: number;
   readonly version: number;
   readonly ttlMs: number | undefined;
-};
-
-export type NamespaceDeps = RunParts & {
-  readonly near?: NearCache | undefined;
-  readonly hot?: HotKeys | undefined;
-  readonly identities: IdentitySource;
-  readonly invalidator: Pick<Invalidator, "run">;
-  readonly keys: Pick<KeyScanner, "page">;
-  readonly fallback: Fallback;
-  readonly outages?: Outages | undefined;
-  readonly settings: { readonly outageMs?: number | undefined };
-  readonly inFlight?: InFlightWrites;
-  /** The sequence numbers of this client's writes, for read-your-writes on replicas. */
-  readonly own?: SlotSequences;
-  /** The rules of all namespaces. Defaults to those in the shard map. */
-  readonly rules?: NamespaceRules;
 };
 
 const incrementOptionNames = { ...writeOptionNames, initial: true };
@@ -446,7 +419,7 @@ export class NamespaceClient<Value> {
   ): Promise<Result>;
   async lock(key: Key, second: unknown, third: unknown = {}): Promise<unknown> {
     const [work, options] = typeof second === "function" ? [second, third] : [third, second];
-    const call = new LockCall(this.#sender(), key, lockSettings(options as LockOptions));
+    const call = new LockCall(this.#sender(key), key, lockSettings(options as LockOptions));
     return call.run(work as (held: Held) => unknown);
   }
 

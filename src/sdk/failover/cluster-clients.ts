@@ -6,7 +6,8 @@ import { alwaysReachable } from "../call/reachability.js";
 import type { Codec } from "../codec.js";
 import { Fallback } from "../load/fallback.js";
 import { SeenSlots } from "../map/seen-slots.js";
-import { NamespaceClient, type NamespaceDeps } from "../namespace-client.js";
+import { NamespaceClient } from "../namespace-client.js";
+import type { NamespaceDeps } from "../namespace-deps.js";
 import type { RegionFailover } from "./region-failover.js";
 
 /** Caches the variant of a client's components that behaves as during an outage. */

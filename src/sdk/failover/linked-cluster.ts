@@ -10,7 +10,8 @@ import { neverReplayed } from "../call-options.js";
 import { bytes } from "../codec.js";
 import { healthCheck } from "../map/measured-region.js";
 import type { ClusterMap } from "../map/shard-view.js";
-import { NamespaceClient, type NamespaceDeps } from "../namespace-client.js";
+import { NamespaceClient } from "../namespace-client.js";
+import type { NamespaceDeps } from "../namespace-deps.js";
 import { type ProbeResult, probeTimeoutMs } from "./cluster-health.js";
 import type { Change } from "./missing-changes.js";
 

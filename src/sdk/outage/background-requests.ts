@@ -9,7 +9,8 @@ import { backoffDelay, slowBackoff } from "../call/retry-policy.js";
 import { isProbe } from "../call-options.js";
 import { bytes } from "../codec.js";
 import { keyBytes } from "../item-fields.js";
-import { NamespaceClient, type NamespaceDeps } from "../namespace-client.js";
+import { NamespaceClient } from "../namespace-client.js";
+import type { NamespaceDeps } from "../namespace-deps.js";
 import type { Outages, OutagesDeps } from "./outages.js";
 import { everyNamespace } from "./replayer.js";
 

@@ -14,9 +14,9 @@ import {
   type GetOptions,
   type IncrementResult,
   NamespaceClient,
-  type NamespaceDeps,
   type TouchResult,
 } from "../namespace-client.js";
+import type { NamespaceDeps } from "../namespace-deps.js";
 import type { Receipt } from "../receipt.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import type { CallWatch } from "./call-watch.js";

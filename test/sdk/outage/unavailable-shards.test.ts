@@ -24,7 +24,8 @@ import {
 import { Fallback } from "../../../src/sdk/load/fallback.js";
 import { Router } from "../../../src/sdk/map/router.js";
 import { mapOfReply } from "../../../src/sdk/map/wire-records.js";
-import { NamespaceClient, type NamespaceDeps } from "../../../src/sdk/namespace-client.js";
+import { NamespaceClient } from "../../../src/sdk/namespace-client.js";
+import type { NamespaceDeps } from "../../../src/sdk/namespace-deps.js";
 import { backgroundRequests } from "../../../src/sdk/outage/background-requests.js";
 import { Outages } from "../../../src/sdk/outage/outages.js";
 
