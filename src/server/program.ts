@@ -88,14 +88,14 @@ async function run(args: readonly string[]): Promise<void> {
   };
   const warning = securityWarning(configured);
   if (warning !== undefined) print(warning);
-  if (configured.rejoins && (await discardIfRemoved(configured.data))) {
+  if (configured.rejoins && (await discardIfRemoved(configured.data, print))) {
     print(`${configured.id} was removed from its cluster, and joins as a new node`);
   }
   const config = { ...configured, preallocates: true, print };
   const onFatal = (reason: string): void => {
     // Like a node with a damaged store, a removed node must start again with a new one.
     const isRemoved = reason.includes("was removed");
-    if (isRemoved && config.rejoins) markRemoved(config.data);
+    if (isRemoved && config.rejoins) markRemoved(config.data, reason.includes("was replaced"));
     fail(`${config.id}: ${reason}`, 1, isRemoved);
   };
   requireAddressable(config.memoryBytes);

@@ -1,7 +1,7 @@
 // `holdfast --rejoin`: lets a removed node join again as a new one by discarding its store, which
 // an orchestrator with persistent volumes would otherwise retain.
 
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { requireUnlocked } from "../../platform/level-log-store.js";
 import { syncPathBlocking } from "../../platform/sync-path.js";
@@ -13,10 +13,17 @@ const markerFile = "removed";
  */
 const storeFiles = ["raft", "store-id", "durable-mark", "copies", "cluster.json"];
 
-/** Records that the cluster has removed the node of this data directory. */
-export function markRemoved(directory: string): void {
+/**
+ * Records that the cluster has removed the node of this data directory.
+ * @param isReplaced whether a recovery replaced the cluster. The node then handed nothing over, so
+ * its store may be the last copy, and the marker names a folder for it
+ */
+export function markRemoved(directory: string, isReplaced = false): void {
+  const text = isReplaced
+    ? `This node's cluster was replaced. Its store moves to replaced-${Date.now()}.`
+    : "This node was removed from its cluster.";
   try {
-    writeFileSync(join(directory, markerFile), "This node was removed from its cluster.\n");
+    writeFileSync(join(directory, markerFile), `${text}\n`, { flush: true });
   } catch {
     // The cluster will notify the next process again.
   }
@@ -27,17 +34,36 @@ export function isMarkedRemoved(directory: string): boolean {
 }
 
 /**
- * Deletes the store of a removed node. The marker is deleted last, so that a crash cannot leave a
- * partial store.
+ * Deletes the store of a removed node, or moves it if the marker names a folder. The marker is
+ * deleted last, so that a crash cannot leave a partial store.
  * @returns whether the node had been removed
  * @throws {DataDirectoryError} when another process uses the store
  */
-export async function discardIfRemoved(directory: string): Promise<boolean> {
+export async function discardIfRemoved(
+  directory: string,
+  print: (line: string) => void = () => undefined,
+): Promise<boolean> {
   if (!isMarkedRemoved(directory)) return false;
   await requireUnlocked(directory);
+  const folder = /replaced-\d+/.exec(readFileSync(join(directory, markerFile), "utf8"))?.[0];
+  if (folder !== undefined) {
+    const target = join(directory, folder);
+    moveStore(directory, target);
+    print(`moved the Raft log and checkpoint of the replaced cluster to ${target}`);
+  }
   for (const name of [...storeFiles, markerFile]) {
     rmSync(join(directory, name), { recursive: true, force: true });
     syncPathBlocking(directory);
   }
   return true;
+}
+
+function moveStore(from: string, to: string): void {
+  mkdirSync(to, { recursive: true, mode: 0o700 });
+  for (const name of storeFiles) {
+    // An interrupted attempt may have moved some files already.
+    const isPending = existsSync(join(from, name)) && !existsSync(join(to, name));
+    if (isPending) renameSync(join(from, name), join(to, name));
+  }
+  syncPathBlocking(to);
 }

@@ -231,3 +231,14 @@ it("--rejoin discards the store of a removed node, and nothing else", async () =
   expect(readdirSync(data)).toEqual(["lost+found"]);
   expect(await formatStore(data)).not.toBe(store);
 });
+
+it("--rejoin keeps the store of a replaced cluster in a subdirectory", async () => {
+  const data = scratch();
+  const store = await formatStore(data);
+  markRemoved(data, true);
+  expect(await discardIfRemoved(data)).toBe(true);
+  const names = readdirSync(data);
+  expect(names).toEqual([expect.stringMatching(/^replaced-/)]);
+  expect(await formatStore(join(data, ...names))).toBe(store);
+  expect(await formatStore(data)).not.toBe(store);
+});
