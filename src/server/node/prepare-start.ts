@@ -45,12 +45,15 @@ export async function prepareStart(
   return { config: { ...given, id, zone, voters, founders: renamed(given.founders) }, start };
 }
 
-/** The ID under which a node with this configuration would run. Throws as `prepareStart` does. */
-export async function storedIdOf(config: NodeConfig): Promise<string> {
-  if (config.rejoins && isMarkedRemoved(config.data)) return config.id;
+/**
+ * How a node with this configuration would start; undefined if it would discard its store first.
+ * Throws as `prepareStart` does.
+ */
+export async function previewStart(config: NodeConfig): Promise<NodeStart | undefined> {
+  if (config.rejoins && isMarkedRemoved(config.data)) return undefined;
   const opened = await openLogStore(config.data);
   await opened.close();
-  return decideFor(config, opened, savedVoters(config.data)).self.id;
+  return decideFor(config, opened, savedVoters(config.data));
 }
 
 /** @param clusterVoters the voters of the cluster that the node joins, as far as they are known */

@@ -83,6 +83,19 @@ export function planProcesses(
   return all;
 }
 
+/**
+ * Points the other nodes at a recovered first node. The given flags describe the lost cluster, or
+ * the live one during a rehearsal.
+ */
+export function joiningFirstNode(planned: readonly Flags[], first: NodeConfig): Flags[] {
+  // The two flags exclude each other, and a configuration file may have set either.
+  const [name, value] =
+    first.join === undefined
+      ? ["voters", `${first.id}@${first.advertise}`]
+      : ["join", first.advertise];
+  return planned.map((flags, at) => (at === 0 ? flags : new Map(flags).set(name, value)));
+}
+
 /** The address with its port increased by an offset. */
 function withPortOffset(address: string, offset: number): string {
   const colon = address.lastIndexOf(":");

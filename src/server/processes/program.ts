@@ -3,12 +3,13 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { NodeStart } from "../../driver/raft/start-decision.js";
 import { printFailure } from "../config/failure.js";
 import { type Flags, parseFlags, startupExitCode, UsageError } from "../config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../config/node-config.js";
 import { planLaunch } from "../local-members.js";
 import { ProcessGroup, supervisedVariable } from "./group.js";
-import { parseProcessCount, planProcesses, possibleNodes } from "./plan.js";
+import { joiningFirstNode, parseProcessCount, planProcesses, possibleNodes } from "./plan.js";
 
 /** Flags that make `holdfast` do one thing and exit. */
 const oneShotFlags = ["help", "version", "format", "recover-from"];
@@ -28,7 +29,8 @@ function configOf(flags: Flags): NodeConfig | undefined {
 /** The flags of each child; none if this process is the only node. */
 async function childrenOf(flags: Flags, config: NodeConfig): Promise<Flags[]> {
   const requested = parseProcessCount(config.processes);
-  const id = requested === 1 ? config.id : await firstNodeId(config);
+  const first = requested === 1 ? undefined : await firstNodeStart(config);
+  const id = first?.self.id ?? config.id;
   if (id !== config.id) {
     print(`--id ${config.id} is ignored: the data directory belongs to node ${id}`);
     const corrected = new Map(flags).set("id", id);
@@ -43,22 +45,22 @@ async function childrenOf(flags: Flags, config: NodeConfig): Promise<Flags[]> {
   if (warning !== undefined) print(warning);
   if (count > requested) print(`starting all ${count - skipped.length} members in ${config.data}`);
   if (count === 1) return [];
-  return planProcesses(flags, config, count).filter(
-    (one) => !skipped.includes(one.get("id") ?? ""),
-  );
+  const planned = planProcesses(flags, config, count);
+  const children = first?.kind === "recovered" ? joiningFirstNode(planned, config) : planned;
+  return children.filter((one) => !skipped.includes(one.get("id") ?? ""));
 }
 
 /**
- * The ID that the first node will run under. The others derive theirs from it, so with a wrong one
- * they would join as new members before the first node could refuse it.
+ * How the first node will start, if it has a store and the others are new. They follow the flags,
+ * so they could otherwise join under a wrong ID, or join another cluster than the first node's.
  */
-async function firstNodeId(config: NodeConfig): Promise<string> {
+async function firstNodeStart(config: NodeConfig): Promise<NodeStart | undefined> {
   const [first, second] = possibleNodes(config)
     .slice(0, 2)
     .map(({ directory }) => existsSync(join(directory, "raft")));
-  if (!first || second) return config.id;
-  const { storedIdOf } = await import("../node/prepare-start.js");
-  return storedIdOf(config);
+  if (!first || second) return undefined;
+  const { previewStart } = await import("../node/prepare-start.js");
+  return previewStart(config);
 }
 
 try {

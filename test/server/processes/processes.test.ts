@@ -6,7 +6,11 @@ import { expect, it } from "vitest";
 import { CacheClient } from "../../../src/sdk/index.js";
 import { parseFlags } from "../../../src/server/config/flags.js";
 import { nodeFlags, readNodeConfig } from "../../../src/server/config/node-config.js";
-import { parseProcessCount, planProcesses } from "../../../src/server/processes/plan.js";
+import {
+  joiningFirstNode,
+  parseProcessCount,
+  planProcesses,
+} from "../../../src/server/processes/plan.js";
 import { exitStatusOf, launch, programs } from "../../built-programs.js";
 import { eventually } from "../../eventually.js";
 import { PortBlock } from "../../support/port-block.js";
@@ -47,6 +51,16 @@ it("shares a given zone, and the machine's certificate", () => {
   const tls = ["--tls-cert", "/c/a.pem", "--tls-key", "/c/a.key", "--tls-ca", "/c/ca.pem"];
   const [, second] = planFlags(2, "--zone", "rack-1", ...tls);
   expect(second).toContain("zone=rack-1 tls-cert=/c/a.pem tls-key=/c/a.key");
+});
+
+it.each([
+  ["join", "127.0.0.1:9000", "127.0.0.1:7401"],
+  ["voters", "old@127.0.0.1:9000", "a@127.0.0.1:7401"],
+])("points --%s of the other nodes at a recovered first node", (name, lost, first) => {
+  const flags = parseFlags(["--id", "a", "--data", "/d", `--${name}`, lost], nodeFlags);
+  const config = readNodeConfig(flags, "/");
+  const planned = joiningFirstNode(planProcesses(flags, config, 3), config);
+  expect(planned.map((one) => one.get(name))).toEqual([lost, first, first]);
 });
 
 it("rejects memory, ports and counts that cannot be divided", () => {
