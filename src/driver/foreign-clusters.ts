@@ -63,7 +63,8 @@ export class ForeignClusters {
     if (!mayBeAccidental || !caller || isSuccessor(caller.cluster, clusterId)) return undefined;
     return (
       `${self.id} founded a cluster of its own, but ${caller.node} of cluster ${caller.cluster} ` +
-      "expects it as a member; if it lost its disk, start it with a new data directory and --join"
+      "expects it as a member; if it lost its disk, keep this data directory, and start it with " +
+      "a new one and --join; if it never belonged to that cluster, remove it there"
     );
   }
 

@@ -1,6 +1,7 @@
 // Warns of flags that the cluster's state overrides or contradicts.
 
 import type { ControlState } from "../../core/control/state/control-state.js";
+import type { GroupMember } from "../../core/raft/membership.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { NodeConfig } from "../config/node-config.js";
 
@@ -22,7 +23,21 @@ export function warnOfIgnoredFlags(
       if (!reported.has(flag)) warn(warning);
       reported.add(flag);
     }
+    if (isDone) for (const line of formerIdWarnings(node.options.self, node.state)) warn(line);
   });
+}
+
+/** Earlier releases let `--id` rename a node. Shards can wait indefinitely for its former ID. */
+export function formerIdWarnings(self: GroupMember, { nodes }: ControlState): string[] {
+  return [...nodes.values()]
+    .filter(
+      ({ id, storeId, state }) => storeId === self.storeId && id !== self.id && state !== "GONE",
+    )
+    .map(
+      ({ id }) =>
+        `the data directory of ${self.id} is also registered as ${id}, which the cluster still ` +
+        `expects; if no node uses that ID any more, run \`cachectl node remove ${id}\``,
+    );
 }
 
 function flagWarnings(config: NodeConfig, state: ControlState): Map<string, string> {

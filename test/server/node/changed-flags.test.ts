@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { readNodeConfig } from "../../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../../src/server/node/start-node.js";
+import { formerIdWarnings } from "../../../src/server/node/start-warnings.js";
 import { cachectl } from "../../cli/run-cachectl.js";
 import { eventually } from "../../eventually.js";
 import { freePort } from "../../support/port-block.js";
@@ -98,4 +99,18 @@ it("recovery is advised for a replaced disk, but not for a silent voter", async 
   await eventually(async () =>
     expect((await ask(["b"], "health")).out).toMatch(/^unhealthy.*founded a cluster of its own/),
   );
+});
+
+it("a node that an earlier release renamed names the former ID that is still a member", () => {
+  const self = { id: "new", storeId: "own", state: "ACTIVE" };
+  const records = [
+    self,
+    { ...self, id: "old" },
+    { ...self, id: "removed", state: "GONE" },
+    { ...self, id: "peer", storeId: "other" },
+  ];
+  const nodes = new Map(records.map((one) => [one.id, one]));
+  expect(formerIdWarnings(self as never, { nodes } as never)).toEqual([
+    expect.stringContaining("`cachectl node remove old`"),
+  ]);
 });
