@@ -64,6 +64,14 @@ export const writeBehindMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "epochs-share-a-transaction",
+    rule: "PROTOCOL §14 a transaction has at most one batch for each slot",
+    at: "one-batch-per-slot",
+    change: valued("waiting"),
+    scenarios: ["behind-batches-of-two-epochs"],
+    seedsMax: 3,
+  },
+  {
     name: "cache-only-value-is-a-base",
     rule: "PROTOCOL §14 write-behind starts with an empty cache",
     at: "write-behind-starts-empty",

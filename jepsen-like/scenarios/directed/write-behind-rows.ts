@@ -9,7 +9,7 @@ import { SimTable } from "../../world/sim/sim-table.js";
 import type { Directed } from "./directed.js";
 import { loadRequest } from "./load-leases.js";
 import { namespace, OriginFixture, outcomeText } from "./origin-fixture.js";
-import { getRequest, restart, setRequest } from "./parts.js";
+import { getRequest, handTo, restart, setRequest } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const columns = ["a", "b", "c"];
@@ -230,10 +230,35 @@ const wholeRows: Directed = {
   },
 };
 
+const twoEpochs: Directed = {
+  name: "behind-batches-of-two-epochs",
+  rule: "PROTOCOL §14 a waiting batch of an earlier epoch does not overwrite a later one",
+  script(stage) {
+    const db = new OriginFixture(stage);
+    const key = stage.keyIn(0);
+    // The transaction of another shard on the same node keeps both batches waiting.
+    if (stage.primary(1) !== stage.primary(0)) handTo(stage, 1, stage.primary(0));
+    stage.runFor(2500);
+    db.isOpen = false;
+    db.write(stage.keyIn(1), "other");
+    for (const value of ["old", "new"]) {
+      stage.runFor(300);
+      db.write(key, value);
+    }
+    const { epoch } = stage.shard(0);
+    stage.split(0);
+    stage.until("a split", () => stage.shard(0).epoch > epoch);
+    stage.runFor(300);
+    db.isOpen = true;
+    db.check(key, (row) => row === "new");
+  },
+};
+
 export const writeBehindRowScenarios: readonly Directed[] = [
   comparison("rows", [{ isRow: true, columns }]),
   // A released worker declares no mapping.
   comparison("values", [{ isRow: false, columns: [] }, undefined]),
   policyChanges,
   wholeRows,
+  twoEpochs,
 ];

@@ -56,8 +56,9 @@ export class SimTable {
     if (outdated.length > 0) return { outdated, refused: [], delayed: [] };
     for (const { part, slots } of raised) {
       for (const slot of slots) this.#fence.set(slot, part.batch);
-      for (const row of part.rows) this.write(row);
     }
+    // A worker groups the rows by their columns, so it does not keep the order of the batches.
+    for (const { rows } of parts.toReversed()) for (const row of rows) this.write(row);
     return { outdated: [], refused: [], delayed: [] };
   }
 }

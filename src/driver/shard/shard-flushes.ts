@@ -25,6 +25,8 @@ import type {
 /** A batch that is ready to send to the origin. */
 export type ReadyFlush = FlushPart & {
   readonly namespace: string;
+  /** The slots of its shard. */
+  readonly slots: SlotRange;
   /** Reports the outcome of the flush. Call it exactly once. */
   readonly onComplete: (outcome: FlushOutcome, now: Instant) => void;
 };
@@ -166,7 +168,12 @@ export class ShardFlushes {
     }
     if (rows.length === 0 && isFenced) return;
     queue.begin(append([{ kind: "flush" }], now), items);
-    this.#ready.set(queue, { namespace, rows, fence: isFenced ? undefined : slots() });
+    this.#ready.set(queue, {
+      namespace,
+      rows,
+      slots: slots(),
+      fence: isFenced ? undefined : slots(),
+    });
   }
 
   #rowOf(namespace: NamespaceId, { key, isGone, pending }: DirtyItem): FlushRow | undefined {

@@ -120,7 +120,7 @@ export class Flushes {
   }
 
   #send(namespace: string, queue: FlushQueue, now: Instant): void {
-    const parts = batchesWithinLimit(queue.waiting);
+    const parts = batchesWithinLimit(disjointBatches(queue.waiting));
     queue.waiting = queue.waiting.slice(parts.length);
     queue.isBusy = true;
     queue.nextAt = after(now, intervalMs);
@@ -138,6 +138,18 @@ export class Flushes {
         part.onComplete(outcomeOf(outcome, at, awaitsInserts), clock.now());
     });
   }
+}
+
+/**
+ * The first batches that share no slot. A batch of a shard's previous epoch may still be waiting,
+ * and the origin neither orders nor fences the batches of one transaction against each other.
+ */
+function disjointBatches(waiting: readonly ReadyFlush[]): readonly ReadyFlush[] {
+  const count = waiting.findIndex(({ slots: { lo, hi } }, at) =>
+    waiting.some(({ slots }, earlier) => earlier < at && slots.lo <= hi && lo <= slots.hi),
+  );
+  // ⚑ one-batch-per-slot
+  return count < 0 ? waiting : waiting.slice(0, count);
 }
 
 /** The first batches that fit into one message. */
