@@ -169,7 +169,11 @@ export class FetchLoad<Value> {
         const fresh = this.#load(group, reply, cached);
         return cached === undefined ? fresh : this.#freshOrCached(fromCache, fresh);
       }
-      if (Date.now() >= until) throw this.#timeout(reply?.number(18) === 1);
+      if (Date.now() < until) continue;
+      const isOriginBusy = reply?.number(18) === 1;
+      const mayBeOrphaned = this.#calls.outage.wasRecovering(until - this.#hardMs);
+      if (isOriginBusy || this.#options.strict || !mayBeOrphaned) throw this.#timeout(isOriginBusy);
+      return this.#load(group, reply, cached);
     }
   }
 

@@ -5,6 +5,8 @@
 /** Milliseconds without any response that count as an outage. A restart is shorter. */
 const silenceMs = 1000;
 const rememberMs = 5000;
+/** Milliseconds after an outage in which nodes may still lose the responses that carry leases. */
+const settlingMs = 10_000;
 const probePauseMs = 250;
 export const probeTimeoutMs = 3000;
 /** The attempts that confirm an outage. One URL may lead to several nodes. */
@@ -49,6 +51,11 @@ export class FetchOutage {
    */
   get reporter(): number | undefined {
     return Date.now() < (this.#report?.until ?? 0) ? this.#report?.from : undefined;
+  }
+
+  /** Whether a call that began then overlaps the end of an outage, when the last probe ran. */
+  wasRecovering(startedAt: number): boolean {
+    return this.#probeAt > 0 && startedAt < this.#probeAt + settlingMs;
   }
 
   /** Records any response from a node, including an error. */

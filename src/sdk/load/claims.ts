@@ -301,6 +301,9 @@ export class Claims<Value> {
       const waitMs = Math.ceil(deadline - requestedAt);
       if (waitMs <= 0 && claim.originBusy) throw busyError(settings.hardMs);
       if (waitMs <= 0) {
+        // The lease may have reached nobody, so the timeout says nothing about the origin.
+        const { fallback } = this.#host.parts;
+        if (!settings.strict && fallback.wasRecovering(startedAt)) return undefined;
         const text = `hardTimeout (${settings.hardMs} ms) expired awaiting another caller's load`;
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }

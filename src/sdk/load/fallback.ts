@@ -19,6 +19,9 @@ const waitingMax = 10_000;
 /** If no load ends for this many milliseconds, another one may start. */
 const stallMs = 100;
 
+/** Milliseconds after an outage in which nodes may still lose the responses that carry leases. */
+const settlingMs = 10_000;
+
 /** A rate-limited caller, which is woken early if the cache recovers. */
 type Sleeper = () => void;
 
@@ -29,6 +32,7 @@ type QueuedLoad = { isAdmitted: boolean; readonly admit: () => void };
 export class Fallback {
   #failures = 0;
   #nextProbe = 0;
+  #recoveredAt = Number.NEGATIVE_INFINITY;
   #running = 0;
   readonly #waiting: QueuedLoad[] = [];
   /** Loads that ended since the last check for a stall, and the timer of these checks. */
@@ -57,14 +61,21 @@ export class Fallback {
     return true;
   }
 
+  /** Whether a call that began at this `performance.now()` overlaps the end of an outage. */
+  wasRecovering(startedAt: number): boolean {
+    return startedAt < this.#recoveredAt + settlingMs;
+  }
+
   /** Records the end of an outage that need not have opened the breaker. */
   recordRecovery(): void {
+    this.#recoveredAt = performance.now();
     this.values.clear();
     this.recordSuccess();
   }
 
   recordSuccess(): void {
     if (this.#failures > 0) this.values.clear();
+    if (this.isOpen) this.#recoveredAt = performance.now();
     this.#failures = 0;
     if (this.#sleepers.size === 0) return;
     for (const resume of this.#sleepers) resume();

@@ -88,8 +88,8 @@ export class Outages implements CallGate {
   /** Call this when the shard map or the cluster's reachability has changed. */
   refresh(): void {
     if (this.#connecting !== undefined && this.#deps.router.map.clusterId !== "") {
+      if (this.#connecting.error !== undefined) this.#deps.fallback.recordRecovery();
       this.#connecting = undefined;
-      this.#deps.fallback.recordRecovery();
     }
     this.replayer.flush();
     this.#update();

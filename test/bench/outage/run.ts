@@ -43,7 +43,11 @@ const outages: Readonly<Record<string, Outage>> = {
 
 const targets = { failedPages: 0, addedP99Ms: 50, oldReads: 0, recoverySeconds: 3 };
 type Figures = typeof targets;
-type Result = Figures & { readonly pages: number; readonly failedInvalidations: number };
+type Result = Figures & {
+  readonly pages: number;
+  readonly slowestAfterMs: number;
+  readonly failedInvalidations: number;
+};
 type Page = {
   readonly route: Route;
   readonly startedAt: number;
@@ -66,10 +70,17 @@ async function withTraffic({ url }: Application, work: () => Promise<unknown>): 
   const pages: Promise<Page>[] = [];
   const request = async (route: Route, page: number): Promise<Page> => {
     const startedAt = performance.now();
-    const isOk = await fetch(`${url}/${route}/${page}`, { signal: AbortSignal.timeout(waitMsMax) })
-      .then(async (response) => (await response.text()) !== "" && response.ok)
-      .catch(() => false);
-    return { route, startedAt, ms: performance.now() - startedAt, isOk };
+    const failure = await fetch(`${url}/${route}/${page}`, {
+      signal: AbortSignal.timeout(waitMsMax),
+    })
+      .then(async (response) => {
+        const body = await response.text();
+        return response.ok ? undefined : body;
+      })
+      .catch((error: Error) => `${error.cause ?? error}`);
+    const ms = performance.now() - startedAt;
+    if (failure !== undefined) log(`page ${page} of ${route} failed after ${ms} ms: ${failure}`);
+    return { route, startedAt, ms, isOk: failure === undefined };
   };
   let page = 0;
   const timer = setInterval(() => {
@@ -139,6 +150,9 @@ async function measure(outage: Outage, { basePort }: BenchOptions): Promise<Resu
     oldReads,
     recoverySeconds: Math.round((lastHitAt - servingAt) / 10) / 100,
     pages: pages.length,
+    slowestAfterMs: Math.round(
+      Math.max(...pages.map(({ startedAt, ms }) => (startedAt >= beganAt + outageMs ? ms : 0))),
+    ),
     failedInvalidations,
   };
 }
