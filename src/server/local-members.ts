@@ -63,7 +63,7 @@ export function decideLaunch(
   }
   const problem = `${flag} leaves out ${omitted.join(", ")}`;
   const remedy =
-    `start all ${needed} nodes; to shrink the cluster, first run ` +
+    `raise the count to ${needed}; to shrink the cluster, first run ` +
     "`cachectl node remove ID` for each node that is to leave";
   if (!hasQuorum(membership, ({ id }) => !omitted.includes(id))) {
     throw new UsageError(`${problem}, which the Raft quorum needs: ${remedy}`);

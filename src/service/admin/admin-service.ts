@@ -143,10 +143,7 @@ export class AdminService {
       bytesUsed,
       delays: this.delays.report(),
       links: this.#links?.(),
-      warnings: this.#node.warnings
-        .list()
-        .map(({ text }) => text)
-        .concat(readReplicaBuilds(this.#node) ?? []),
+      warnings: warningsOf(this.#node),
       serving: this.#node.servingShards(),
       coldStarts: Array.from(this.#node.coldStartDeadlines, ([shard, at]) => ({
         shard,
@@ -480,6 +477,18 @@ export class AdminService {
       asOf,
     };
   }
+}
+
+/** What the node reports besides problems. None of it makes the cluster unhealthy. */
+function warningsOf(node: NodeDriver): string[] {
+  const raised = node.warnings.list().map(({ text }) => text);
+  // The warning about overwritten voters applies until the log supplies the right ones.
+  const lacksVoters = node.raftStatus().membership.voters.length === 0;
+  const atStart = lacksVoters ? node.options.start.warnings : [];
+  return raised.concat(
+    atStart.map((text) => `${node.self}: ${text}`),
+    readReplicaBuilds(node) ?? [],
+  );
 }
 
 /**
