@@ -2,8 +2,8 @@
 
 import type { CacheError } from "../../model/cache-error.js";
 
-/** Why a call cannot be sent. At `until` it fails with the error, or proceeds if there is none. */
-export type Obstacle = { readonly until: number; readonly error?: () => CacheError };
+/** Why a call cannot be sent. At `until` it fails with the error. */
+export type Obstacle = { readonly until: number; readonly error: () => CacheError };
 
 export type HeldCall = {
   obstacle(): Obstacle | undefined;
@@ -34,7 +34,7 @@ export class HeldCalls {
       return;
     }
     this.#timers.delete(call);
-    if (obstacle?.error === undefined) call.proceed();
+    if (obstacle === undefined) call.proceed();
     else call.fail(obstacle.error());
   }
 

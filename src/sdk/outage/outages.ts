@@ -201,9 +201,8 @@ export class Outages implements CallGate {
       const isHopeless = failsFast || reachability.entry !== undefined;
       return { until: isHopeless ? pauseEnd : deadline, error: undeliveredError };
     }
-    // A replay that is under way would remove the new value.
-    const mayBeRemoved = hasKey || (hasTags && (run.options as SetOptions).tags !== undefined);
-    return mayBeRemoved ? { until: Math.min(pauseEnd, (startedAt + deadline) / 2) } : undefined;
+    // Later changes would overtake a held write. A replay that overtakes it only causes a miss.
+    return undefined;
   }
 
   #invalidationObstacle(

@@ -202,6 +202,14 @@ it("holds reads of a queued key until a later write replaces it", async () => {
   expect(fixture.outages.isQuiet).toBe(true);
 });
 
+it("holds no write for a replay, since later changes would overtake it", async () => {
+  fixture.onInvalidate = failing("NO_PRIMARY");
+  await timed(items.invalidateKeys([healthy]));
+  expect((await timed(items.set(healthy, "v")))[1]).toBe(0);
+  await timed(items.invalidateTags(["t"]));
+  expect((await timed(items.set(healthy, "v", { tags: ["other"] })))[1]).toBe(0);
+});
+
 it("keeps an invalidation that fails during the replay of the same key", async () => {
   fixture.onInvalidate = failing("NO_PRIMARY");
   await timed(items.invalidateKeys([healthy]));
