@@ -130,7 +130,7 @@ export class FetchCalls {
     };
     try {
       if (failsFast(timeoutMs) && outage.isSilent) await probeAndPause();
-      if (failsFast(timeoutMs) && outage.isSilent) {
+      if (failsFast(timeoutMs) && (hasFallback ? outage.isSilent : outage.isDown)) {
         const text = "no node responds; requests fail fast until one does";
         throw new CacheError("NO_PRIMARY", text, { retryable: true });
       }

@@ -37,12 +37,18 @@ export class FetchOutage {
   #respondedAt = 0;
   #silentSince: number | undefined;
   #silentUntil = 0;
+  #hasProbeFailed = false;
   #report: { readonly from: number; readonly until: number } | undefined;
   #probeAt = 0;
 
   /** Whether no node responds. */
   get isSilent(): boolean {
     return Date.now() < this.#silentUntil;
+  }
+
+  /** Whether a probe has confirmed the silence. A call may have timed out in a brief stall. */
+  get isDown(): boolean {
+    return this.isSilent && this.#hasProbeFailed;
   }
 
   /**
@@ -64,6 +70,7 @@ export class FetchOutage {
     this.#respondedAt = Date.now();
     this.#silentSince = undefined;
     this.#silentUntil = 0;
+    this.#hasProbeFailed = false;
   }
 
   /** Records that a call has failed after all its attempts. */
@@ -89,6 +96,7 @@ export class FetchOutage {
     return readPrimary()
       .then(onRecovery, () => undefined)
       .then(() => {
+        this.#hasProbeFailed = this.isSilent;
         this.#probeAt = Date.now() + probePauseMs;
       });
   }

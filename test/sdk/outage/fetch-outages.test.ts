@@ -71,6 +71,17 @@ it("keeps confirming the outage while one client has many calls", async () => {
   for (let count = 0; count < 150; count++) expect(await timed(read())).toEqual(["loaded", 0]);
 });
 
+it("sends calls after a brief stall, even if the probe outlasts their pause", async () => {
+  send = async (url, request = {}) => {
+    await new Promise((wake) => setTimeout(wake, 150));
+    return respond(`${url}`, request);
+  };
+  states = ["frozen", "frozen", "frozen"];
+  expect((await timed(items().get("k", { timeoutMs: 1200 })))[0]).toBe("INDETERMINATE");
+  states = ["up", "up", "up"];
+  expect((await timed(items().delete("k")))[0]).toBe(true);
+});
+
 it("believes no isolated node, and keeps using healthy shards", async () => {
   states = ["reporting", "reporting", "up"];
   expect((await page())[0]).toBe("cached");
