@@ -8,6 +8,7 @@ import type { FlushPart } from "../../model/flush.js";
 import { slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
+import { copyClient } from "../../sdk/copy-client.js";
 import { inspect, type OriginInspection } from "./inspector.js";
 import { ConditionNotMet, type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
 import { decodeText } from "./sources/table-rows.js";
@@ -86,7 +87,7 @@ export class OriginTasks {
   async invalidateWritten({ namespace, write }: cache.v1.OriginTask): Promise<void> {
     if (!write) return;
     try {
-      await this.#cache.namespace(namespace).invalidateKeys([write.key]);
+      await copyClient(this.#cache.namespace(namespace)).invalidateKeys([write.key]);
     } catch {
       this.counts.failures++;
     }
