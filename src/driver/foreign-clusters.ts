@@ -52,8 +52,9 @@ export class ForeignClusters {
     if (this.#successor !== undefined) {
       const { cluster, address } = this.#successor;
       return (
-        `${self.id} does not serve: its cluster was replaced by cluster ${cluster} at ${address}; ` +
-        `stop it, keep its data directory, and start it with a new one and --join ${address}`
+        `${self.id} does not serve: its cluster was replaced by cluster ${cluster} ` +
+        `at ${address}; stop it, keep its data directory, ` +
+        `and start it with a new one and --join ${address}`
       );
     }
     const caller = this.#currentCaller();
@@ -86,8 +87,8 @@ export class ForeignClusters {
   }
 
   /**
-   * A rehearsed recovery also connects to this cluster, and can report any address. Only a successor
-   * that has taken a member's place has replaced it.
+   * A rehearsed recovery also connects to this cluster, and can report any address. Only a
+   * successor that has taken a member's place has replaced it.
    */
   #provesReplacement({ node: id, cluster, address }: ForeignPeer): boolean {
     const { nodes, clusterId = "" } = this.#options.state();

@@ -1,9 +1,11 @@
 // Reads from a replica on another node in the same region.
+
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
 import { initialControlState } from "../../src/core/control/state/control-state.js";
 import { shardMapOf } from "../../src/core/control/state/shard-map-view.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import type { GetReply, GetRequest } from "../../src/model/data-request.js";
 import { epoch, mapVersion, nodeId, shardId } from "../../src/model/ids.js";
 import { CacheService } from "../../src/service/cache-service.js";
@@ -41,7 +43,7 @@ function region() {
   let respond = (_question: Query): void => undefined;
   const node = (side: keyof typeof cutOff, calls: object): DataNode => {
     const clock = { now: () => instant(0) };
-    const state = { clusterVersion: 6 };
+    const state = { clusterVersion: supportedVersions.newest };
     return { state, clock, calls, map: () => map, isCutOff: () => cutOff[side] } as never;
   };
   const replicas = {
