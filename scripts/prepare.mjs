@@ -2,7 +2,7 @@
 // So it must be fast when nothing has changed, and safe to run twice at once or to be killed at any
 // moment: it builds into its own directory beside dist/ and renames that into place.
 // A stamp inside dist/ holds a hash of everything the build read.
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import {
   chmodSync,
@@ -139,7 +139,7 @@ function bundlePage(target) {
 const isPackage = (id) => !id.startsWith(".") && !isAbsolute(id);
 
 /**
- * Bundles the server into `program.js`. V8 folds a `const` of the same module, but loads and checks
+ * Bundles the server into one script. V8 folds a `const` of the same file, but loads and checks
  * an import at every use. esbuild is unsuitable because it turns each into a `var`.
  */
 async function bundleNode(target) {
@@ -147,14 +147,16 @@ async function bundleNode(target) {
   if (!existsSync(program)) return;
   // A node uses a small part of zod, whose modules would add a tenth of a second to every start.
   const fields = join(target, "src/server/config/node-fields.js");
-  await bundleInPlace(fields, (id, importer) => importer === fields && id.startsWith("."));
+  await bundle(fields, (id, importer) => importer === fields && id.startsWith("."));
   const zod = createRequire(join(root, "package.json")).resolve("zod/package.json");
   cpSync(join(dirname(zod), "LICENSE"), join(dirname(program), "ZOD-LICENSE.txt"));
-  await bundleInPlace(program, isPackage);
-  await bundleInPlace(join(dirname(program), "step-program.js"), isPackage);
+  const script = { file: join(dirname(program), "program.cjs"), format: "cjs", strict: true };
+  await bundle(program, isPackage, script);
+  execFileSync(process.execPath, [join(root, "scripts/cache-program.mjs"), dirname(program)]);
+  await bundle(join(dirname(program), "step-program.js"), isPackage);
 }
 
-async function bundleInPlace(file, external) {
+async function bundle(file, external, output = { file }) {
   const { build } = await import("rolldown");
   const load = (id) => {
     if (!existsSync(`${id}.map`)) return null;
@@ -166,7 +168,7 @@ async function bundleInPlace(file, external) {
     tsconfig: false,
     external,
     plugins: [{ name: "maps-of-tsc", load }],
-    output: { file, sourcemap: true, sourcemapExcludeSources: true, comments: false },
+    output: { ...output, sourcemap: true, sourcemapExcludeSources: true, comments: false },
   });
 }
 

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { packagePath } from "../../platform/release.js";
 
 export type PageFile = { readonly type: string; readonly content: Buffer; readonly etag: string };
 
@@ -14,7 +14,6 @@ const files: Readonly<Record<string, readonly [name: string, type: string]>> = {
 
 export const pagePaths: readonly string[] = Object.keys(files);
 
-const folder = new URL("dist/console/", import.meta.resolve("holdfast/package.json"));
 const fileCache = new Map<string, PageFile>();
 
 /** The file at a path, or undefined when there is none. It is read once. */
@@ -24,7 +23,7 @@ export function pageFile(path: string): PageFile | undefined {
   const [name = "", type = ""] = files[path] ?? [];
   let content: Buffer;
   try {
-    content = readFileSync(fileURLToPath(new URL(name, folder)));
+    content = readFileSync(packagePath(`dist/console/${name}`));
   } catch {
     return undefined;
   }

@@ -1,8 +1,7 @@
 // Standard services for gRPC tools: health checks (grpc.health.v1) and server reflection.
 
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { dirname } from "node:path";
 import type { Server } from "@grpc/grpc-js";
 import {
   type EnumTypeDefinition as Described,
@@ -13,6 +12,7 @@ import {
 import { ReflectionService } from "@grpc/reflection";
 import { HealthImplementation, protoPath as healthProto } from "grpc-health-check";
 import descriptor, { type IDescriptorProto } from "protobufjs/ext/descriptor.js";
+import { packagePath } from "../../platform/release.js";
 
 /** The part of a server that registers services. */
 type Services = Pick<Server, "addService">;
@@ -111,8 +111,5 @@ export class HealthService {
 
 /** The package's `proto` directory. Container images have only the one in dist/. */
 function protoRoot(): string {
-  const packageRoot = dirname(fileURLToPath(import.meta.resolve("holdfast/package.json")));
-  return existsSync(join(packageRoot, "proto"))
-    ? join(packageRoot, "proto")
-    : join(packageRoot, "dist", "proto");
+  return existsSync(packagePath("proto")) ? packagePath("proto") : packagePath("dist/proto");
 }

@@ -2,7 +2,7 @@
 // simple commands work in every shell, and the others are for PowerShell.
 
 import { join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
+import { packagePath } from "../../platform/release.js";
 import { credentialsFolder } from "./credential-paths.js";
 
 const isWindows = process.platform === "win32";
@@ -11,8 +11,8 @@ export const shellName: string = isWindows ? "PowerShell window" : "shell";
 
 /** Runs cachectl directly, since npx takes longer to start than most commands take to run. */
 export function cachectlCommand(): string {
-  const program = new URL("dist/cli/cachectl.js", import.meta.resolve("holdfast/package.json"));
-  return `node ${shellQuote(displayPath(fileURLToPath(program)))}`;
+  const program = packagePath("dist/cli/cachectl.js");
+  return `node ${shellQuote(displayPath(program))}`;
 }
 
 /** The token is read from its file, so that it stays out of the terminal's history. */
