@@ -4,6 +4,7 @@
 
 import { footprintOf } from "../src/core/cache/footprint.js";
 import { defaultShardCount } from "../src/model/first-shards.js";
+import { containerBytesFor } from "../src/model/memory/container.js";
 
 export type Workload = {
   readonly items: number;
@@ -138,11 +139,6 @@ function sizeRegion(load: RegionLoad, maxBytes: number, workload: Workload): Reg
   const memoryBytes = Math.min(roundUp(bytes / working, 64 * mib), workload.memoryBytesMax);
   const containerBytes = containerBytesFor(memoryBytes);
   return { ...load, nodes, limitedBy, memoryBytes, containerBytes, cores: coresOf(nodes) };
-}
-
-/** The memory of the container or machine for a node with this `--memory`. */
-export function containerBytesFor(memoryBytes: number): number {
-  return memoryBytes + 320 * mib + Math.min(memoryBytes / 4, 256 * mib);
 }
 
 /** The total CPU cores that a region with this many nodes needs. */

@@ -3,17 +3,17 @@
 // items.
 
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { createConnection, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
-import { containerBytesFor, memoryPerBudget } from "../../cli/sizing.js";
+import { memoryPerBudget } from "../../cli/sizing.js";
 import { plainFootprint } from "../../src/core/cache/footprint.js";
+import { containerBytesFor } from "../../src/model/memory/container.js";
 import { connect } from "../../src/sdk/index.js";
 import { untilHealthy } from "../support/cluster-health.js";
 import { ClusterLauncher } from "../support/cluster-launcher.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
-import { holdfastVersion, processCpuUs } from "../support/machine.js";
+import { holdfastVersion, peakResidentBytes, processCpuUs } from "../support/machine.js";
 import { quantile, rounded } from "../support/samples.js";
 
 const mib = 1024 ** 2;
@@ -51,10 +51,6 @@ class Writer {
       left -= chunk.length;
     }
   }
-}
-
-function peakBytes(pid: number): number {
-  return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) * 1024;
 }
 
 async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
@@ -114,7 +110,7 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   for (const part of [50, 99, 100]) report(`evicting, p${part} ms`, quantile(times, part / 100));
   report("--memory, MB", memoryBytes / mib);
   report("container, MB", containerBytesFor(memoryBytes) / mib);
-  report("peak resident, MB", peakBytes(pid) / mib);
+  report("peak resident, MB", peakResidentBytes(pid) / mib);
   await timed("stop, s", () => first.stop(600_000));
   first.start(undefined, ["--trust-outages", "on"]);
   await timed("start, s", awaitRecovery);
@@ -124,7 +120,7 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   report("items after the refill", await itemCount());
   report(
     "peak resident after both, MB",
-    Math.max(...[first, second].map((one) => peakBytes(one.pid ?? 0))) / mib,
+    Math.max(...[first, second].map((one) => peakResidentBytes(one.pid ?? 0))) / mib,
   );
   const text = table([{ head: "WHAT" }, { head: "MEASURED" }], Object.entries(record));
   return { versions: { holdfast: holdfastVersion() }, text, record };

@@ -39,8 +39,17 @@ export function machineInfo(): Machine {
 
 /** A process's resident memory in bytes. */
 export function residentBytes(pid: number): number {
+  return statusBytes(pid, "VmRSS");
+}
+
+/** The most resident memory that a process has had, in bytes. */
+export function peakResidentBytes(pid: number): number {
+  return statusBytes(pid, "VmHWM");
+}
+
+function statusBytes(pid: number, field: string): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  return Number(status.match(/VmRSS:\s+(\d+) kB/)?.[1]) * 1024;
+  return Number(status.match(`${field}:\\s+(\\d+) kB`)?.[1]) * 1024;
 }
 
 /** The total CPU time of a process's threads, in microseconds. */

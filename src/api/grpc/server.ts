@@ -18,6 +18,7 @@ import type { AccessGuard } from "../admission/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
 import type { ApiService } from "./api-calls.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
+import { withCountedMessages } from "./counted-messages.js";
 import { callerOf, certifiedNodeOf, guardHandlers } from "./guarded.js";
 import { guardHttp2Streams } from "./http2-workarounds.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
@@ -58,7 +59,7 @@ function guardServer(
   return {
     addService: (definition, handlers) =>
       server.addService(
-        definition,
+        withCountedMessages(definition),
         guardHandlers(guard, definition, relay.wrap(definition, handlers)),
       ),
   };

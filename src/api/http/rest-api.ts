@@ -3,6 +3,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
+import { countTraffic } from "../../base/buffer-traffic.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { CommandError } from "../../redis/types/args.js";
@@ -173,6 +174,7 @@ export class RestApi {
           );
         }
         parts.push(part);
+        countTraffic(part.length);
         memory.record(holder, length);
       }
     } finally {

@@ -2,6 +2,7 @@
 // Replies produced in one event loop iteration are sent together. Hot path: bench:mix.
 
 import { performance } from "node:perf_hooks";
+import { countTraffic } from "../../base/buffer-traffic.js";
 import type { Action, AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
@@ -294,6 +295,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
     }
     this.chunksReceived++;
     this.#options.traffic.bytesIn += length;
+    countTraffic(length);
     this.#parser.borrow(bytes, length);
     this.#read();
   }
@@ -302,6 +304,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
     if (this.#isEnding) return;
     this.chunksReceived++;
     this.#options.traffic.bytesIn += chunk.length;
+    countTraffic(chunk.length);
     // The parser must finish its requests before it gets more input. Most pauses are so short that
     // nothing else arrives.
     if (this.#isStopped) {
@@ -679,6 +682,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
     writer.version = this.version;
     if (this.#isClosed) this.#unsubscribe();
     this.#options.traffic.bytesOut += writer.length;
+    countTraffic(writer.length);
     if (writer.length > 0 && socket.writeNow !== undefined)
       writer.flushTo(socket as Required<Wire>);
     if (writer.length > 0) this.#isFull = !socket.write(writer.take());

@@ -1,6 +1,7 @@
 // One memory limit for all replication logs of a process, so that a busy shard, or one with an
 // unreachable replica, can use what the others do not need.
 
+import { freeBuffer } from "../../base/free-buffer.js";
 import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../../base/large-buffers.js";
 import { limits } from "../../model/limits.js";
 
@@ -100,7 +101,9 @@ export class LogMemory {
     this.#freeLarge.push(buffer);
     this.#freeLargeBytes += bytes;
     while (this.#freeLargeBytes > this.#spareMax * largeFraction) {
-      this.#freeLargeBytes -= this.#freeLarge.shift()?.byteLength ?? 0;
+      const oldest = this.#freeLarge.shift() as DataView;
+      this.#freeLargeBytes -= oldest.byteLength;
+      freeBuffer(oldest.buffer);
     }
   }
 

@@ -4,6 +4,7 @@
 
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
+import { countTraffic } from "../../base/buffer-traffic.js";
 import { RingBuffer } from "../../base/ring-buffer.js";
 import type { DirectWrite } from "./descriptor.js";
 import {
@@ -153,6 +154,7 @@ export class SocketStream implements FrameStream {
 
   #send(type: number, payload: Buffer, onWritten?: () => void): void {
     const socket = this.#socket;
+    countTraffic(payload.length);
     writeHeader(header, type, payload.length);
     this.#ticksSinceWrite = 0;
     const sent = this.#direct?.(socket, payload.length > 0 ? [header, payload] : [header]) ?? 0;
@@ -185,6 +187,7 @@ export class SocketStream implements FrameStream {
     if (this.#closeStatus !== undefined) return;
     this.#hasContact = true;
     this.#silentTicks = 0;
+    countTraffic(length);
     const fault = this.#reader.read(bytes, length);
     if (fault === "foreign")
       this.#abort("broken", "the peer does not speak the Holdfast frame protocol");

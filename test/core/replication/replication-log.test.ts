@@ -205,3 +205,11 @@ describe("the memory that the logs of a node share", () => {
     expect(log.usedBytes).toBeLessThan(0.8 * mib);
   });
 });
+
+it("frees the buffers of large records that its pool has no room for", () => {
+  const memory = new LogMemory(256 * mib);
+  const views = Array.from({ length: 5 }, () => memory.allocate(mib));
+  for (const view of views) memory.recycle(view);
+  expect(views.map(({ buffer }) => buffer.byteLength)).toEqual([0, 0, 0, mib, mib]);
+  expect(memory.allocate(mib) === views[3]).toBe(true);
+});

@@ -1,6 +1,8 @@
 // Accounts for the buffers of the off-heap item allocator (arena.ts) and enforces its memory limit.
 // All of its buffers are allocated here.
 
+import { freeBuffer } from "../../../base/free-buffer.js";
+
 /** Allocates a buffer; undefined means that there is no memory. */
 export type AllocateBuffer = (bytes: number) => ArrayBuffer | undefined;
 
@@ -69,14 +71,10 @@ export class HeldMemory {
     );
   }
 
-  /**
-   * Frees a buffer's memory soon, which would otherwise wait minutes for a full garbage collection:
-   * the transfer makes it young garbage, which the next minor collection frees.
-   */
   freeBuffer(buffer: ArrayBufferLike): void {
     // V8 measures this threshold from the low-water mark, so allocate the replacement first.
     if (buffer.byteLength === this.#bufferBytes) this.#replenish();
-    if (buffer instanceof ArrayBuffer) structuredClone(buffer, { transfer: [buffer] });
+    freeBuffer(buffer);
   }
 
   #replenish(): boolean {

@@ -1,0 +1,21 @@
+// Counts gRPC messages as traffic. Their bytes are copied several times inside grpc-js and Node.js,
+// where the node cannot see them.
+
+import type { ServiceDefinition } from "@grpc/grpc-js";
+import { countTraffic } from "../../base/buffer-traffic.js";
+
+export function withCountedMessages(definition: ServiceDefinition): ServiceDefinition {
+  const methods = Object.entries(definition).map(([name, method]) => {
+    const requestDeserialize = (bytes: Buffer): unknown => {
+      countTraffic(bytes.length);
+      return method.requestDeserialize(bytes);
+    };
+    const responseSerialize = (message: unknown): Buffer => {
+      const bytes = method.responseSerialize(message);
+      countTraffic(bytes.length);
+      return bytes;
+    };
+    return [name, { ...method, requestDeserialize, responseSerialize }];
+  });
+  return Object.fromEntries(methods);
+}
