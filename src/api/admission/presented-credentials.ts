@@ -1,18 +1,15 @@
 // Extracts a caller's credentials: a bearer token from the `authorization` header, or the
 // connection's client certificate (mTLS).
 
-import { TLSSocket } from "node:tls";
+import { type PeerCertificate, TLSSocket } from "node:tls";
 import {
   type CertificateIdentity,
   parseCertificateIdentity,
 } from "../../model/certificate-identity.js";
 import type { Credentials } from "./guard.js";
 
-/** The parts of a certificate that identify its subject. Its signature must have been checked. */
-export type PresentedCertificate = {
-  readonly subjectaltname?: string | undefined;
-  readonly valid_from: string;
-};
+/** The identity of each connection, since reading a certificate costs as much as a whole call. */
+const identities = new WeakMap<TLSSocket, CertificateIdentity | undefined>();
 
 const bearer = /^bearer +(\S+) *$/i;
 
@@ -30,18 +27,24 @@ export function credentialsFrom(
   return { address, token: bearer.exec(authorization)?.[1] ?? "" };
 }
 
+/**
+ * The subject of a connection's certificate, if the cluster's authority signed it. The access guard
+ * decides for each request whether it is revoked and what it may do.
+ */
+export function certificateOf(socket: unknown): CertificateIdentity | undefined {
+  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
+  if (!identities.has(socket))
+    identities.set(socket, nameOnCertificate(socket.getPeerCertificate()));
+  return identities.get(socket);
+}
+
+/** The certificate's signature must have been checked. */
 export function nameOnCertificate(
-  certificate: PresentedCertificate | undefined,
+  certificate: PeerCertificate | undefined,
 ): CertificateIdentity | undefined {
   if (certificate === undefined) return undefined;
   return parseCertificateIdentity(
     certificate.subjectaltname ?? "",
     Date.parse(certificate.valid_from) / 1000,
   );
-}
-
-/** The subject of a connection's certificate, if the cluster's authority signed it. */
-export function certificateOf(socket: unknown): CertificateIdentity | undefined {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
-  return nameOnCertificate(socket.getPeerCertificate());
 }

@@ -2,8 +2,8 @@
 // protobuf messages and handlers are the same as on the gRPC port.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { TLSSocket } from "node:tls";
 import type { ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";
+import { countTraffic } from "../../base/buffer-traffic.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError, errorTable, isErrorCode } from "../../model/cache-error.js";
 
@@ -46,6 +46,7 @@ export class ApiCalls {
       if (response.destroyed) return;
       if (error === null) {
         const bytes = method.responseSerialize(message);
+        countTraffic(bytes.length);
         const type = { "content-type": "application/proto", "content-length": bytes.length };
         response.writeHead(200, { ...defaultHeaders, ...type });
         response.end(bytes);
@@ -63,7 +64,6 @@ function toGrpcCall(
 ): object {
   const ms = Number(headers["x-timeout-ms"]);
   const deadline = ms > 0 ? Date.now() + ms : Number.POSITIVE_INFINITY;
-  const isVerified = socket instanceof TLSSocket && socket.authorized;
   return {
     request: message,
     metadata: {
@@ -72,7 +72,7 @@ function toGrpcCall(
     getPath: () => path,
     getPeer: () => `${socket.remoteAddress}:${socket.remotePort}`,
     getDeadline: () => deadline,
-    getAuthContext: () => (isVerified ? { sslPeerCertificate: socket.getPeerCertificate() } : {}),
+    socket,
     get cancelled() {
       return response.destroyed;
     },

@@ -1,6 +1,7 @@
 // Wraps gRPC handlers with authentication and authorization. A handler runs only after its caller
 // has been identified.
 
+import type { PeerCertificate } from "node:tls";
 import type {
   Metadata,
   ServiceDefinition,
@@ -10,11 +11,12 @@ import type {
 import { assert } from "../../base/assert.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import type { NodeCertificateIdentity } from "../../model/certificate-identity.js";
+import { sessionOf } from "../../platform/grpc-session.js";
 import { type AccessGuard, anonymous, type Caller, type Credentials } from "../admission/guard.js";
 import {
+  certificateOf,
   credentialsFrom,
   nameOnCertificate,
-  type PresentedCertificate,
 } from "../admission/presented-credentials.js";
 import { type AccessRule, accessRuleOf } from "./access-rules.js";
 import { asCacheError, errorStatus } from "./error-status.js";
@@ -24,8 +26,10 @@ import { MalformedRequest } from "./malformed-request.js";
 type AnyCall = {
   readonly metadata: Metadata;
   readonly request?: unknown;
+  /** Only a call over plain HTTP has this, in place of `getAuthContext`. */
+  readonly socket?: unknown;
   getPeer(): string;
-  getAuthContext(): { readonly sslPeerCertificate?: PresentedCertificate };
+  getAuthContext(): { readonly sslPeerCertificate?: PeerCertificate };
   emit(event: "error", error: unknown): boolean;
 };
 
@@ -168,8 +172,10 @@ function credentialsOf(call: AnyCall): Credentials {
   const peer = call.getPeer();
   const address = peer.slice(0, peer.lastIndexOf(":"));
   const [header] = call.metadata.get("authorization");
-  // grpc-js gives the certificate only if the cluster's authority signed it.
   return credentialsFrom(address, header === undefined ? undefined : String(header), () => {
+    const socket = call.socket ?? sessionOf(call)?.socket;
+    if (socket !== undefined) return certificateOf(socket);
+    // grpc-js reads the certificate each time, and gives it only if the authority signed it.
     return nameOnCertificate(call.getAuthContext().sslPeerCertificate);
   });
 }

@@ -2,6 +2,7 @@
 // suits a local network, but would limit an intercontinental link to about 0.5 MB/s.
 
 import type { Http2Session } from "node:http2";
+import { sessionOf } from "../grpc-session.js";
 
 /** Enough for 50 MB a second at round trips of 150 ms. */
 const windowBytes = 8 * 1024 * 1024;
@@ -13,8 +14,7 @@ const enlarged = new WeakSet<Http2Session>();
  * stays small.
  */
 export function enlargeWindow(call: object): void {
-  const { call: inner } = call as { readonly call?: { readonly stream?: object } };
-  const { session } = (inner?.stream ?? {}) as { readonly session?: Http2Session };
+  const session = sessionOf(call);
   if (session === undefined || session.destroyed || enlarged.has(session)) return;
   enlarged.add(session);
   session.settings({ initialWindowSize: windowBytes });
