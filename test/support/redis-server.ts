@@ -24,6 +24,12 @@ export function redisPrograms(): { program: string; name: string; major: number 
   });
 }
 
+/** The newest of those servers that is Redis itself. */
+export function newestRedis(): { program: string; name: string } | undefined {
+  const servers = redisPrograms().filter(({ name }) => name.startsWith("Redis"));
+  return servers.sort((a, b) => b.major - a.major)[0];
+}
+
 /** The version of `redis-server`, such as "7.0.15"; undefined when it is not installed. */
 export function redisVersion(): string | undefined {
   return versionLine(defaultProgram)?.[2];

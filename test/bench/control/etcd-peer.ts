@@ -1,5 +1,5 @@
 // etcd as the control plane's baseline: three members on loopback with default settings, data next
-// to Holdfast's, and gRPC puts to the leader. Its two messages are encoded by hand.
+// to Holdfast's, and gRPC puts to the leader. Its messages are encoded by hand.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -17,6 +17,8 @@ type MemberStatus = {
   readonly leader?: string;
 };
 
+type Addresses = Readonly<Record<"leader" | "follower", string>>;
+
 const memberCount = 3;
 /** Timeout for the first election, allowing for a loaded machine. */
 const startMsMax = 120_000;
@@ -24,6 +26,8 @@ const putMsMax = 10_000;
 /** Fields 1 and 2 of PutRequest, key and value, each length-delimited. */
 const keyTag = 0x0a;
 const valueTag = 0x12;
+/** Field 7 of RangeRequest, whose key is also field 1. */
+const serializableTag = 0x38;
 
 /** "3.4.23", or undefined when etcd is not installed. */
 export function etcdVersion(): string | undefined {
@@ -32,14 +36,16 @@ export function etcdVersion(): string | undefined {
 
 /** A running etcd and a client of its leader. */
 export class EtcdPeer implements AsyncDisposable {
+  readonly addresses: Addresses;
   readonly #data: string;
   readonly #members: readonly ChildProcess[];
   readonly #client: Client;
 
-  private constructor(data: string, members: readonly ChildProcess[], leader: string) {
+  private constructor(data: string, members: readonly ChildProcess[], addresses: Addresses) {
+    this.addresses = addresses;
     this.#data = data;
     this.#members = members;
-    this.#client = new Client(leader, credentials.createInsecure());
+    this.#client = new Client(addresses.leader, credentials.createInsecure());
   }
 
   /** Starts the members, each with two ports from `basePort` upwards. */
@@ -54,8 +60,9 @@ export class EtcdPeer implements AsyncDisposable {
     while (performance.now() < deadline) {
       const ports = members.map((_, at) => basePort + 2 * at);
       const leading = await Promise.all(ports.map(isLeader));
-      const port = ports[leading.indexOf(true)];
-      if (port !== undefined) return new EtcdPeer(data, members, `127.0.0.1:${port}`);
+      const addresses = ports.map((port) => `127.0.0.1:${port}`);
+      const [leader, follower] = [true, false].map((leads) => addresses[leading.indexOf(leads)]);
+      if (leader && follower) return new EtcdPeer(data, members, { leader, follower });
       await delay(50);
     }
     throw new Error(`etcd elected no leader within ${startMsMax} ms`);
@@ -119,12 +126,18 @@ async function isLeader(port: number): Promise<boolean> {
   }
 }
 
-/** Key and value have fewer than 128 bytes, so that a length is one byte. */
 function putRequest(key: string, value: string): Buffer {
-  const field = (tag: number, text: string): Buffer => {
-    const bytes = Buffer.from(text);
-    if (bytes.length > 127) throw new Error("too long for a length of one byte");
-    return Buffer.concat([Buffer.from([tag, bytes.length]), bytes]);
-  };
   return Buffer.concat([field(keyTag, key), field(valueTag, value)]);
+}
+
+/** Reads one key. A serializable read asks no other member, and may be stale. */
+export function rangeRequest(key: string, isSerializable: boolean): Buffer {
+  return Buffer.concat([field(keyTag, key), Buffer.of(serializableTag, Number(isSerializable))]);
+}
+
+/** The text has fewer than 128 bytes, so that its length is one byte. */
+function field(tag: number, text: string): Buffer {
+  const bytes = Buffer.from(text);
+  if (bytes.length > 127) throw new Error("too long for a length of one byte");
+  return Buffer.concat([Buffer.from([tag, bytes.length]), bytes]);
 }

@@ -1,5 +1,5 @@
 // `npm run bench:failover`: how long shards are without a primary, after crashes and during planned
-// handovers, on a cluster of real processes. `--only crash,lease300,leader,sigterm,shard,half`.
+// handovers, on a cluster of real processes. The part `redis` measures Redis Cluster.
 
 // Imported first, so that the client runs with a node's engine flags.
 import "../../../src/server/engine-flags.js";
@@ -13,14 +13,25 @@ import {
   type TimeBudget,
 } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
+import { newestRedis } from "../../support/redis-server.js";
 import { type CrashResult, measureCrashes } from "./crash.js";
 import { type HalfResult, measureHalf } from "./half.js";
 import { type HandOverResult, measureShardFailover, measureSigterm } from "./hand-over.js";
+import { measureRedisFailovers, type RedisFailover } from "./redis.js";
 
 /** Rounds of each part; a run that is short of time does fewer and reports the count. */
-const fullRounds = { crash: 15, lease300: 10, leader: 10, sigterm: 6, shard: 128, half: 5 };
-const quickRounds = { crash: 2, lease300: 2, leader: 2, sigterm: 2, shard: 16, half: 1 };
+const fullRounds = {
+  crash: 15,
+  lease300: 10,
+  leader: 10,
+  sigterm: 6,
+  shard: 128,
+  half: 5,
+  redis: 5,
+};
+const quickRounds = { crash: 2, lease300: 2, leader: 2, sigterm: 2, shard: 16, half: 1, redis: 1 };
 type Rounds = typeof fullRounds;
+const redisRoundMs = 40_000;
 
 type Results = {
   crash?: CrashResult;
@@ -29,6 +40,7 @@ type Results = {
   sigterm?: HandOverResult;
   shardFailover?: HandOverResult;
   halfThePrimaries?: HalfResult;
+  redis?: RedisFailover[];
 };
 
 async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
@@ -50,9 +62,14 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
     const series = { ...kind, rounds: rounds.lease300 };
     results.crashLease300 = await measureCrashes(cluster, series, budget);
   }
+  const peer = wants("redis") ? newestRedis() : undefined;
+  if (peer !== undefined && budget.fits(rounds.redis * redisRoundMs)) {
+    const plan = { program: peer.program, basePort: options.basePort, rounds: rounds.redis };
+    results.redis = await measureRedisFailovers(plan);
+  }
   const { sigterm, shardFailover, ...others } = results;
   return {
-    versions: { holdfast: holdfastVersion() },
+    versions: { holdfast: holdfastVersion(), ...(peer && { peer: peer.name }) },
     text: textOf(results),
     record: { rounds, ...others, handOver: { sigterm, shardFailover } },
   };
@@ -105,6 +122,12 @@ function textOf(results: Results): string {
     "",
     "Half of the primaries at once: SIGKILL until all shards are back, medians",
     halfTable(results.halfThePrimaries),
+    "",
+    "Redis Cluster: SIGKILL of a primary until its replica accepts a write",
+    table(
+      ["NODE TIMEOUT MS", "P50 MS", "MAX MS", "ROUNDS"].map((head) => ({ head })),
+      (results.redis ?? []).map((one) => [one.nodeTimeoutMs, one.p50Ms, one.maxMs, one.samples]),
+    ),
   ];
   return parts.join("\n");
 }
@@ -155,4 +178,4 @@ function yesOrNo(met: boolean): string {
   return met ? "yes" : "NO";
 }
 
-runBench("bench:failover", bench, ["half", "crash", "leader", "sigterm", "shard", "lease300"]);
+runBench("bench:failover", bench, Object.keys(fullRounds));

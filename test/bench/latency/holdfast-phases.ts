@@ -26,6 +26,8 @@ const invalidationsPerSecond = 20;
 /** The load generator's own p99 on a quiet machine is well below this. */
 const disturbedMs = 1.5;
 const restAttemptsMax = 3;
+/** A node without background work runs for less than this share of the time. */
+const idle = { percent: 5, ms: 3000 };
 
 /** @param afterwards runs with the warm reader, while the nodes are stopped */
 export async function measureHoldfast(
@@ -66,6 +68,7 @@ export async function measureHoldfast(
     phases[name] = { ...phase, threads };
     log(`${name}, ${phase.seconds} s: ${JSON.stringify({ ...phase.paths.sdk, ...threads })}`);
   };
+  await untilIdle(launcher.programs.map(({ pid = 0 }) => pid));
   await reader.during(restTurns, () => delay(phaseMs / 3));
   for (let left = restAttemptsMax; left > 0; left--) {
     await measure("rest", () => delay(1.5 * phaseMs));
@@ -73,7 +76,10 @@ export async function measureHoldfast(
     log("the machine was disturbed at rest, which would make all ratios look too good");
   }
   await measure("invalidation", () => invalidateFor(client, phaseMs));
-  await measure("move", () => moveShardAndBack(client));
+  await measure("move", async () => {
+    const endsAt = performance.now() + phaseMs;
+    while (performance.now() < endsAt) await moveShardAndBack(client);
+  });
 
   const isHealthy = (members: Parameters<typeof problemOf>[1]) => async () =>
     problemOf(await admin.status(), members) === undefined;
@@ -94,6 +100,15 @@ export async function measureHoldfast(
   await launcher.kill();
   await afterwards?.(reader);
   return phases;
+}
+
+/** Nodes build their tag filters in the background once a bulk load has ended. */
+function untilIdle(pids: readonly number[]): Promise<void> {
+  return until("the nodes are idle", async () => {
+    const watches = pids.map((pid) => watchThreads([pid]));
+    await delay(idle.ms);
+    return watches.every((threadTimes) => threadTimes().running < idle.percent);
+  });
 }
 
 async function fill(client: CacheClient, items: number): Promise<void> {

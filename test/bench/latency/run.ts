@@ -8,7 +8,7 @@ import { buildOf } from "../../compat/upgrade/release-build.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion, repoRoot } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
-import { redisPrograms } from "../../support/redis-server.js";
+import { newestRedis } from "../../support/redis-server.js";
 import { rounded } from "../../support/samples.js";
 import { measureHoldfast } from "./holdfast-phases.js";
 import { firstReadItem } from "./items.js";
@@ -31,9 +31,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   const items = options.items || (quick ? 300_000 : 5_000_000);
   if (items < 2 * firstReadItem) throw new UsageError(`--items: at least ${2 * firstReadItem}`);
   const isChosen = (part: string): boolean => only?.has(part) ?? true;
-  const [peer] = redisPrograms()
-    .filter(({ name }) => isChosen("redis") && name.startsWith("Redis"))
-    .sort((a, b) => b.major - a.major);
+  const peer = isChosen("redis") ? newestRedis() : undefined;
   await using cluster =
     peer && (await RedisCluster.start(basePort + 150, { program: peer.program, replicas: true }));
   if (cluster) await fillRedis(cluster, items);
@@ -51,7 +49,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
     });
   }
   if (options.plot !== "") writeFileSync(options.plot, plot(rowsOf(current, redis)));
-  const [before, now] = [ratiosOf(baseline, baseline), ratiosOf(current, baseline)];
+  const [before, now] = [ratiosOf(baseline, baseline, redis), ratiosOf(current, baseline, redis)];
   const ratios = Object.keys(now).map((name) => [name, before[name] ?? "", now[name] ?? ""]);
   return {
     versions: { Holdfast: holdfastVersion(), ...(peer && { peer: peer.name }) },
@@ -65,12 +63,22 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
 }
 
 /** A ratio is null if one of its parts was not measured. */
-function ratiosOf(phases: Phases, baseline: Phases): Record<string, number | null> {
+function ratiosOf(phases: Phases, baseline: Phases, peer: Phases): Record<string, number | null> {
   const ratio = (a?: number, b?: number) => (a && b ? rounded(a / b) : null);
   const { sdk, redis } = phases.rest?.paths ?? {};
+  const p99ToRedis = (phase: keyof Phases) =>
+    ratio(phases[phase]?.paths.sdk?.p99, peer[phase]?.paths.redis?.p99);
+  const toRedis = {
+    restP99Ratio: ratio(sdk?.p99, redis?.p99),
+    moveP99ToRedis: p99ToRedis("move"),
+    restartP99ToRedis: p99ToRedis("restart"),
+    rebuildP99ToRedis: p99ToRedis("rebuild"),
+  };
+  const compared = Object.values(toRedis);
   return {
     restP50Ratio: ratio(sdk?.p50, redis?.p50),
-    restP99Ratio: ratio(sdk?.p99, redis?.p99),
+    ...toRedis,
+    worstP99ToRedis: compared.every((one) => one !== null) ? Math.max(...compared) : null,
     invalidationP99Ratio: ratio(phases.invalidation?.paths.sdk?.p99, sdk?.p99),
     moveP99Ratio: ratio(phases.move?.paths.sdk?.p99, sdk?.p99),
     rebuildP99Ratio: ratio(phases.rebuild?.paths.sdk?.p99, sdk?.p99),
