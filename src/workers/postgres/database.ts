@@ -60,7 +60,7 @@ export type ListedSlot = SlotState & {
   readonly from: LogPosition;
 };
 
-type Session = SessionFacts & { readonly expiresAt: number };
+type Session = SessionFacts & { readonly openedAt: number };
 
 /** A connection checked out of the pool. */
 type Checkout = {
@@ -274,18 +274,19 @@ export class Database implements AsyncDisposable {
     // The pool does not listen while the connection is checked out, and its query fails anyway.
     client.on("error", () => undefined);
     const facts = await inspectSession(client);
-    this.#role?.admit(facts.isStandby);
+    this.#role?.admit(facts);
     if (!facts.isPooled) await client.query(sessionSettingsSql(statementTimeout));
-    const expiresAt = performance.now() + lifetimeMs[facts.isStandby ? "standby" : "primary"];
-    this.#sessions.set(client, { expiresAt, ...facts });
+    this.#sessions.set(client, { openedAt: performance.now(), ...facts });
   }
 
   /** Takes a connection from the pool, and closes those that are too old or on a former server. */
   async #connect(): Promise<{ readonly client: PoolClient; readonly isPooled: boolean }> {
     for (;;) {
       const client = await this.#pool.connect();
-      const { isPooled, isStandby, expiresAt } = this.#sessions.get(client) as Session;
-      const isSuperseded = isStandby && this.#role?.isPrimary === true;
+      const session = this.#sessions.get(client) as Session;
+      const { isPooled, isStandby, openedAt } = session;
+      const expiresAt = openedAt + lifetimeMs[isStandby ? "standby" : "primary"];
+      const isSuperseded = this.#role?.isSuperseded(session, openedAt);
       if (!isSuperseded && performance.now() < expiresAt) return { client, isPooled };
       client.release(true);
     }

@@ -1,6 +1,10 @@
 // Tracks whether a database URL leads to a primary or a standby. After a failover, its host name
 // may lead to the demoted server for a while, which rejects writes and may return old rows.
 
+import type { SessionFacts } from "./session-settings.js";
+
+type Reached = Pick<SessionFacts, "isStandby" | "server">;
+
 /** How long a standby is refused where a primary was. Afterwards, the change counts as intended. */
 const refusalMs = 30_000;
 
@@ -8,6 +12,8 @@ const refusalMs = 30_000;
 export class ServerRole {
   #role: "primary" | "standby" | undefined;
   #refusedSince: number | undefined;
+  /** What the latest WAL stream has reached, and when. */
+  #stream: (Reached & { readonly since: number }) | undefined;
   readonly #events = new EventTarget();
 
   get isPrimary(): boolean {
@@ -15,7 +21,7 @@ export class ServerRole {
   }
 
   /** Records what a new connection has reached. @throws {Error} if it must not be used */
-  admit(isStandby: boolean, now = performance.now()): void {
+  admit({ isStandby, server }: Reached, now = performance.now()): void {
     if (isStandby && this.isPrimary) {
       this.#refusedSince ??= now;
       if (now - this.#refusedSince < refusalMs) {
@@ -28,6 +34,26 @@ export class ServerRole {
     this.#role = isStandby ? "standby" : "primary";
     this.#refusedSince = undefined;
     if (hasLeftStandby) this.#events.dispatchEvent(new Event("primary"));
+    const isStreamed = this.#stream?.server === server && !this.#stream.isStandby;
+    if (!isStandby && !isStreamed) this.#events.dispatchEvent(new Event("moved"));
+  }
+
+  /**
+   * Admits the WAL stream's connection. A former primary may keep running, so the stream would not
+   * notice a failover by itself.
+   * @param onMoved called when a connection reaches another primary, until the signal is aborted
+   */
+  admitStream(reached: Reached, onMoved: () => void, signal: AbortSignal): void {
+    this.admit(reached);
+    this.#stream = { since: performance.now(), ...reached };
+    this.#events.addEventListener("moved", onMoved, { signal });
+  }
+
+  /** Whether a connection leads to a server that the worker has left since it was opened. */
+  isSuperseded({ isStandby, server }: Reached, openedAt: number): boolean {
+    if (isStandby) return this.isPrimary;
+    const stream = this.#stream;
+    return stream !== undefined && stream.server !== server && openedAt < stream.since;
   }
 
   /** Calls back whenever a primary replaces a standby, until the signal is aborted. */

@@ -28,13 +28,20 @@ export function beginWithSettingsSql(timeout: string): string {
   return [`BEGIN ISOLATION LEVEL ${isolation}`, ...local].join("; ");
 }
 
-export type SessionFacts = { readonly isPooled: boolean; readonly isStandby: boolean };
+export type SessionFacts = {
+  readonly isPooled: boolean;
+  readonly isStandby: boolean;
+  /** The server's start time. Its address and system identifier may be those of another server. */
+  readonly server: string;
+};
 
 /** Changes nothing. A pooler is detected because it reports other process ids than the server. */
 export async function inspectSession(client: ClientBase): Promise<SessionFacts> {
-  const { rows } = await client.query<{ pid: number; standby: boolean }>(
-    "SELECT pg_backend_pid() AS pid, pg_is_in_recovery() AS standby",
+  const { rows } = await client.query<{ pid: number; standby: boolean; server: string }>(
+    `SELECT pg_backend_pid() AS pid, pg_is_in_recovery() AS standby,
+       extract(epoch FROM pg_postmaster_start_time())::text AS server`,
   );
   const { processID } = client as { readonly processID?: number | null };
-  return { isPooled: rows[0]?.pid !== processID, isStandby: rows[0]?.standby === true };
+  const { pid, standby = false, server = "" } = rows[0] ?? {};
+  return { isPooled: pid !== processID, isStandby: standby, server };
 }

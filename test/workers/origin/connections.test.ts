@@ -18,9 +18,10 @@ if (isPostgresMissing)
 
 it("accepts a standby in place of the primary once the change has lasted", () => {
   const role = new ServerRole();
-  role.admit(false, 0);
-  for (const now of [100_000, 129_000]) expect(() => role.admit(true, now)).toThrow("standby");
-  role.admit(true, 130_000);
+  const standby = { isStandby: true, server: "b" };
+  role.admit({ isStandby: false, server: "a" }, 0);
+  for (const now of [100_000, 129_000]) expect(() => role.admit(standby, now)).toThrow("standby");
+  role.admit(standby, 130_000);
   expect(role.isPrimary).toBe(false);
 });
 
@@ -132,6 +133,20 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     address.repoint(`127.0.0.1:${postgres.port}`);
     await expectToUse(postgres, table);
     await untilFollowing(worker);
+  });
+
+  it("take the WAL stream along when the former primary keeps running", async () => {
+    using address = await Forwarder.start(`127.0.0.1:${postgres.port}`);
+    const table = await createTable("fenced", `postgres://holdfast@${address.address}/postgres`);
+    await using next = await postgres.standby();
+    await using worker = await OriginWorker.start(table.options);
+    await untilFollowing(worker);
+    await next.sql("SELECT pg_promote()");
+    await postgres.sql(`CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql
+        AS 'BEGIN RAISE read_only_sql_transaction; END';
+      CREATE TRIGGER refuse BEFORE INSERT ON fenced EXECUTE FUNCTION refuse()`);
+    address.repoint(`127.0.0.1:${next.port}`);
+    await expectToUse(next, table);
   });
 
   it("find the new primary although the address first leads to the demoted one", async () => {

@@ -110,13 +110,14 @@ class LogStream {
   #driver: FeedDriver | undefined;
   #client: Client | undefined;
   #socket: Duplex | undefined;
-  #isOnStandby = false;
   /** The end of the log, as the database last reported. */
   #received: LogPosition = 0n;
   #sweepTimer: NodeJS.Timeout | undefined;
   #unusedSlots: ReadonlySet<string> = new Set();
   /** Called with the driver's promise once it has started. */
   #onStarted = (_working: Promise<void>): void => undefined;
+  /** Called when another server has become the primary. */
+  #onMoved = (): void => undefined;
 
   constructor(
     deps: LogStreamDeps & { readonly queries: QueryInvalidator | undefined },
@@ -157,7 +158,8 @@ class LogStream {
   async run({ PgoutputPlugin }: Replication): Promise<void> {
     const { settings, signal } = this.#deps;
     const read = (bytes: Buffer, decode: () => Pgoutput.Message) => this.#read(bytes, decode);
-    const open = (client: Client) => this.#open(client);
+    const finished = new AbortController();
+    const open = (client: Client) => this.#open(client, finished.signal);
     /** Handles each message synchronously, to preserve its order relative to position updates. */
     class Follower extends PgoutputPlugin {
       override parse(bytes: Buffer): Pgoutput.Message {
@@ -172,15 +174,12 @@ class LogStream {
     }
     const follower = new Follower({ protoVersion: 1, publicationNames: [settings.publication] });
     preserveBom(follower);
-    const finished = new AbortController();
     try {
       await new Promise<void>((resolve, reject) => {
         this.#onStarted = (working) => void working.then(resolve, reject);
         const stop = (): void => (this.#driver === undefined ? resolve() : this.#driver.stop());
         signal.addEventListener("abort", stop, { signal: finished.signal });
-        this.#deps.role.onPrimary(() => {
-          if (this.#isOnStandby) reject(new Error("the database's address now leads to a primary"));
-        }, finished.signal);
+        this.#onMoved = () => reject(new Error("the database's address leads to a new primary"));
         const onClosed = (): void =>
           reject(new Error("the database closed the replication stream"));
         this.#service.subscribe(follower, "").then(onClosed, reject);
@@ -194,15 +193,14 @@ class LogStream {
   }
 
   /** Opens the slot, prepares for streaming and returns the slot's name. */
-  async #open(client: Client): Promise<string> {
+  async #open(client: Client, finished: AbortSignal): Promise<string> {
     const { database, settings, replicas, signal, invalidate, countItems, queries } = this.#deps;
     const { stream } = client.connection;
     this.#socket = stream;
     this.#client = client;
     // This fails if a pooler has put a shared session in place of the replication connection.
     await client.query("IDENTIFY_SYSTEM");
-    this.#isOnStandby = (await inspectSession(client)).isStandby;
-    this.#deps.role.admit(this.#isOnStandby);
+    this.#deps.role.admitStream(await inspectSession(client), this.#onMoved, finished);
     await client.query(sessionSettingsSql(`wal_sender_timeout = ${senderTimeoutMs}`));
     const resumePosition = this.#previous?.lastPosition ?? this.#deps.resumePosition;
     const onWaiting = (reason: string) => this.#deps.onWaiting("transactions", reason);
