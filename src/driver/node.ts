@@ -410,7 +410,7 @@ export class NodeDriver {
   /** The shards that this process serves as primary now. */
   servingShards(): ShardId[] {
     return [...this.copies()]
-      .filter((replica) => replica.mayServe())
+      .filter((replica) => replica.isAvailable())
       .map((replica) => replica.shard);
   }
 

@@ -32,6 +32,9 @@ function renewUnderWrites(stage: Stage): void {
     for (let i = 0; i < 10; i++) {
       calls.push(send(stage, primary, { kind: "data", request, epoch: 0 }));
       stage.runFor(10);
+      const { process, driver } = stage.running(primary);
+      const serving = process.observe(() => driver.servingShards());
+      stage.demand(serving.length === 1, "availability", "the shard was reported as down");
     }
     acks.release();
   }

@@ -283,9 +283,16 @@ export class ShardDriver {
     this.#append([journaled], now);
   }
 
-  /** Whether it can serve as primary now. Side effect: the first success outdates tagged loads. */
+  /** Whether it can run a request as primary now. */
   mayServe(): boolean {
-    if (this.#isPaused) return false;
+    return !this.#isPaused && this.isAvailable();
+  }
+
+  /**
+   * Whether it serves as primary, even if a renewal briefly delays requests. Status reports use
+   * this. Side effect: the first success outdates tagged loads.
+   */
+  isAvailable(): boolean {
     // ⚑ released-serves-no-more
     const serves = this.replica.isPrimary() && this.#configs.loggedIndex > 0 && this.hasLease();
     // Do this when serving starts, not when the epoch does: replicas already issue this epoch's
@@ -441,7 +448,7 @@ export class ShardDriver {
 
   /** Primary only. Reports the writes not yet flushed to origins. */
   flushStats(now: Instant): readonly FlushStats[] {
-    return this.#flushes.stats(now);
+    return this.store.hasDirty() && this.isAvailable() ? this.#flushes.stats(now) : [];
   }
 
   /** Whether callers have waited a long time for acknowledgements. Call this once per tick. */

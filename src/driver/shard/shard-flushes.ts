@@ -123,8 +123,7 @@ export class ShardFlushes {
   }
 
   stats(now: Instant): readonly FlushStats[] {
-    const { store, replica, mayServe } = this.#options;
-    if (!store.hasDirty() || !mayServe()) return [];
+    const { store, replica } = this.#options;
     const time = replica.shardTime(now);
     return store.dirtyNamespaces().flatMap((id) => {
       const namespace = store.configOf(id)?.name;
