@@ -68,7 +68,8 @@ export async function applyRevalidation(
     const earlier = last === undefined ? [] : callsToKeep(last, { expire, ageMs: 0 });
     const stored: StoredRecord = { expire, isApplied: true, earlier };
     if (supersedesRemote) await items.invalidateKeys([keyOf(kind, tag)]);
-    await items.store(keyOf(kind, tag), stored, { ttl: recordTtlMs });
+    // A shard may reject in-sync writes but accept the invalidation, which replicates this too.
+    await items.store(keyOf(kind, tag), stored, { ttl: recordTtlMs, writeConcern: "async" });
   };
   await Promise.all(tags.map(write));
   await invalidate(items, kind, tags);

@@ -12,7 +12,8 @@ import {
   createUseCacheHandler,
   type Durations,
 } from "../../../src/adapters/next.js";
-import { type Cache, connect } from "../../../src/sdk/index.js";
+import { type Cache, CacheError, connect } from "../../../src/sdk/index.js";
+import { NamespaceClient } from "../../../src/sdk/namespace-client.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually } from "../../eventually.js";
 import { frameworkPath } from "../../frameworks/frameworks.js";
@@ -448,4 +449,22 @@ describe("a page from the build", () => {
       "miss",
     ]);
   });
+});
+
+it("revalidates a tag while in-sync sets are rejected, as after the loss of a region", async () => {
+  const cache = new FakeCache();
+  const [sender, reader] = [useCacheHandler(cache), useCacheHandler(cache)];
+  await (await reader.visit("page")).store("old", ["tag"]);
+  expect((await reader.visit("page")).state).toBe("fresh");
+  const { set } = NamespaceClient.prototype;
+  const spy = vi.spyOn(NamespaceClient.prototype, "set");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: NamespaceClient<unknown>, key, value, options) {
+    if (options?.writeConcern === "async") return set.call(this, key, value, options);
+    return Promise.reject(new CacheError("NOT_ENOUGH_REPLICAS", "only one region is in sync"));
+  });
+  await sender.revalidate(["tag"]);
+  expect(spy).toHaveBeenCalled();
+  spy.mockRestore();
+  expect((await reader.visit("page")).state).toBe("miss");
 });
