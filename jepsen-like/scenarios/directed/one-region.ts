@@ -27,6 +27,8 @@ const readsAndRemovals: RequestKinds = {
   reads: (key) => getRequest(key, "linearizable", namespace),
   deletes: (key) => deleteRequest(key),
   transactions: (key) => redisRequest(namespace, [`SET ${key} 1`, `GETDEL ${key}`]),
+  replacements: (key) =>
+    redisRequest(namespace, [`DEL {${key}}:old`, `SET {${key}}:new 1`], { writeConcern: "async" }),
   invalidations: (tag, slots) => ({
     kind: "invalidate",
     namespace,
@@ -80,6 +82,7 @@ const missedRemoval: Directed = {
     const rejected = [
       setRequest(key, "new", { namespace, writeConcern: "insync" }),
       redisRequest(namespace, [`SET ${key} new`], { writeConcern: "insync" }),
+      redisRequest(namespace, [`DEL {${key}}:old`, `SET ${key} new`], { writeConcern: "insync" }),
       deleteRequest(key, jobs),
     ].map((request) => outcomeOf(stage, request));
     const areRejected = rejected.every((one) => one === "NOT_ENOUGH_REPLICAS");

@@ -46,12 +46,22 @@ export class ReplicaRequirements {
    * Whether an in-sync write needs two regions. A removal does not: rejecting it would leave the
    * old value readable, and a replica that misses it is out of sync, so its items are never
    * promoted as current. Only a durable namespace continues from such a replica.
+   * @param evaluation absent if the request only announces a delete
    */
-  needsRegions(request: MutationRequest, evaluation: Evaluation): boolean {
+  needsRegions(request: MutationRequest, evaluation?: Evaluation): boolean {
+    const isRemoval =
+      this.#isAsyncStep(request) || (evaluation !== undefined && onlyRemoves(request, evaluation));
     // ⚑ removal-needs-one-region
-    if (!onlyRemoves(request, evaluation)) return true;
+    if (!isRemoval) return true;
     // ⚑ durable-removal-needs-two-regions
     return this.#options.isDurable(request.namespace);
+  }
+
+  /** Such a step needs replicas only for its deletes, whatever else it writes. */
+  #isAsyncStep(request: MutationRequest): boolean {
+    if (request.kind !== "step") return false;
+    const config = this.#options.store.resolve(request.namespace)?.config;
+    return (request.writeConcern ?? config?.writeConcern) === "async";
   }
 
   /** The number of in-sync replicas that an in-sync write needs. */

@@ -103,14 +103,14 @@ export class ShardWrites {
    * Calls `respond` once, unless it returns false. The caller has checked that the shard serves.
    */
   run(request: MutationRequest, call: ShardCall): boolean {
-    const { driver, node, waits, markDirty } = this.#deps;
+    const { driver, node, requirements, waits, markDirty } = this.#deps;
     const { replica, store, uses } = driver;
     const { retained } = node;
     if (request.kind === "step" && request.hold !== undefined) {
       if (!node.holds.admit(driver, request, request.hold, call)) return true;
       const blocker =
         request.hold.action === "prepare-delete" &&
-        this.#blocker(this.#deps.requirements.replicasFor(request));
+        this.#blocker(requirements.replicasFor(request), requirements.needsRegions(request));
       if (blocker) return refuse(call, blocker);
     }
     const now = replica.shardTime(call.now);
