@@ -13,6 +13,7 @@ import { limits } from "../model/limits.js";
 import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
 import type { StoreError } from "../ports/log-store.js";
 import type { Background } from "./background.js";
+import { elapsedShardTime, isPlausibleDowntime } from "./downtime.js";
 import type { NodePorts } from "./node-options.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
@@ -79,8 +80,8 @@ export class WarmRestart {
       return;
     }
     const downtimeMs = Math.floor(clock.wall() - previous.wall);
-    if (downtimeMs < 0) {
-      logger.warn("the clock moved backwards during the downtime; expiring all items with a TTL");
+    if (!isPlausibleDowntime(downtimeMs)) {
+      logger.warn("the clock jumped during the downtime; items age by 30 days", { downtimeMs });
     }
     shards.expectRestore(toRestore);
     const startedAt = clock.now();
@@ -251,12 +252,9 @@ export class WarmRestart {
   }
 }
 
-/**
- * Advances a restored replica's clock by the downtime. If that is unknown, everything with a TTL
- * expires.
- */
+/** Advances a restored replica's clock. An unknown downtime exceeds every `trusted_outage`. */
 function withDowntime(replica: RestoredReplica, downtimeMs: number): RestoredReplica {
-  const elapsedMs = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs;
-  const time = (replica.time + elapsedMs) as ShardTime;
-  return { ...replica, time, outageMs: (replica.outageMs ?? 0) + elapsedMs };
+  const time = (replica.time + elapsedShardTime(downtimeMs)) as ShardTime;
+  const outageMs = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs;
+  return { ...replica, time, outageMs: (replica.outageMs ?? 0) + outageMs };
 }

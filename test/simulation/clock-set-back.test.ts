@@ -67,6 +67,25 @@ it.each([
   expect(() => stage.finish()).toThrow(/no order explains/);
 });
 
+it.each([
+  { name: "back twice", jumps: [-60_000, -60_000] },
+  { name: "ahead by decades", jumps: [50 * 365 * 24 * 3_600_000] },
+])("still stores items with a TTL after the clocks were set $name", ({ jumps }) => {
+  const stage = populatedCluster();
+  const nodes = stage.others();
+  const key = stage.keyIn(0);
+  for (const jump of jumps) {
+    stopAll(stage);
+    for (const node of nodes) node.jumpWall(jump);
+    stage.cluster.bootAll();
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
+    expect(stage.get(key, expiring)).toBeUndefined();
+    const value = stage.value();
+    stage.perform({ key, action: { f: "set", value, ttlMs: 600_000 }, ...expiring });
+    expect(stage.get(key, expiring)).toBe(value);
+  }
+});
+
 /** The primary of shard 1 restarts alone, and is handed the shard again. */
 function restartOne(stage: Stage, whileDown: (node: SimNode) => void): void {
   const node = stage.primary(1);

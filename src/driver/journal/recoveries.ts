@@ -20,6 +20,7 @@ import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
+import { elapsedShardTime } from "../downtime.js";
 import type { Catalog } from "./catalog.js";
 import { Replay, type ReplayDeps } from "./replay.js";
 import type { SegmentAncestry } from "./shard-journal.js";
@@ -166,7 +167,7 @@ export class Recoveries {
     const replayed = this.#attempts.get(id)?.replayed ?? [];
     // If the clock moved backwards, prefer expiring items late to expiring them early.
     const timeOf = ({ time, wall }: RecoverableRange) =>
-      time + Math.max(0, Math.floor(clock.wall() - wall));
+      time + elapsedShardTime(Math.max(0, Math.floor(clock.wall() - wall)));
     const times = replayed.map(timeOf);
     const time = Math.max(1, ...times) as ShardTime;
     const merge = { last: ((restored?.start ?? 1) - 1) as Sequence, time };
