@@ -260,6 +260,24 @@ export function clientConformance(
     expect(statuses).toEqual(["LOADED", "HIT", "LOADED", "STALE"]);
   });
 
+  it.each([false, true])("calls an overtaken load stale (soft: %s)", async (soft) => {
+    const [key = ""] = uniqueKeys("overtaken");
+    let loads = 0;
+    const loader = async () => {
+      if (++loads > 1) return "new";
+      await items().invalidateTags([key], { soft });
+      return "old";
+    };
+    const call = async () => {
+      const statuses: LoadStatus[] = [];
+      const onStatus = (status: LoadStatus) => void statuses.push(status);
+      return `${await items().getOrLoad(key, loader, { tags: [key], onStatus })} ${statuses}`;
+    };
+    const results = await Promise.all([call(), call(), call()]);
+    expect(results).toContain("old STALE");
+    for (const result of results) expect(["old STALE", "new LOADED", "new HIT"]).toContain(result);
+  });
+
   it.each([20.5, 0, -3000, "0s"])("computes the TTL %j from the value", async (short) => {
     const [brief = "", lasting = ""] = uniqueKeys("brief", "lasting");
     const ttl = (value: string) => (value === brief ? short : "1h");

@@ -28,6 +28,8 @@ import type { ProtoField, ProtoMessage } from "./proto-bytes.js";
 const ifMissOrStale = 2;
 /** The values of `GetResponse.Status`. */
 const [hit, stale, negative, loading] = [1, 2, 4, 5];
+/** A value of `FillResponse.Status`. */
+const superseded = 2;
 /** The fields of a `FillRequest` that end a lease without a value. */
 const failed: ProtoField[] = [[6, true]];
 const releaseFields: ProtoField[] = [...failed, [17, true]];
@@ -160,7 +162,7 @@ export class FetchLoad<Value> {
         if ("bytes" in outcome)
           return {
             value: outcome.bytes && decodeValue(this.#codec, outcome.bytes),
-            status: "LOADED",
+            status: await this.#statusOf(load),
           };
         if (cached !== undefined) return fromCache;
         throw outcome.error;
@@ -175,6 +177,13 @@ export class FetchLoad<Value> {
       if (isOriginBusy || this.#options.strict || !mayBeOrphaned) throw this.#timeout(isOriginBusy);
       return this.#load(group, reply, cached);
     }
+  }
+
+  /** The status of another caller's load, which depends on the response to its fill. */
+  async #statusOf(load: SharedLoad | undefined): Promise<LoadStatus> {
+    while (this.#options.onStatus && load && !load.status && Date.now() < load.until)
+      await raceWithTimeout(pollMs);
+    return load?.status ?? "STALE";
   }
 
   /** The value of an earlier load without the cache, if `outageTtl` allows it. */
@@ -292,16 +301,21 @@ export class FetchLoad<Value> {
     else load.outcome = { bytes };
     const ttlMs = fields.find(([number]) => number === 7)?.[1];
     if (load.outcome) keep?.(bytes, typeof ttlMs === "number" ? ttlMs : this.#outageMs);
-    // Other callers would wait for the lease of a rejected value until it expires.
-    const filled = this.#fill(lease, fields).then(
-      (isDone) => isDone || this.#fill(lease, releaseFields),
-    );
+    const filled = this.#fill(lease, fields).then((response) => {
+      // What the cluster rejects as outdated must stay out of other caches too.
+      load.status = response?.number(1) === superseded ? "STALE" : "LOADED";
+      // Other callers would wait for the lease of a rejected value until it expires.
+      return response ?? this.#fill(lease, releaseFields);
+    });
     const { waitUntil } = this.#calls.options;
-    if (waitUntil === undefined) await this.#endsInTime(filled);
-    else waitUntil(filled);
+    waitUntil?.(filled);
+    if (waitUntil === undefined || this.#options.onStatus) {
+      await this.#endsInTime(filled);
+      load.status ??= "LOADED";
+    }
     // A miss must return the same types as a hit.
     const decoded = this.#decode(bytes);
-    return { value: decoded === undefined ? value : decoded, status: "LOADED" };
+    return { value: decoded === undefined ? value : decoded, status: load.status ?? "LOADED" };
   }
 
   async #runLoader(lease: Lease, cached: Value | undefined): Promise<Loaded<Value>> {
@@ -350,15 +364,15 @@ export class FetchLoad<Value> {
     }
   }
 
-  /** Ends the lease, if there is one. Returns false if the request failed. */
-  async #fill(lease: Lease, fields: readonly ProtoField[]): Promise<boolean> {
+  /** Ends the lease, if there is one. Returns the response, unless the request failed. */
+  async #fill(lease: Lease, fields: readonly ProtoField[]): Promise<ProtoMessage | undefined> {
     try {
-      if (lease === undefined) return true;
+      if (lease === undefined) return undefined;
       const reply = await this.#send("Fill", [[3, lease.bytes(1)], ...fields]);
       this.#calls.writes.record(this.#item[1], reply, 6);
-      return true;
+      return reply;
     } catch {
-      return false;
+      return undefined;
     }
   }
 

@@ -3,6 +3,7 @@
 // and no promises, because edge runtimes drop a request's pending work when the request ends.
 
 import type { Key } from "../item-fields.js";
+import type { LoadStatus } from "../load/load-options.js";
 import type { FetchOptions } from "./fetch-calls.js";
 
 /** One run of a loader. */
@@ -10,6 +11,8 @@ export type SharedLoad = {
   /** The `Date.now()` after which it counts as abandoned. */
   until: number;
   outcome?: { readonly bytes: Uint8Array | undefined } | { readonly error: unknown };
+  /** Set once the fill has ended, or is no longer awaited. */
+  status?: LoadStatus;
 };
 
 /** The calls of one key that are in flight, and the last load that one of them started. */

@@ -78,6 +78,9 @@ export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & {
   status: LoadStatus;
 };
 
+/** `superseded`: the primary rejected the value, since a change may have overtaken its load. */
+export type FillOutcome = "stored" | "superseded" | "unconfirmed";
+
 type Ttls = { readonly ttlMs: number; readonly graceMs: number | undefined };
 type Loaded<Value> = LoaderResult<Value> & { readonly inputs: Inputs };
 
@@ -277,28 +280,28 @@ export class LoadCalls<Value> {
 
   /**
    * Stores a loaded value, unless a newer change came first. Never rejects, and waits only briefly;
-   * a slow node still gets the value. Returns whether the value is known to be stored.
+   * a slow node still gets the value.
    */
   async fill(
     key: Key,
     claim: Claim<Value>,
     loaded: Loaded<Value>,
     settings: LoadSettings<Value>,
-  ): Promise<boolean> {
+  ): Promise<FillOutcome> {
     // ⚑ stale-input-is-not-stored
     if (loaded.inputs === "stale" && loaded.tags.length > 0) {
       this.#discard(key, claim);
-      return false;
+      return "unconfirmed";
     }
     this.clearFailure(key);
     const { name, parts } = this.#host;
     // The primary cannot reject a value that predates an invalidation which is still queued.
     if (parts.outages?.isBypassed(name, key)) {
       this.release(key, claim);
-      return false;
+      return "unconfirmed";
     }
     const waitMs = Math.min(fillTimeoutMs, settings.cacheMs ?? fillTimeoutMs);
-    return (await within(waitMs, this.#store(key, claim, loaded, settings))) === true;
+    return (await within(waitMs, this.#store(key, claim, loaded, settings))) ?? "unconfirmed";
   }
 
   /** Ends a load whose value was built from a stale one. The key backs off as after a failure. */
@@ -315,7 +318,7 @@ export class LoadCalls<Value> {
     { status, token, loadStamp, denial }: Claim<Value>,
     loaded: Loaded<Value>,
     settings: LoadSettings<Value>,
-  ): Promise<boolean> {
+  ): Promise<FillOutcome> {
     const { parts, set, negativeMs } = this.#host;
     const { tags } = loaded;
     const derived = loaded.inputs !== "none" && tags.length > 0;
@@ -329,16 +332,16 @@ export class LoadCalls<Value> {
       if (denial !== undefined) throw denial;
       // Only a lease tells the primary when the load began.
       // ⚑ derived-needs-lease
-      if (token === undefined && derived) return false;
+      if (token === undefined && derived) return "unconfirmed";
       if (token === undefined) {
         // Without a lease, the load stamp keeps the value out if an invalidation came later, and
         // `ifAbsent` keeps it from replacing a later write. A set without a stamp would change
         // data.
-        if (value === undefined || loadStamp === 0) return false;
+        if (value === undefined || loadStamp === 0) return "unconfirmed";
         const stamped = { loadStamp, ifAbsent: true } as const;
         const ttl = ttlMs < 0 ? "none" : ttlMs || undefined;
         const options = { ttl, tags, ttlJitterPct, graceMs, ...stamped };
-        return (await set(key, value.original, options)).stored;
+        return (await set(key, value.original, options)).stored ? "stored" : "superseded";
       }
       const ttl = ttlFields(ttlMs);
       const jitter = ttlJitterPct === undefined ? {} : { ttlJitterPct };
@@ -361,7 +364,7 @@ export class LoadCalls<Value> {
       // If the value may still be stored, ending the lease now could overtake the fill.
       const isInDoubt = error instanceof CacheError && error.outcome === "indeterminate";
       if (token !== undefined && !isInDoubt) this.#releaseLease(keyBytes(key), token, true);
-      return false;
+      return "unconfirmed";
     }
   }
 
@@ -450,8 +453,7 @@ export class LoadCalls<Value> {
     this.#fill(key, { token, failed: true, unused }).catch(() => undefined);
   }
 
-  /** Returns whether the value was stored. */
-  async #fill(key: Uint8Array, fields: cache.v1.FillRequest.$Properties): Promise<boolean> {
+  async #fill(key: Uint8Array, fields: cache.v1.FillRequest.$Properties): Promise<FillOutcome> {
     const { name, parts, onWrite } = this.#host;
     const { clientId, requestSeq } = parts.identities.next();
     const request = { namespace: name, key, ...fields, clientId, requestSeq };
@@ -459,7 +461,7 @@ export class LoadCalls<Value> {
     const reply = await this.#run(operation, {});
     const isStored = reply.status === cache.v1.FillResponse.Status.STORED;
     if (isStored) onWrite(key, reply.version);
-    return isStored;
+    return isStored ? "stored" : "superseded";
   }
 
   #run<Result>(

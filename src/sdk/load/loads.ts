@@ -14,7 +14,13 @@ import { Claims } from "./claims.js";
 import { isDeclined } from "./declined-load.js";
 import type { Fallback } from "./fallback.js";
 import { Flight } from "./flight.js";
-import { LoadCalls, type LoadHost, type LoadQuery, loadQueryOf } from "./load-calls.js";
+import {
+  type FillOutcome,
+  LoadCalls,
+  type LoadHost,
+  type LoadQuery,
+  loadQueryOf,
+} from "./load-calls.js";
 import { type Claim, nearClaim } from "./load-operations.js";
 import {
   checkFunction,
@@ -512,9 +518,10 @@ export class Loads<Value> {
     }
     const { callers } = flight;
     const result = { inputs: running.inputs.state, ...loaded };
+    const outcome = await this.#calls.fill(key, claim, result, settings);
     // The value was stored, so no newer change came in between. It is valid for all callers so far.
-    if (await this.#calls.fill(key, claim, result, settings)) flight.markValidFor(callers);
-    return loadedValueOf(loaded, claim, running);
+    if (outcome === "stored") flight.markValidFor(callers);
+    return loadedValueOf(loaded, claim, running, outcome);
   }
 
   /** Loads keys in one call and fills each. Returns the values in the same order. */
@@ -550,8 +557,9 @@ export class Loads<Value> {
       const { key, claim } = toLoad[index] as KeyToLoad<Value>;
       const result = { inputs: running.inputs.state, ...one };
       ends[index]?.(one);
-      if (claim !== unavailableClaim) await this.#calls.fill(key, claim, result, settings);
-      return loadedValueOf(one, claim, running);
+      if (claim === unavailableClaim) return loadedValueOf(one, claim, running, "unconfirmed");
+      const outcome = await this.#calls.fill(key, claim, result, settings);
+      return loadedValueOf(one, claim, running, outcome);
     });
     return Promise.all(filled);
   }
@@ -605,10 +613,13 @@ function loadedValueOf<Value>(
   { value, tags }: LoaderResult<Value>,
   claim: Claim<Value>,
   { inputs }: RunningLoader,
+  outcome: FillOutcome,
 ): LoadedValue<Value> {
   // Without the cache, no input can be confirmed, which does not make the value stale.
   const provenance = inputs.provenance(tags.length > 0 && claim !== unavailableClaim);
-  return { value: value?.asCacheHit(), provenance };
+  // What the cluster rejects as outdated must stay out of other caches too.
+  const status = outcome === "superseded" ? "STALE" : provenance.status;
+  return { value: value?.asCacheHit(), provenance: { ...provenance, status } };
 }
 
 /** Reports the status that the query has when its result arrives. */
