@@ -10,13 +10,14 @@ import {
 } from "../../core/changes/log-position.js";
 import type { SlotState } from "../../core/changes/slot-start.js";
 import type { Pg } from "./packages.js";
-import { isReadOnlyError, isUsableAfter } from "./server-errors.js";
+import { isReadOnlyError, isStatementPoolingError, isUsableAfter } from "./server-errors.js";
 import type { ServerRole } from "./server-role.js";
 import {
   beginWithSettingsSql,
   inspectSession,
   type SessionFacts,
   sessionSettingsSql,
+  trackedSettingsSql,
 } from "./session-settings.js";
 
 const applicationName = "holdfast-origin";
@@ -77,6 +78,7 @@ export class Database implements AsyncDisposable {
   readonly #cancelPool: Pool;
   readonly #sessions = new WeakMap<ClientBase, Session>();
   readonly #role: ServerRole | undefined;
+  #isStatementPooled = false;
 
   /**
    * @param connections the pool size
@@ -106,9 +108,17 @@ export class Database implements AsyncDisposable {
     signal?: AbortSignal,
   ): Promise<Row[]> {
     const query = (client: PoolClient) => client.query<Row>(text, [...values]);
-    const { rows } = await this.#withConnection(signal, (client, checkout) =>
-      checkout.isPooled ? transact(client, checkout, { work: query, signal }) : query(client),
-    );
+    const run = async (client: PoolClient, checkout: Checkout) => {
+      if (!checkout.isPooled) return query(client);
+      if (!this.#isStatementPooled) return transact(client, checkout, { work: query, signal });
+      await client.query(trackedSettingsSql);
+      return query(client);
+    };
+    const { rows } = await this.#withConnection(signal, run).catch((error: unknown) => {
+      if (!isStatementPoolingError(error)) throw error;
+      this.#isStatementPooled = true;
+      return this.#withConnection(signal, run);
+    });
     return rows;
   }
 

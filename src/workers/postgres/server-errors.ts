@@ -48,6 +48,11 @@ export function isReadOnlyError(error: unknown): boolean {
   return sqlStateOf(error) === "25006";
 }
 
+/** Whether PgBouncer rejected a transaction, because its `pool_mode` is `statement`. */
+export function isStatementPoolingError(error: unknown): boolean {
+  return sqlStateOf(error) === "08P01" && /statement pooling/.test(String(error));
+}
+
 /** Whether the connection is still usable after this error. */
 export function isUsableAfter(error: unknown): boolean {
   const code = sqlStateOf(error);

@@ -3,10 +3,12 @@
 
 import type { ClientBase } from "pg";
 
+/** PgBouncer keeps these for each client. */
+const tracked = ["TimeZone = 'UTC'", "DateStyle = 'ISO'"];
+
 const settings = [
   // These format values identically in the WAL and in queries, on any server.
-  "TimeZone = 'UTC'",
-  "DateStyle = 'ISO'",
+  ...tracked,
   "IntervalStyle = 'postgres'",
   "extra_float_digits = 1",
   "bytea_output = 'hex'",
@@ -27,6 +29,9 @@ export function beginWithSettingsSql(timeout: string): string {
   const local = [...settings, timeout].map((setting) => `SET LOCAL ${setting}`);
   return [`BEGIN ISOLATION LEVEL ${isolation}`, ...local].join("; ");
 }
+
+/** All that can be set behind a PgBouncer that allows no transactions. */
+export const trackedSettingsSql = tracked.map((setting) => `SET ${setting}`).join("; ");
 
 export type SessionFacts = {
   readonly isPooled: boolean;

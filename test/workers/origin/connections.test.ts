@@ -93,6 +93,17 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     expect(await pooler.sql(show)).toEqual(before);
   });
 
+  it.skipIf(!pgbouncerPath)("load through a pooler that allows no transactions", async () => {
+    await using pooler = await startPgbouncer(postgres, "statement");
+    const show = "SELECT name, setting FROM pg_settings WHERE name <> 'application_name'";
+    const before = await pooler.sql(show);
+    const { rows, options } = await createTable("statements", pooler.url);
+    await using _worker = await OriginWorker.start(options);
+    const at = "2030-01-01T00:00:00+00:00";
+    await eventually(async () => expect(await rows.get("1")).toMatchObject({ at }));
+    expect(await pooler.sql(show)).toEqual(before);
+  });
+
   it("invalidate a row that they commit after the node has disconnected", async () => {
     const { rows, options } = await createTable("blocked", postgres.url);
     const worker = await OriginWorker.start(options);

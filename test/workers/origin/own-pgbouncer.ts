@@ -1,4 +1,4 @@
-// A private PgBouncer in transaction mode. All its clients share one session of the server.
+// A private PgBouncer. All its clients share one session of the server.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -18,7 +18,10 @@ export type Pooler = AsyncDisposable & {
   readonly sql: (text: string) => Promise<unknown[]>;
 };
 
-export async function startPgbouncer(postgres: TestPostgres): Promise<Pooler> {
+export async function startPgbouncer(
+  postgres: TestPostgres,
+  mode = "transaction",
+): Promise<Pooler> {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-pgbouncer-"));
   chmodSync(folder, 0o755);
   const port = await freePort();
@@ -30,7 +33,7 @@ export async function startPgbouncer(postgres: TestPostgres): Promise<Pooler> {
     `listen_port = ${port}`,
     "unix_socket_dir =",
     "auth_type = any",
-    "pool_mode = transaction",
+    `pool_mode = ${mode}`,
     "default_pool_size = 1",
     // Before version 1.23, a replication connection then gets the shared session.
     "ignore_startup_parameters = replication",
