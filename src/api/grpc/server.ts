@@ -74,6 +74,16 @@ function apiService(
   return { definition: served, handlers: guardHandlers(guard, served, handlers) };
 }
 
+function sharePort(server: Server, frames: FrameListener): SharedPort {
+  // Connections are secure before gRPC sees them, so it needs no credentials of its own.
+  const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
+  guardHttp2Streams(server);
+  return new SharedPort({
+    http2: (socket) => injector.injectConnection(socket),
+    frames: (socket) => frames.accept(socket),
+  });
+}
+
 type StreamCall = ServerDuplexStream<Buffer, Buffer>;
 
 /** Above our own limit, so that oversized requests get our error instead of the transport's. */
@@ -172,13 +182,7 @@ export class GrpcServer {
     ]);
     const callOptions = { guard: context.guard, clusterId: options.relay.clusterId };
     this.#frames = new FrameListener({ ...callOptions, handlers, frameBytesMax: receivedBytesMax });
-    // Connections are secure before gRPC sees them, so it needs no credentials of its own.
-    const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
-    guardHttp2Streams(this.#server);
-    this.#port = new SharedPort({
-      http2: (socket) => injector.injectConnection(socket),
-      frames: (socket) => this.#frames.accept(socket),
-    });
+    this.#port = sharePort(this.#server, this.#frames);
   }
 
   /**
