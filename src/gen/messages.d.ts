@@ -17643,6 +17643,12 @@ export namespace cache {
             delayed: cache.v1.RefusedRow[];
 
             /**
+             * Rows that the origin stored with other values than it was given, for example in a generated
+             * column. The node invalidates their items.
+             */
+            altered: cache.v1.RowPosition[];
+
+            /**
              * Creates a new FlushResult instance using the specified properties.
              * @param [properties] Properties to set
              * @returns FlushResult instance
@@ -17686,12 +17692,89 @@ export namespace cache {
                 /** Rows that were not written because other transactions lock them. The node retries them. */
                 delayed?: (cache.v1.RefusedRow.$Properties[]|null)|undefined;
 
+                /**
+                 * Rows that the origin stored with other values than it was given, for example in a generated
+                 * column. The node invalidates their items.
+                 */
+                altered?: (cache.v1.RowPosition.$Properties[]|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a FlushResult. */
             type $Shape = cache.v1.FlushResult.$Properties;
+        }
+
+        /**
+         * Properties of a RowPosition.
+         * @deprecated Use cache.v1.RowPosition.$Properties instead.
+         */
+        interface IRowPosition extends cache.v1.RowPosition.$Properties {
+        }
+
+        /** Represents a RowPosition. */
+        class RowPosition {
+
+            /**
+             * Constructs a new RowPosition.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.RowPosition.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Zero-based indexes of the part and of the row in it. */
+            part: number;
+
+            /** RowPosition row. */
+            row: number;
+
+            /**
+             * Creates a new RowPosition instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RowPosition instance
+             */
+            static create(properties: cache.v1.RowPosition.$Shape): cache.v1.RowPosition & cache.v1.RowPosition.$Shape;
+            static create(properties?: cache.v1.RowPosition.$Properties): cache.v1.RowPosition;
+
+            /**
+             * Encodes the specified RowPosition message. Does not implicitly {@link cache.v1.RowPosition.verify|verify} messages.
+             * @param message RowPosition message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.RowPosition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RowPosition message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.RowPosition & cache.v1.RowPosition.$Shape} RowPosition
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.RowPosition & cache.v1.RowPosition.$Shape;
+        }
+
+        namespace RowPosition {
+
+            /** Properties of a RowPosition. */
+            interface $Properties {
+
+                /** Zero-based indexes of the part and of the row in it. */
+                part?: (number|null)|undefined;
+
+                /** RowPosition row */
+                row?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RowPosition. */
+            type $Shape = cache.v1.RowPosition.$Properties;
         }
 
         /**

@@ -25729,6 +25729,7 @@ export const cache = $root.cache = (() => {
                 this.outdated = [];
                 this.refused = [];
                 this.delayed = [];
+                this.altered = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -25738,6 +25739,7 @@ export const cache = $root.cache = (() => {
             FlushResult.prototype.outdated = $util.emptyArray;
             FlushResult.prototype.refused = $util.emptyArray;
             FlushResult.prototype.delayed = $util.emptyArray;
+            FlushResult.prototype.altered = $util.emptyArray;
 
             FlushResult.create = function(properties) {
                 return new FlushResult(properties);
@@ -25758,6 +25760,9 @@ export const cache = $root.cache = (() => {
                 if (message.delayed != null && message.delayed.length)
                     for (let i = 0; i < message.delayed.length; ++i)
                         $root.cache.v1.RefusedRow.encode(message.delayed[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.altered != null && message.altered.length)
+                    for (let i = 0; i < message.altered.length; ++i)
+                        $root.cache.v1.RowPosition.encode(message.altered[i], writer.uint32(34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -25821,6 +25826,14 @@ export const cache = $root.cache = (() => {
                             message.delayed.push($root.cache.v1.RefusedRow.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.altered && message.altered.length))
+                                message.altered = [];
+                            message.altered.push($root.cache.v1.RowPosition.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -25839,6 +25852,104 @@ export const cache = $root.cache = (() => {
             };
 
             return FlushResult;
+        })();
+
+        v1.RowPosition = (function() {
+
+            const RowPosition = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            RowPosition.prototype.part = 0;
+            RowPosition.prototype.row = 0;
+
+            RowPosition.create = function(properties) {
+                return new RowPosition(properties);
+            };
+
+            RowPosition.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.part != null && $Object.hasOwnProperty.call(message, "part") && message.part !== 0)
+                    writer.uint32(8).uint32(message.part);
+                if (message.row != null && $Object.hasOwnProperty.call(message, "row") && message.row !== 0)
+                    writer.uint32(16).uint32(message.row);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            RowPosition.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.RowPosition();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.part = value;
+                            else
+                                delete message.part;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.row = value;
+                            else
+                                delete message.row;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return RowPosition;
         })();
 
         v1.RefusedRow = (function() {

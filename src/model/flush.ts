@@ -43,12 +43,14 @@ export type Flushed = {
   readonly refused: readonly RefusedRow[];
   /** Rows deferred because they are locked. Rows in neither list were written. */
   readonly delayed: readonly RefusedRow[];
+  /** Rows that the origin stored with other values than it was given. */
+  readonly altered?: readonly RowPosition[];
 };
 
-export type RefusedRow = {
-  /** Both indexes are zero-based. */
-  readonly part: number;
-  readonly row: number;
+/** Both indexes are zero-based. */
+export type RowPosition = { readonly part: number; readonly row: number };
+
+export type RefusedRow = RowPosition & {
   /** The origin's response. */
   readonly message: string;
 };

@@ -41,13 +41,6 @@ export const noPendingChanges: PendingChanges = {
 /** The `partialId` of a row that the origin is known to lack. It is no write's sequence. */
 export const newRowId = 1;
 
-/** A set that named every column. The origin may still compute other values for some. */
-export const wholeRow: PendingChanges = { ...noPendingChanges, needsReload: true };
-
-export function isWholeRow({ columns, partialId }: PendingChanges): boolean {
-  return columns.length === 0 && partialId === 0;
-}
-
 /** How the item holds its unflushed columns; undefined if they are not listed. */
 export function columnStateOf({ columns }: PendingChanges): "merged" | "set-aside" | undefined {
   if (columns.length === 0) return undefined;

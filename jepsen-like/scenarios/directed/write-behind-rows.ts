@@ -222,11 +222,17 @@ const wholeRows: Directed = {
     db.isConnecting = true;
     db.failsLoads = false;
     for (const key of ["early", "uncached"]) expectRow(key, whole);
+    const computed = '{"a":1,"b":0,"c":7}';
+    db.table.computed.set("whole", computed);
     db.isOpen = true;
     db.catchUp();
-    const computed = '{"a":1,"b":0,"c":7}';
-    store("whole", computed);
     expectRow("whole", computed);
+    // A row that the table stores as given needs no load.
+    stage.runFor(2500);
+    db.write("plain", whole);
+    db.catchUp();
+    db.failsLoads = true;
+    expectRow("plain", whole);
   },
 };
 

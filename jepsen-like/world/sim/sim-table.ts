@@ -16,6 +16,8 @@ export class SimTable {
   readonly mapping: TableMapping | undefined;
   /** How many rows were deleted. */
   deleted = 0;
+  /** By key, the rows that a trigger stores instead of the flushed ones. */
+  readonly computed = new Map<string, string>();
   readonly #scheduler: Scheduler;
   readonly #rows = new Map<string, string>();
   readonly #fence = new Map<number, number>();
@@ -59,7 +61,15 @@ export class SimTable {
     }
     // A worker groups the rows by their columns, so it does not keep the order of the batches.
     for (const { rows } of parts.toReversed()) for (const row of rows) this.write(row);
-    return { outdated: [], refused: [], delayed: [] };
+    const altered = parts.flatMap(({ rows }, part) =>
+      rows.flatMap(({ key, value }, row) => {
+        const computed = value && this.computed.get(fromUtf8(key));
+        if (computed === undefined) return [];
+        this.#rows.set(toHex(key), computed);
+        return { part, row };
+      }),
+    );
+    return { outdated: [], refused: [], delayed: [], altered };
   }
 }
 

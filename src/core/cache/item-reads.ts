@@ -2,7 +2,7 @@
 
 import { viewOf } from "../../base/byte-ranges.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";
-import { isCompletable, isWholeRow, newRowId, valuesOf } from "../../model/pending-changes.js";
+import { isCompletable, newRowId, valuesOf } from "../../model/pending-changes.js";
 import { mergeRows, parseRow } from "../../model/row-value.js";
 import type { ReadResult } from "../../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -107,7 +107,7 @@ export function unflushedRow(
   item: Handle,
 ): UnflushedRow | undefined {
   const dirty = state.dirty.get(namespace.id, state.items.key(item));
-  if (!dirty?.pending?.needsReload || isWholeRow(dirty.pending)) return undefined;
+  if (!dirty?.pending?.needsReload) return undefined;
   const { key, version, pending, isKilled } = dirty;
   const invalidatedAt = Math.max(
     isKilled ? Math.max(version, state.deletedAt(hashOf(namespace.id, key))) : 0,

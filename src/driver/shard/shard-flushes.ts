@@ -87,7 +87,7 @@ export class ShardFlushes {
       this.#ready.delete(queue);
       const isFence = flush.fence !== undefined;
       const onComplete = (outcome: FlushOutcome, at: Instant): void => {
-        this.#onFlushDone({ id, queue, batch, isFence }, outcome, at);
+        this.#onFlushDone({ id, queue, batch, isFence, rows: flush.rows }, outcome, at);
       };
       ready.push({ ...flush, batch, onComplete });
     }
@@ -199,16 +199,22 @@ export class ShardFlushes {
       readonly queue: FlushQueue;
       readonly batch: Sequence;
       readonly isFence: boolean;
+      readonly rows: readonly FlushRow[];
     },
     outcome: FlushOutcome,
     now: Instant,
   ): void {
-    const { id, queue, batch, isFence } = flush;
+    const { id, queue, batch, isFence, rows } = flush;
     const clean = queue.end(batch, outcome, now);
     // If the primary has changed, the new one resends the items.
     if (this.#queues.get(id) !== queue || !this.#options.mayServe()) return;
     const records: DataRecord[] = [];
     if (this.#options.store.configOf(id) === undefined) return;
+    // As with CDC, an invalidated item stays until it is clean.
+    for (const at of outcome.kind === "written" ? (outcome.altered ?? []) : []) {
+      const key = rows[at]?.key;
+      if (key !== undefined) records.push({ kind: "delete", namespace: id, key });
+    }
     if (clean.length > 0) {
       const items = clean.map((item) => ({
         key: item.key,

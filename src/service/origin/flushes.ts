@@ -182,5 +182,6 @@ function outcomeOf(outcome: TaskOutcome, part: number, awaitsInserts: boolean): 
     awaitsInserts,
     refused: new Map(refused.map(({ row, message }) => [row, message])),
     delayed: new Set(delayed.map(({ row }) => row)),
+    altered: (outcome.altered ?? []).filter((one) => one.part === part).map(({ row }) => row),
   };
 }

@@ -124,9 +124,14 @@ export class OriginTasks {
       const parts = flush.parts.map(flushPartOf);
       for (const { rows } of parts) this.counts.writes += rows.length;
       const flushed = await source.flush(namespace, parts, signal, flush.mayDelay);
-      const { outdated, refused, delayed } = flushed;
+      const { outdated, refused, delayed, altered = [] } = flushed;
       return {
-        flushed: { outdated: [...outdated], refused: [...refused], delayed: [...delayed] },
+        flushed: {
+          outdated: [...outdated],
+          refused: [...refused],
+          delayed: [...delayed],
+          altered: [...altered],
+        },
       };
     }
     throw new RangeError(`this worker is not configured for namespace ${namespace}`);

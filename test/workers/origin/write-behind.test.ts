@@ -70,7 +70,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     };
     const first = sourceOf("first cache");
     const { signal } = new AbortController();
-    const written = { outdated: [], refused: [], delayed: [] };
+    const written = { outdated: [], refused: [], delayed: [], altered: [] };
     expect(
       await first.flush("c", [part(5, put("a", "1")), part(9, put("b", "1"))], signal),
     ).toEqual(written);
@@ -87,6 +87,26 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     expect(await count("a")).toBe("7");
     expect(await first.flush("c", [part(1001, put("b", undefined))], signal)).toEqual(written);
     expect(await count("b")).toBeUndefined();
+  });
+
+  it("reports only the rows that the table stores with other values", async () => {
+    await postgres.sql(`CREATE TABLE public.lines (id int PRIMARY KEY, price numeric(6, 2),
+      doc jsonb, n bigint, next bigint GENERATED ALWAYS AS (n + 1) STORED)`);
+    const pg = await loadPg();
+    await using database = new Database(pg, postgres.url, 2);
+    const mapped = { schema: "public", table: "lines", mappings: [] };
+    const fence = new Fence(database, () => "first cache");
+    const key = new Template("{id}");
+    const source = new TableSource({ database, fence, pg, mapped, key, value: undefined });
+    const rows = [
+      put("0", '{"id":0,"price":1.5,"doc":{"b":[1,2],"a":null},"n":1,"next":2}'),
+      put("1", '{"price":1.555}'),
+      put("2", '{"n":2,"next":2}'),
+      put("3", '{"n":9007199254740992,"next":9007199254740992}'),
+      put("4", undefined),
+    ];
+    const { altered } = await source.flush("l", [part(1, ...rows)], new AbortController().signal);
+    expect(altered).toEqual([1, 2, 3].map((row) => ({ part: 0, row })));
   });
 });
 
@@ -195,7 +215,7 @@ describe.skipIf(isPostgresMissing)("rows in a batch", () => {
     await expect(locked).rejects.toThrow("the table is locked");
     await other.end();
     const last = await source.flush("seats", batchOf(3, put("5", { n: 1 })), signal, true);
-    expect(last).toEqual({ outdated: [], refused: [], delayed: [] });
+    expect(last).toEqual({ outdated: [], refused: [], delayed: [], altered: [] });
     expect(await sum()).toEqual([{ sum: 39 }]);
   });
 

@@ -8,7 +8,6 @@ import {
   type PendingChanges,
   type PendingColumn,
   valuesOf,
-  wholeRow,
 } from "../../../model/pending-changes.js";
 import { columnsMax, mergeRows, parseRow, type Row } from "../../../model/row-value.js";
 import type { DirtyItem } from "../../../model/shard-store.js";
@@ -51,8 +50,7 @@ function combineColumns(change: RowChange, partialId: number): Combined | "too-w
   const cached = change.cached && parseRow(change.cached);
   // ⚑ set-keeps-earlier-columns
   const earlier = unflushedColumns(dirty, cached).filter(({ name }) => !given?.has(name));
-  if (earlier.length === 0 && given === undefined) return undefined;
-  if (earlier.length === 0 && mapping === "whole-row") return { value, pending: wholeRow };
+  if (earlier.length === 0 && (given === undefined || mapping === "whole-row")) return undefined;
   const carried = valuesOf(earlier, cached);
   const latest = columnsOf(given);
   const partial = { ...noPendingChanges, partialId: id, needsReload: true };

@@ -20,6 +20,8 @@ export type FlushOutcome =
       readonly kind: "written";
       readonly refused: ReadonlyMap<number, string>;
       readonly delayed?: ReadonlySet<number>;
+      /** Items that the origin stored with other values. */
+      readonly altered?: readonly number[];
       /** Whether rows that the rejected items may reference are missing until the next batch. */
       readonly awaitsInserts?: boolean;
     }

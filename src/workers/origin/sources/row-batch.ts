@@ -3,7 +3,13 @@
 
 import type { PoolClient } from "pg";
 import type { Template } from "../../../core/changes/template.js";
-import type { Flushed, FlushPart, FlushRow, RefusedRow } from "../../../model/flush.js";
+import type {
+  Flushed,
+  FlushPart,
+  FlushRow,
+  RefusedRow,
+  RowPosition,
+} from "../../../model/flush.js";
 import {
   isLockTimeout,
   isRowError,
@@ -70,6 +76,7 @@ export class RowBatch {
   readonly #rows: TableRows;
   readonly #refused: RefusedRow[] = [];
   readonly #delayed: RefusedRow[] = [];
+  readonly #altered: RowPosition[] = [];
   #rejected: RejectedRow[] = [];
   #mayDelay = false;
   #lockWaits = 0;
@@ -112,13 +119,13 @@ export class RowBatch {
   }
 
   /**
-   * Returns the rows that were rejected permanently, and those that were deferred.
+   * Returns the rows that were rejected permanently, deferred, or stored with other values.
    * @throws when the table rejects all rows regardless of their values
    */
   async write(
     client: PoolClient,
     { signal, mayDelay }: BatchOptions,
-  ): Promise<Pick<Flushed, "refused" | "delayed">> {
+  ): Promise<Omit<Flushed, "outdated">> {
     this.#mayDelay = mayDelay;
     const limit = mayDelay ? `; SET LOCAL lock_timeout = ${lockMs.first}` : "";
     // Check deferred constraints now, so that a violation rejects only its own row.
@@ -129,7 +136,11 @@ export class RowBatch {
     const refused = this.#rejected.map(({ pending: { part, row }, message }) => {
       return { part, row, message };
     });
-    return { refused: [...this.#refused, ...refused], delayed: this.#delayed };
+    return {
+      refused: [...this.#refused, ...refused],
+      delayed: this.#delayed,
+      altered: this.#altered,
+    };
   }
 
   /**
@@ -156,6 +167,7 @@ export class RowBatch {
       const { key } = rejected.pending;
       if (!outcomes.has(key)) return rejected;
       const reason = outcomes.get(key);
+      if (reason === undefined) this.#noteAltered([rejected.pending], []);
       return reason === undefined ? [] : { ...rejected, message: `${rejected.message}; ${reason}` };
     });
     return this.#rejected.length < before.length;
@@ -177,6 +189,7 @@ export class RowBatch {
       const areCanonical = results.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
       if (areCanonical && (results.length === pending.length || pending[0]?.fields === undefined)) {
         await client.query("RELEASE SAVEPOINT piece");
+        this.#noteAltered(pending, results);
         return;
       }
       if (results.length === 0) failure = new Error(skippedRowMessage);
@@ -195,6 +208,15 @@ export class RowBatch {
       await this.#writeOrBisect(client, pending.slice(0, half), signal);
       await this.#writeOrBisect(client, pending.slice(half), signal);
     } else if (first !== undefined) await this.#reject(client, first, failure);
+  }
+
+  /** A row without a result counts as altered, which only costs a load. */
+  #noteAltered(pending: readonly PendingRow[], results: readonly LoadedRow[]): void {
+    const stored = new Map(results.map((row) => [this.#rows.keyOf(row), row]));
+    for (const { key, fields, part, row } of pending) {
+      if (fields && this.#rows.isAltered(fields, stored.get(key)))
+        this.#altered.push({ part, row });
+    }
   }
 
   async #reject(client: PoolClient, pending: PendingRow, failure: unknown): Promise<void> {

@@ -3,6 +3,7 @@
 // text, because JavaScript numbers would lose precision.
 
 import { isUtf8 } from "node:buffer";
+import { isDeepStrictEqual } from "node:util";
 import type { PoolClient } from "pg";
 import { fromUtf8, utf8 } from "../../../base/bytes.js";
 import { jsonParts } from "../../../base/json-parts.js";
@@ -282,6 +283,16 @@ export class TableRows {
     await client.query(text, [jsonOf([row])]);
   }
 
+  /** Whether the table stored other values than these. Always false for a `value` mapping. */
+  isAltered(fields: RowFields, stored: LoadedRow | undefined): boolean {
+    const { key, value } = this.#options;
+    if (value !== undefined) return false;
+    const columns = jsonParts(stored?.value ?? "{}");
+    return [...fields].some(
+      ([name, given]) => !key.columns.includes(name) && !isSameJson(given, columns?.get(name)),
+    );
+  }
+
   /** The cache key that a row maps to. */
   keyOf({ texts }: LoadedRow): string | null | undefined {
     const { key } = this.#options;
@@ -345,6 +356,14 @@ export class TableRows {
     this.#columns = await columnsOf(this.#database, this.#options.mapped);
     this.#columnsReadAt = requestedAt;
   }
+}
+
+/** Ignores what `jsonb` and `numeric` change: spaces, the order of members and trailing zeros. */
+function isSameJson(one: string, other: string | undefined): boolean {
+  if (one === other) return true;
+  // Parsing could round two long numbers to the same value.
+  if (other === undefined || /[\d.]{16}/.test(`${one} ${other}`)) return false;
+  return isDeepStrictEqual(JSON.parse(one), JSON.parse(other));
 }
 
 function jsonOf(rows: readonly NewRow[]): string {
