@@ -15,9 +15,8 @@ type Group = {
   root: Uint8Array | undefined;
   /** The last sequence when the owning item was removed; undefined if it never arrived. */
   removedAt: Sequence | undefined;
-  /** The number of stored pages, and an upper bound on their page numbers. */
-  count: number;
-  highestPage: number;
+  /** The stored pages. In an old collection, their numbers can be billions apart. */
+  readonly numbers: Set<number>;
 };
 
 /** The pages of one shard's items, grouped by key prefix. */
@@ -47,14 +46,13 @@ export class PageGroups {
       group.removedAt = removedAt;
       this.#orphans.add(group);
     }
-    group.count++;
-    group.highestPage = Math.max(group.highestPage, pageNumberIn(key));
+    group.numbers.add(pageNumberIn(key));
   }
 
   removePage(key: Uint8Array): void {
     const group = this.#groups.get(pagesIdIn(key));
     if (group === undefined) return;
-    group.count--;
+    group.numbers.delete(pageNumberIn(key));
     this.#dropIfEmpty(group);
   }
 
@@ -112,15 +110,6 @@ export class PageGroups {
     }
   }
 
-  /** Yields all possible page keys, some of which are absent. Used after a split. */
-  *keys(): Generator<{ readonly namespace: Namespace; readonly key: Uint8Array }> {
-    for (const group of this.#groups.values()) {
-      for (; group.count > 0 && group.highestPage >= 0; group.highestPage--) {
-        yield { namespace: group.namespace, key: pageKey(group.id, group.highestPage) };
-      }
-    }
-  }
-
   clear(): void {
     this.#groups.clear();
     this.#orphans.clear();
@@ -132,8 +121,7 @@ export class PageGroups {
       namespace,
       root: undefined,
       removedAt: undefined,
-      count: 0,
-      highestPage: -1,
+      numbers: new Set<number>(),
     };
     this.#groups.set(text, group);
     return group;
@@ -146,14 +134,16 @@ export class PageGroups {
     free: (namespace: Namespace, key: Uint8Array) => void,
   ): number {
     let visits = 0;
-    for (; visits < max && group.count > 0 && group.highestPage >= 0; visits++) {
-      free(group.namespace, pageKey(group.id, group.highestPage--));
+    for (const number of group.numbers) {
+      if (visits >= max) break;
+      free(group.namespace, pageKey(group.id, number));
+      visits++;
     }
     return visits;
   }
 
   #dropIfEmpty(group: Group): void {
-    if (group.count > 0 || group.root !== undefined) return;
+    if (group.numbers.size > 0 || group.root !== undefined) return;
     this.#groups.delete(pagesIdIn(group.id));
     this.#orphans.delete(group);
   }
