@@ -74,7 +74,7 @@ function toGrpcCall(
     getDeadline: () => deadline,
     socket,
     get cancelled() {
-      return response.destroyed;
+      return response.destroyed || !socket.writable;
     },
   };
 }

@@ -12,6 +12,7 @@ import type { ShardMap } from "../../model/shard-map.js";
 import type { TraceContext } from "../../model/trace-context.js";
 import { withFingerprint } from "../../model/write-fingerprint.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
+import { leaseOf } from "../../service/cache-service.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
@@ -154,13 +155,19 @@ function handlerFactory(
         readYourWrites,
       };
       const request = withFingerprint(read(message));
-      backend.cache.execute(request, options, (executed) => {
+      const respond = (executed: ShardResult): void => {
         const revoked = recheckDataAccess(context.guard, caller, request);
         if (!isAwaited() || revoked !== undefined) leases.onUndelivered(request, executed);
         if (!isAwaited()) return;
         if (revoked !== undefined) reply.fail(revoked);
         else if (executed.ok) reply.ok(write(executed.reply, message));
         else reply.fail(executed.error);
+      };
+      backend.cache.execute(request, options, (executed) => {
+        // After a stall, a request is read before the close that follows it. Sockets are polled
+        // between two immediates, so the lease does not go to a caller that left long ago.
+        if (leaseOf(executed) === undefined) respond(executed);
+        else setImmediate(() => setImmediate(respond, executed));
       });
     });
   };

@@ -1,5 +1,7 @@
 // The client for `fetch` against a real node: the same results as from the SDK, and what it does
 // when nodes or loaders fail.
+import { once } from "node:events";
+import { createConnection } from "node:net";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
 import { CacheError, connect, type FetchOptions, json, text } from "../../../src/sdk/fetch.js";
@@ -41,6 +43,29 @@ it("reads and writes what the SDK does", async () => {
   const receipt = await items.invalidateTags(["t"]);
   expect(receipt.shards).toHaveLength(8);
   expect(receipt.shards[0]).toMatchObject({ outcome: "DONE", slots: { lo: 0 } });
+});
+
+it("gets the lease that a caller requested just before it disconnected", async () => {
+  let body: Uint8Array | undefined;
+  const recording = localClient({
+    fetch: (url, init) => {
+      body ??= init?.body as Uint8Array;
+      return fetch(url, init);
+    },
+  }).namespace("default", { codec: text });
+  await recording.getOrLoad("abandoned", () => "first", { hardTimeout: "60s" });
+  await recording.delete("abandoned");
+  const { hostname, host, port } = new URL(node.url);
+  const socket = createConnection(Number(port), hostname);
+  await once(socket, "connect");
+  // The node shares this thread, so it finds the request and the close together, as after a stall.
+  socket.write(`POST /cache.v1.CacheService/Get HTTP/1.1\r\nHost: ${host}\r\n`);
+  socket.write("Authorization: Bearer none\r\n");
+  socket.write(`Content-Type: application/proto\r\nContent-Length: ${body?.length}\r\n\r\n`);
+  socket.end(body as Uint8Array);
+  expect((await socket.toArray()).join("")).toBe("");
+  const options = { hardTimeout: "20s", strict: true };
+  expect(await recording.getOrLoad("abandoned", () => "second", options)).toBe("second");
 });
 
 it("coalesces loads, caches negative results and invalidates by tag", async () => {
