@@ -67,10 +67,6 @@ export class LeaderDriver {
     this.#held = new HeldConfirmations(options.send);
   }
 
-  get leading(): boolean {
-    return this.#isLeader;
-  }
-
   /** When the next tick is needed to process a pending heartbeat. */
   get dueAt(): Instant {
     return this.#coordinator.dueAt;

@@ -38,10 +38,6 @@ import type { ShardCall } from "./shard-call.js";
 export class LoadWaiters {
   #count = 0;
 
-  get count(): number {
-    return this.#count;
-  }
-
   /** Counts a waiter. Returns false at the limit. */
   tryAcquire(): boolean {
     if (this.#count >= limits.loadWaitersPerNodeMax) return false;

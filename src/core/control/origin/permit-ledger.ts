@@ -63,11 +63,6 @@ export class PermitLedger {
     this.#unknownUntil = unknownUntil;
   }
 
-  /** The processes that have permits. */
-  get members(): readonly string[] {
-    return [...this.#allocations.keys()];
-  }
-
   /** @param nodes how many nodes the cluster has */
   onReport(member: string, { report, heardSeq, lost }: ReceivedReport, nodes: number): void {
     const allocation = this.#allocations.get(member) ?? this.#addMember(member, report, lost);

@@ -76,15 +76,6 @@ function planSite(site: Site, { state, shards, excluding, leaving, joins }: Plan
   }
 }
 
-/** {@link planReplicas} for one shard. Plan several together, since they share the load. */
-export function chooseReplicas(
-  state: ControlState,
-  shard: Shard,
-  excluding: ReadonlySet<NodeId> = new Set(),
-): readonly Member[] {
-  return planReplicas(state, [shard], excluding)[0]?.join ?? [];
-}
-
 /** Cached full placements, keyed by node set. */
 const placements = new WeakMap<object, Map<string, readonly (readonly Member[])[]>>();
 

@@ -10,7 +10,6 @@ import {
 } from "../../../../../src/core/control/leader/placement/placement.js";
 import {
   chooseColdPrimary,
-  chooseReplicas,
   planPlacement,
   planReplicas,
 } from "../../../../../src/core/control/leader/placement/replica-plans.js";
@@ -245,9 +244,9 @@ describe("planReplicas", () => {
     const [plan, ...others] = joins(machine, ["n1"]);
     expect(others).toEqual([]);
     expect(plan).toEqual({ shard: machine.shard(0), join: [machine.member("n3")] });
-    expect(chooseReplicas(machine.state, machine.shard(1), new Set(["n1" as NodeId]))).toEqual([]);
+    expect(planReplicas(machine.state, [machine.shard(1)], new Set(["n1" as NodeId]))).toEqual([]);
     const excluded = new Set(["n3" as NodeId]);
-    expect(chooseReplicas(machine.state, machine.shard(1), excluded)).toEqual([
+    expect(planReplicas(machine.state, [machine.shard(1)], excluded)[0]?.join).toEqual([
       machine.member("n1"),
     ]);
   });
@@ -255,7 +254,7 @@ describe("planReplicas", () => {
   it("finds no target if every node holds the shard", () => {
     const machine = threeNodes(2).serve(0, "n1", "n2", "n3").serve(1, "n1", "n2");
     const excluded = new Set(["n1", "n2"] as NodeId[]);
-    expect(chooseReplicas(machine.state, machine.shard(0), excluded)).toEqual([]);
+    expect(planReplicas(machine.state, [machine.shard(0)], excluded)).toEqual([]);
   });
 
   it("chooses only ACTIVE nodes", () => {
