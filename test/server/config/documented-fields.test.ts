@@ -33,9 +33,9 @@ function start(...args: string[]): CapturedProcess {
   return program;
 }
 
-/** Standard error, without the warning that one of the flags is meant to cause. */
+/** Standard error, without the warnings that two of the flags are meant to cause. */
 const errorsOf = (program: CapturedProcess): string =>
-  program.errors().replace(/^holdfast: --tls-optional: .*\n/m, "");
+  program.errors().replace(/^holdfast: (?:--tls-optional|--one-slot is ignored): .*\n/gm, "");
 
 /** The output of a program that exits successfully. */
 async function outputOf(program: CapturedProcess): Promise<string> {
@@ -153,6 +153,7 @@ it.each(["flags", "a file"])("a node accepts every setting from %s", async (form
     await using client = await connect({ endpoints });
     expect((await client.admin.status()).nodes.map(({ id }) => id)).toEqual(ids);
   });
+  await untilOrExit(second, () => expect(second.errors()).toContain("--one-slot is ignored"));
   await stop(second);
   await stop(first);
   if (form !== "flags") return;
