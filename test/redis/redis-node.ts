@@ -59,7 +59,8 @@ export async function startRedisNode(
   await eventually(() => {
     if (isInitialVoter && running.node.servingShards().length < 8)
       throw new Error("not every shard serves");
-    if (running.node.state.clusterVersion < supportedVersions.newest) {
+    const upgrades = extraFlags["auto-upgrade"] !== "off";
+    if (upgrades && running.node.state.clusterVersion < supportedVersions.newest) {
       throw new Error("the cluster is not upgraded yet");
     }
   });
