@@ -91,7 +91,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
 
   it("reports only the rows that the table stores with other values", async () => {
     await postgres.sql(`CREATE TABLE public.lines (id int PRIMARY KEY, price numeric(6, 2),
-      doc jsonb, n bigint, next bigint GENERATED ALWAYS AS (n + 1) STORED)`);
+      at timestamptz(1), doc jsonb, n bigint, next bigint GENERATED ALWAYS AS (n + 1) STORED)`);
     const pg = await loadPg();
     await using database = new Database(pg, postgres.url, 2);
     const mapped = { schema: "public", table: "lines", mappings: [] };
@@ -104,9 +104,11 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
       put("2", '{"n":2,"next":2}'),
       put("3", '{"n":9007199254740992,"next":9007199254740992}'),
       put("4", undefined),
+      put("5", JSON.stringify({ at: new Date(100) })),
+      put("6", JSON.stringify({ at: new Date(123) })),
     ];
     const { altered } = await source.flush("l", [part(1, ...rows)], new AbortController().signal);
-    expect(altered).toEqual([1, 2, 3].map((row) => ({ part: 0, row })));
+    expect(altered).toEqual([1, 2, 3, 6].map((row) => ({ part: 0, row })));
   });
 });
 

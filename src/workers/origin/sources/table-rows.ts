@@ -358,11 +358,16 @@ export class TableRows {
   }
 }
 
+/** A JSON timestamp with a time zone, which `Date` can parse without rounding. */
+const instant = /^"\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{1,3})?(?:Z|[+-]\d\d:\d\d)"$/;
+
 /** Ignores what `jsonb` and `numeric` change: spaces, the order of members and trailing zeros. */
 function isSameJson(one: string, other: string | undefined): boolean {
   if (one === other) return true;
   // Parsing could round two long numbers to the same value.
   if (other === undefined || /[\d.]{16}/.test(`${one} ${other}`)) return false;
+  if (instant.test(one) && instant.test(other))
+    return Date.parse(JSON.parse(one)) === Date.parse(JSON.parse(other));
   return isDeepStrictEqual(JSON.parse(one), JSON.parse(other));
 }
 
