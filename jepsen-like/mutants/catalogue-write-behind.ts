@@ -112,6 +112,14 @@ export const writeBehindMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "policy-change-forgets-backlog",
+    rule: "PROTOCOL §14 a shard that may have dirty items is never reset automatically",
+    at: "backlog-outlives-policy",
+    change: replaced(" && !report.hasDirty", ""),
+    scenarios: ["behind-awaits-backlog"],
+    seedsMax: 3,
+  },
+  {
     name: "any-batch-is-written",
     rule: "PROTOCOL §14 a delayed batch never overwrites a newer one",
     at: "newest-batch-only",

@@ -92,8 +92,8 @@ const coldStart: Directed = {
   },
 };
 
-const awaitedReplicas: Directed = {
-  name: "behind-awaits-copies",
+const awaitedReplicas = (name: string, nextPolicy?: string): Directed => ({
+  name,
   rule: "PROTOCOL §14 a shard that may have dirty items is never reset automatically",
   knobs: { nodes: 4, voters: 1, shards: 8 },
   script(stage) {
@@ -102,6 +102,7 @@ const awaitedReplicas: Directed = {
     const key = stage.keyIn(shard);
     db.isOpen = false;
     db.write(key, "only here");
+    if (nextPolicy !== undefined) db.setPolicy(nextPolicy);
     awaitOldLeases(stage);
     for (const node of [primary, ...backups]) stage.pause(node);
     stage.runFor(stage.settings.coldAfterMs + 3000);
@@ -109,8 +110,12 @@ const awaitedReplicas: Directed = {
     stage.eventually("a primary", () => stage.serves(stage.primary(shard), shard));
     db.isOpen = true;
     db.check(key, (row) => row === "only here");
+    if (nextPolicy === undefined) return;
+    stage.runFor(31_000);
+    const { mayHaveBacklog } = stage.cluster.control.newest.namespaces.get(namespace) ?? {};
+    stage.demand(!mayHaveBacklog, "I22", "cold starts still wait for a backlog that is flushed");
   },
-};
+});
 
 const restarted: Directed = {
   name: "behind-restart",
@@ -239,7 +244,8 @@ export const writeBehindScenarios: readonly Directed[] = [
   changedMeanwhile,
   lateTransaction,
   coldStart,
-  awaitedReplicas,
+  awaitedReplicas("behind-awaits-copies"),
+  awaitedReplicas("behind-awaits-backlog", "write_through"),
   restarted,
   merged,
   oldFiles,

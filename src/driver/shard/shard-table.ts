@@ -451,7 +451,8 @@ export class ShardTable {
       const epoch = driver.replica.epoch();
       // ⚑ durable-is-effective-on-disk
       const namespacesVersion = driver.journal.isEnabling ? 0 : driver.configsLoggedTo;
-      reports.push({ shard: driver.shard, epoch, namespacesVersion });
+      const hasDirty = driver.store.hasDirty() || undefined;
+      reports.push({ shard: driver.shard, epoch, namespacesVersion, hasDirty });
       const release = driver.replica.released();
       if (release !== undefined) released.push({ ...release, time: driver.replica.shardTime(now) });
     }

@@ -196,6 +196,8 @@ const command = union({
   /** Every shard's primary now runs this version (and generation) of the namespace. */
   effective: struct({
     items: list(struct({ namespace: counter<NamespaceId>(), version: counter() })),
+    /** Whether every shard has also reported that it has no dirty items. */
+    isFlushed: omittable(since(7, optional(flag), undefined), undefined),
   }),
   /** A deposed primary returned and reports how many records only it had. */
   "report-loss": struct({

@@ -109,8 +109,13 @@ export function replaceConfig(
     config.writePolicy === "write_behind";
   const generation = namespace.generation + (isRemapped || startsWriteBehind ? 1 : 0);
   const linked = namespace.config.link === "none" && linkFields(draft, config);
+  const endsWriteBehind =
+    draft.clusterVersion >= introducedIn.newRows &&
+    namespace.config.writePolicy === "write_behind" &&
+    config.writePolicy !== "write_behind";
+  const backlog = endsWriteBehind && { mayHaveBacklog: true };
   const before = draft.namespaces.get(namespace.name) ?? namespace;
-  const after = { ...namespace, version: draft.index, generation, config, ...linked };
+  const after = { ...namespace, version: draft.index, generation, config, ...linked, ...backlog };
   draft.putNamespace(after);
   const reason = hasDetailedHistory(draft) ? namespaceChangeText(before, after) : "";
   draft.record({ kind: "namespace-set", to: namespace.name, reason });
@@ -150,8 +155,11 @@ export function applyEffective(draft: Draft, command: Effective): CommandResult 
   for (const { namespace, version } of command.items) {
     const record = [...draft.namespaces.values()].find((one) => one.id === namespace);
     if (record === undefined || version > record.version) continue;
-    if (version <= record.effectiveVersion) continue;
-    draft.putNamespace({ ...record, effectiveVersion: version });
+    if (command.isFlushed && version === record.version) {
+      draft.putNamespace({ ...record, effectiveVersion: version, mayHaveBacklog: undefined });
+    } else if (version > record.effectiveVersion) {
+      draft.putNamespace({ ...record, effectiveVersion: version });
+    }
   }
   return done(draft);
 }

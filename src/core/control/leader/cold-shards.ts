@@ -202,7 +202,9 @@ export class ColdStarts {
 }
 
 function mayHoldDirtyItems({ namespaces }: ControlState): boolean {
-  return [...namespaces.values()].some(({ config }) => config.writePolicy === "write_behind");
+  return [...namespaces.values()].some(
+    ({ config, mayHaveBacklog }) => config.writePolicy === "write_behind" || mayHaveBacklog,
+  );
 }
 
 /** Nodes that are currently ineligible for shards. */

@@ -9,21 +9,36 @@ import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView } from "./roster.js";
 import type { ServeTimes } from "./serve-times.js";
 
-/** Proposes Effective for every namespace whose newest version is applied by all shards. */
+/**
+ * Proposes Effective for every namespace whose newest version is applied by all shards, and again
+ * when its write-behind backlog is gone. No caller waits for that, so the periodic pass suffices.
+ */
 export function planEffective(
   cluster: LeaderView,
   times: ServeTimes,
   proposals: ProposalTracker,
 ): void {
-  const { namespaces } = cluster.state;
-  if (!isReportAwaited(cluster.state) || proposals.isTopicBusy("effective")) return;
+  const namespaces = [...cluster.state.namespaces.values()];
+  const isFlushed = namespaces.some((one) => one.mayHaveBacklog) && areAllFlushed(cluster);
+  if (!(isFlushed || isReportAwaited(cluster.state)) || proposals.isTopicBusy("effective")) return;
   const applied = minAppliedVersion(cluster, times);
   const items: { namespace: NamespaceId; version: number }[] = [];
-  for (const { id, version, effectiveVersion } of namespaces.values()) {
-    if (effectiveVersion < version && version <= applied) items.push({ namespace: id, version });
+  for (const { id, version, effectiveVersion, mayHaveBacklog } of namespaces) {
+    const isDue = effectiveVersion < version || (isFlushed && mayHaveBacklog);
+    if (isDue && version <= applied) items.push({ namespace: id, version });
   }
   if (items.length === 0) return;
-  proposals.propose({ kind: "effective", items }, { shards: [], nodes: [], topic: "effective" });
+  const command = { kind: "effective", items, ...(isFlushed && { isFlushed }) } as const;
+  proposals.propose(command, { shards: [], nodes: [], topic: "effective" });
+}
+
+function areAllFlushed(cluster: LeaderView): boolean {
+  const reports = reportsOf(cluster);
+  return cluster.state.shards.every(({ id, epoch }) => {
+    const report = reports.get(id);
+    // ⚑ backlog-outlives-policy
+    return report?.epoch === epoch && !report.hasDirty;
+  });
 }
 
 /** Caches, per namespace table, whether any change is not yet known to be in effect. */

@@ -42,6 +42,8 @@ const primaryReport = struct({
    * at this epoch.
    */
   namespacesVersion: counter(),
+  /** Whether the shard has unflushed write-behind changes. */
+  hasDirty: omittable(since(7, optional(flag), undefined), undefined),
 });
 
 /** A primary's promise never to serve, ack or change the in-sync set at this epoch again. */

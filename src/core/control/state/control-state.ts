@@ -97,6 +97,8 @@ const namespace = struct({
   linkedAt: omittable(since(5, optional(counter()), undefined), undefined),
   /** The settings that CONFIG SET has changed, with the values that they had before. */
   overridden: omittable(since(5, optional(list(override)), undefined), undefined),
+  /** Set from the end of write-behind until no primary has dirty items. */
+  mayHaveBacklog: omittable(since(7, optional(flag), undefined), undefined),
 });
 export type NamespaceRecord = ValueOf<typeof namespace>;
 
