@@ -435,7 +435,7 @@ export const dataReply = union({
     hot: transient<HotHint>(),
     /** With LOADING: the value is not being loaded, since the origin's budget is used up. */
     originBusy: omittable(since(2, optional(flag), undefined), undefined),
-    /** For loads: set if the value is a part of a row; see ReadResult. */
+    /** Set if the value is a part of a row; see ReadResult. */
     partialId: omittable(since(6, optional(text()), undefined), undefined),
     /** For loads: whether the value has the unflushed columns of its row, or lacks earlier ones. */
     columnState: omittable(

@@ -1,7 +1,7 @@
 // Write-behind must end with the rows that write-through would (PROTOCOL §14). Random changes go to
 // a cluster, and directly to a second table, with flushes, failovers and policy changes between.
 
-import { utf8 } from "../../../src/base/bytes.js";
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import { introducedIn } from "../../../src/model/feature-versions.js";
 import type { TableMapping } from "../../../src/model/flush.js";
@@ -176,7 +176,7 @@ const policyChanges: Directed = {
 
 const wholeRows: Directed = {
   name: "behind-reads-whole-rows",
-  rule: "PROTOCOL §14 a linearizable read returns the whole row or fails",
+  rule: "PROTOCOL §14 a read returns the whole row or fails",
   script(stage) {
     const db = new OriginFixture(stage, { isRow: true, columns }, false);
     const [part, whole] = ['{"a":1}', '{"a":1,"b":0,"c":0}'];
@@ -222,6 +222,16 @@ const wholeRows: Directed = {
     db.isConnecting = true;
     db.failsLoads = false;
     for (const key of ["early", "uncached"]) expectRow(key, whole);
+    for (const node of stage.others()) {
+      for (const mode of ["any", "session", "bounded"] as const) {
+        const result = db.execute(
+          { kind: "get", namespace, key: utf8("uncached"), readMode: mode },
+          node,
+        );
+        const row = result?.ok && result.reply.kind === "get" ? fromUtf8(result.reply.value) : "";
+        stage.demand(canonical(row) === whole, "I26", `a read in mode ${mode} returned "${row}"`);
+      }
+    }
     const computed = '{"a":1,"b":0,"c":7}';
     db.table.computed.set("whole", computed);
     db.isOpen = true;

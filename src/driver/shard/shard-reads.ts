@@ -185,6 +185,8 @@ export class ShardReads {
     const hot =
       namespace && this.#driver.uses.read(namespace, request.key, hit ? this.result.length : 0);
     const reply = this.#getReply(hit, now);
+    const { partialId } = this.result;
+    if (partialId !== undefined && hit && request.kind === "get") return { ...reply, partialId };
     if (hot === undefined && !(hit && request.near)) return reply;
     return {
       hot,

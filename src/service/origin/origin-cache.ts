@@ -56,6 +56,8 @@ export class OriginCache implements ClientCache {
     const route = routes[intentOf(request)][writePolicy];
     if (origin === "read_through" && (kind === "load" || (route === "load" && kind === "get"))) {
       this.#reads.read(request, options, respond);
+    } else if (origin === "read_through" && kind === "get") {
+      this.#reads.peek(request, options, respond);
     } else if (route === "origin" && (kind === "set" || kind === "delete")) {
       const writer = writePolicy === "write_behind" ? this.#writeBehind : this.#writeThrough;
       writer.write(request, options, respond);

@@ -54,6 +54,15 @@ export class PartialRows {
     this.#read({ request, options, respond, until }, base);
   }
 
+  /** A read in a weaker mode loads no miss. It becomes linearizable if it finds a partial row. */
+  peek(request: GetRequest, options: ExecuteOptions, respond: Respond): void {
+    this.#deps.cache.execute(request, options, (result) => {
+      if (result.ok && result.reply.kind === "get" && result.reply.partialId !== undefined)
+        this.read(request, { ...options, epoch: 0 }, respond);
+      else respond(result);
+    });
+  }
+
   tick(): void {
     if (this.#bases.size + this.#loads.size === 0) return;
     const now = this.#deps.clock.now();

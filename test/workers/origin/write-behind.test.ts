@@ -91,6 +91,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
 
   it("reports only the rows that the table stores with other values", async () => {
     await postgres.sql(`CREATE TABLE public.lines (id int PRIMARY KEY, price numeric(6, 2),
+      naive timestamp, code uuid, span interval, prices numeric(30, 10)[],
       at timestamptz(1), doc jsonb, n bigint, next bigint GENERATED ALWAYS AS (n + 1) STORED)`);
     const pg = await loadPg();
     await using database = new Database(pg, postgres.url, 2);
@@ -106,6 +107,9 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
       put("4", undefined),
       put("5", JSON.stringify({ at: new Date(100) })),
       put("6", JSON.stringify({ at: new Date(123) })),
+      put("7", JSON.stringify({ naive: new Date(123), n: "9007199254740993", price: "100" })),
+      put("8", JSON.stringify({ code: "A".repeat(32), span: "1h", prices: [1234567.05, 10] })),
+      put("9", JSON.stringify({ doc: { b: 0.1 + 0.2, a: 1 } })),
     ];
     const { altered } = await source.flush("l", [part(1, ...rows)], new AbortController().signal);
     expect(altered).toEqual([1, 2, 3, 6].map((row) => ({ part: 0, row })));
@@ -376,6 +380,7 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     }
     expect(await items.getMany(["1", "3"])).toEqual([expected[0], '{"name":"Grace"}']);
     expect(await items.getOrLoad("1", () => "unused")).toBe(expected[0]);
+    expect(await items.get("1", { readMode: "any" })).toBe(expected[0]);
     await using nearClient = await connect({
       endpoints: [first.address],
       near: { maxBytes: "1mb" },

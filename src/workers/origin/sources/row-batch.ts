@@ -164,10 +164,11 @@ export class RowBatch {
     const outcomes = await writeSwaps(client, this.#rows, conflicts);
     const before = this.#rejected;
     this.#rejected = before.flatMap((rejected) => {
-      const { key } = rejected.pending;
+      const { key, part, row } = rejected.pending;
       if (!outcomes.has(key)) return rejected;
       const reason = outcomes.get(key);
-      if (reason === undefined) this.#noteAltered([rejected.pending], []);
+      // A swap returns no row to compare. Counting it as altered only costs a load.
+      if (reason === undefined && this.#rows.mapping.isRow) this.#altered.push({ part, row });
       return reason === undefined ? [] : { ...rejected, message: `${rejected.message}; ${reason}` };
     });
     return this.#rejected.length < before.length;
@@ -189,7 +190,7 @@ export class RowBatch {
       const areCanonical = results.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
       if (areCanonical && (results.length === pending.length || pending[0]?.fields === undefined)) {
         await client.query("RELEASE SAVEPOINT piece");
-        this.#noteAltered(pending, results);
+        await this.#noteAltered(client, pending, results);
         return;
       }
       if (results.length === 0) failure = new Error(skippedRowMessage);
@@ -210,11 +211,20 @@ export class RowBatch {
     } else if (first !== undefined) await this.#reject(client, first, failure);
   }
 
-  /** A row without a result counts as altered, which only costs a load. */
-  #noteAltered(pending: readonly PendingRow[], results: readonly LoadedRow[]): void {
+  /** Finds the rows that were stored with other values, rather than just another spelling. */
+  async #noteAltered(
+    client: PoolClient,
+    pending: readonly PendingRow[],
+    results: readonly LoadedRow[],
+  ): Promise<void> {
     const stored = new Map(results.map((row) => [this.#rows.keyOf(row), row]));
-    for (const { key, fields, part, row } of pending) {
-      if (fields && this.#rows.isAltered(fields, stored.get(key)))
+    const differing = pending.flatMap(({ key, fields, part, row }) =>
+      fields && this.#rows.isAltered(fields, stored.get(key)) ? { key, fields, part, row } : [],
+    );
+    if (differing.length === 0) return;
+    const normalized = await this.#rows.normalize(client, differing);
+    for (const [at, { key, fields, part, row }] of differing.entries()) {
+      if (this.#rows.isAltered(normalized[at] ?? fields, stored.get(key)))
         this.#altered.push({ part, row });
     }
   }

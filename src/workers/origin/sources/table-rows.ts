@@ -3,7 +3,6 @@
 // text, because JavaScript numbers would lose precision.
 
 import { isUtf8 } from "node:buffer";
-import { isDeepStrictEqual } from "node:util";
 import type { PoolClient } from "pg";
 import { fromUtf8, utf8 } from "../../../base/bytes.js";
 import { jsonParts } from "../../../base/json-parts.js";
@@ -293,6 +292,25 @@ export class TableRows {
     );
   }
 
+  /**
+   * Returns rows that share a column list as PostgreSQL spells their values, such as 5 for "5" in
+   * an integer column. A failure returns none, and leaves the transaction intact.
+   */
+  async normalize(client: PoolClient, rows: readonly NewRow[]): Promise<(RowFields | undefined)[]> {
+    const given = this.#typedRowsSql([...(rows[0]?.fields.keys() ?? [])]);
+    const text = `SELECT row_to_json(given.*)::text AS value FROM ${given}`;
+    await client.query("SAVEPOINT normalize_rows");
+    try {
+      const result = await client.query<{ value: string }>(text, [jsonOf(rows)]);
+      await client.query("RELEASE SAVEPOINT normalize_rows");
+      return result.rows.map(({ value }) => jsonParts(value));
+    } catch {
+      // A column's type may have changed since it was read.
+      await client.query("ROLLBACK TO SAVEPOINT normalize_rows");
+      return [];
+    }
+  }
+
   /** The cache key that a row maps to. */
   keyOf({ texts }: LoadedRow): string | null | undefined {
     const { key } = this.#options;
@@ -327,6 +345,11 @@ export class TableRows {
       return `json_populate_recordset(NULL::${this.#table}, $1::json) AS given`;
     }
     // A domain type may reject the NULL used for an omitted column.
+    return this.#typedRowsSql(names);
+  }
+
+  /** The types have no length or scale, so no value is rounded. */
+  #typedRowsSql(names: readonly string[]): string {
     const typed = names.map((name) => `${this.#quote(name)} ${this.#columns.get(name)?.type}`);
     return `json_to_recordset($1::json) AS given (${typed.join(", ")})`;
   }
@@ -358,17 +381,13 @@ export class TableRows {
   }
 }
 
-/** A JSON timestamp with a time zone, which `Date` can parse without rounding. */
-const instant = /^"\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{1,3})?(?:Z|[+-]\d\d:\d\d)"$/;
+/** Ignores the zeros that the scale of a `numeric` column adds. */
+function isSameJson(one: string, other = ""): boolean {
+  return one === other || withoutTrailingZeros(one) === withoutTrailingZeros(other);
+}
 
-/** Ignores what `jsonb` and `numeric` change: spaces, the order of members and trailing zeros. */
-function isSameJson(one: string, other: string | undefined): boolean {
-  if (one === other) return true;
-  // Parsing could round two long numbers to the same value.
-  if (other === undefined || /[\d.]{16}/.test(`${one} ${other}`)) return false;
-  if (instant.test(one) && instant.test(other))
-    return Date.parse(JSON.parse(one)) === Date.parse(JSON.parse(other));
-  return isDeepStrictEqual(JSON.parse(one), JSON.parse(other));
+function withoutTrailingZeros(json: string): string {
+  return json.includes('"') ? json : json.replace(/(?:\.|(\.\d*[1-9]))0+\b/g, "$1");
 }
 
 function jsonOf(rows: readonly NewRow[]): string {
