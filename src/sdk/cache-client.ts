@@ -43,6 +43,7 @@ import {
   resolveOptions,
 } from "./options.js";
 import { backgroundRequests, keepConnecting } from "./outage/background-requests.js";
+import { dropReporter } from "./outage/drop-reporter.js";
 import { Outages } from "./outage/outages.js";
 import { everyNamespace } from "./outage/replayer.js";
 import type { Receipt } from "./receipt.js";
@@ -248,8 +249,8 @@ export class CacheClient implements AsyncDisposable {
   }
 
   #outagesOf(telemetry: Telemetry | undefined): Outages {
-    for (const client of this.#fallbacks)
-      client.on("invalidationDropped", (event) => this.#events.emit("invalidationDropped", event));
+    const reportDropped = dropReporter(this.#events);
+    for (const client of this.#fallbacks) client.on("invalidationDropped", reportDropped);
     return new Outages({
       ...backgroundRequests(() => this.#deps),
       now,
@@ -262,7 +263,7 @@ export class CacheClient implements AsyncDisposable {
       onDropped: (event) => {
         const { namespace, keys, tags, reason } = event;
         telemetry?.recordDropped(namespace, keys.length + tags.length, reason);
-        this.#events.emit("invalidationDropped", event);
+        reportDropped(event);
       },
     });
   }

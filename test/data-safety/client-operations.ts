@@ -7,6 +7,7 @@ import { KeyvHoldfast } from "../../src/adapters/keyv.js";
 import { createCacheHandler, createUseCacheHandler } from "../../src/adapters/next.js";
 import { sessionStore } from "../../src/adapters/session.js";
 import { type Codec, text } from "../../src/sdk/index.js";
+import { copyOnly } from "../../src/sdk/invalidator.js";
 import {
   type Clients,
   loaded,
@@ -44,6 +45,9 @@ const loads: Record<string, [Codec<string>, () => string | undefined]> = {
 /** The call ends only after its refresh and cleanup. */
 const inForeground = { softTimeout: "10s" };
 
+/** The options with which the SDK delivers an invalidation after an outage. */
+const replay = (soft: boolean) => ({ [copyOnly]: true, soft });
+
 const sdkOf = ({ cache, namespace }: Clients, codec: Codec<string>) =>
   cache.namespace(namespace, { codec });
 const fetchOf = ({ http, namespace }: Clients, codec = text) =>
@@ -78,6 +82,10 @@ const sdk = [
       mustFail(sdkOf(c, unencodable).set(key, "5", { orDelete: true })),
     "sdk setMany: orDelete": (c, key) =>
       sdkOf(c, unencodable).setMany([[key, "5"]], { orDelete: true }),
+    "sdk invalidateKeys: replay": ({ items }, key) => items.invalidateKeys([key], replay(false)),
+    "sdk invalidateKeys: soft replay": ({ items }, key) =>
+      items.invalidateKeys([key], replay(true)),
+    "sdk invalidateTags: replay": ({ items }, key) => items.invalidateTags([key], replay(false)),
     "sdk limit": ({ items }, key) => items.limit(key, { max: 1, per: "1m" }),
     "sdk lock": ({ items }, key) => items.lock(key, { ttl: "10s", wait: 0 }, () => undefined),
     "fetch get": (c, key) => fetchOf(c).get(key),

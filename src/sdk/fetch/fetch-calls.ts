@@ -140,7 +140,8 @@ export class FetchCalls {
         await probeAndPause();
       throw error;
     } finally {
-      if (!/Get$|Fill$/.test(method)) outage.clearValues();
+      // Field 2 is the key. A tag invalidation has none.
+      if (!/Get$|Fill$/.test(method)) outage.clearValues(new Map(fields).get(2));
     }
   }
 

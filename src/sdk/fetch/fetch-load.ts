@@ -286,7 +286,7 @@ export class FetchLoad<Value> {
   ): Promise<Result<Value>> {
     const lease = leaseOf(reply);
     const isKept = reply === undefined && this.#outageMs > 0;
-    const keep = isKept ? this.#calls.outage.beginLoad(group.name) : undefined;
+    const keep = isKept ? this.#calls.outage.beginLoad(group.name, this.#item[1]) : undefined;
     const load: SharedLoad = { until: Date.now() + this.#hardMs };
     group.load = load;
     this.#calls.loads.add(load);
@@ -301,9 +301,12 @@ export class FetchLoad<Value> {
     else load.outcome = { bytes };
     const ttlMs = fields.find(([number]) => number === 7)?.[1];
     if (load.outcome) keep?.(bytes, typeof ttlMs === "number" ? ttlMs : this.#outageMs);
-    const filled = this.#fill(lease, fields).then((response) => {
-      // What the cluster rejects as outdated must stay out of other caches too.
-      load.status = response?.number(1) === superseded ? "STALE" : "LOADED";
+    // What may be outdated must stay out of other caches too.
+    const onError = ({ retryable }: CacheError): void => {
+      if (retryable) load.status = "STALE";
+    };
+    const filled = this.#fill(lease, fields, onError).then((response) => {
+      load.status ??= response?.number(1) === superseded ? "STALE" : "LOADED";
       // Other callers would wait for the lease of a rejected value until it expires.
       return response ?? this.#fill(lease, releaseFields);
     });
@@ -311,7 +314,7 @@ export class FetchLoad<Value> {
     waitUntil?.(filled);
     if (waitUntil === undefined || this.#options.onStatus) {
       await this.#endsInTime(filled);
-      load.status ??= "LOADED";
+      load.status ??= "STALE";
     }
     // A miss must return the same types as a hit.
     const decoded = this.#decode(bytes);
@@ -365,13 +368,18 @@ export class FetchLoad<Value> {
   }
 
   /** Ends the lease, if there is one. Returns the response, unless the request failed. */
-  async #fill(lease: Lease, fields: readonly ProtoField[]): Promise<ProtoMessage | undefined> {
+  async #fill(
+    lease: Lease,
+    fields: readonly ProtoField[],
+    onError?: (error: CacheError) => void,
+  ): Promise<ProtoMessage | undefined> {
     try {
       if (lease === undefined) return undefined;
       const reply = await this.#send("Fill", [[3, lease.bytes(1)], ...fields]);
       this.#calls.writes.record(this.#item[1], reply, 6);
       return reply;
-    } catch {
+    } catch (error) {
+      onError?.(error as CacheError);
       return undefined;
     }
   }

@@ -32,8 +32,8 @@ export function outageOf(send: object, endpoints: readonly string[]): FetchOutag
 }
 
 export class FetchOutage {
-  /** Values for `outageTtl`. It is replaced rather than cleared, which detaches running loads. */
-  #values = new Map<string, LoadedValue>();
+  /** Values for `outageTtl`. Removing an entry also detaches the running loads of its key. */
+  readonly #values = new Map<string, { readonly key: unknown; loaded?: LoadedValue }>();
   #respondedAt = 0;
   #silentSince: number | undefined;
   #silentUntil = 0;
@@ -102,19 +102,21 @@ export class FetchOutage {
   }
 
   findValue(name: string, ageMsMax: number): LoadedValue | undefined {
-    const value = this.#values.get(name);
+    const value = this.#values.get(name)?.loaded;
     return value && Date.now() - value.startedAt < Math.min(ageMsMax, value.ttlMs)
       ? value
       : undefined;
   }
 
   /** Returns the function that keeps the result of a load which begins now. */
-  beginLoad(name: string): (bytes: Uint8Array | undefined, ttlMs: number) => void {
+  beginLoad(name: string, key: unknown): (bytes: Uint8Array | undefined, ttlMs: number) => void {
     const values = this.#values;
     const startedAt = Date.now();
+    const entry = values.get(name) ?? { key };
+    if (values.size >= valuesMax) values.clear();
+    values.set(name, entry);
     return (bytes, ttlMs) => {
-      if (values.size >= valuesMax) values.clear();
-      values.set(name, { bytes, startedAt, ttlMs });
+      entry.loaded = { bytes, startedAt, ttlMs };
     };
   }
 
@@ -122,8 +124,12 @@ export class FetchOutage {
     this.#values.delete(name);
   }
 
-  clearValues(): void {
-    this.#values = new Map();
+  /** Removes the values that may belong to the key, or all. Only text keys are compared. */
+  clearValues(changed?: unknown): void {
+    for (const [name, { key }] of this.#values) {
+      if (key === changed || typeof key !== "string" || typeof changed !== "string")
+        this.#values.delete(name);
+    }
   }
 }
 

@@ -78,8 +78,11 @@ export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & {
   status: LoadStatus;
 };
 
-/** `superseded`: the primary rejected the value, since a change may have overtaken its load. */
-export type FillOutcome = "stored" | "superseded" | "unconfirmed";
+/**
+ * - `suspect`: a change may have overtaken the load: the primary rejected the value, or was silent
+ * - `skipped`: the value was not stored for another reason, such as its size
+ */
+export type FillOutcome = "stored" | "suspect" | "skipped";
 
 type Ttls = { readonly ttlMs: number; readonly graceMs: number | undefined };
 type Loaded<Value> = LoaderResult<Value> & { readonly inputs: Inputs };
@@ -291,17 +294,17 @@ export class LoadCalls<Value> {
     // ⚑ stale-input-is-not-stored
     if (loaded.inputs === "stale" && loaded.tags.length > 0) {
       this.#discard(key, claim);
-      return "unconfirmed";
+      return "skipped";
     }
     this.clearFailure(key);
     const { name, parts } = this.#host;
     // The primary cannot reject a value that predates an invalidation which is still queued.
     if (parts.outages?.isBypassed(name, key)) {
       this.release(key, claim);
-      return "unconfirmed";
+      return "suspect";
     }
     const waitMs = Math.min(fillTimeoutMs, settings.cacheMs ?? fillTimeoutMs);
-    return (await within(waitMs, this.#store(key, claim, loaded, settings))) ?? "unconfirmed";
+    return (await within(waitMs, this.#store(key, claim, loaded, settings))) ?? "suspect";
   }
 
   /** Ends a load whose value was built from a stale one. The key backs off as after a failure. */
@@ -332,16 +335,16 @@ export class LoadCalls<Value> {
       if (denial !== undefined) throw denial;
       // Only a lease tells the primary when the load began.
       // ⚑ derived-needs-lease
-      if (token === undefined && derived) return "unconfirmed";
+      if (token === undefined && derived) return "skipped";
       if (token === undefined) {
         // Without a lease, the load stamp keeps the value out if an invalidation came later, and
         // `ifAbsent` keeps it from replacing a later write. A set without a stamp would change
         // data.
-        if (value === undefined || loadStamp === 0) return "unconfirmed";
+        if (value === undefined || loadStamp === 0) return "skipped";
         const stamped = { loadStamp, ifAbsent: true } as const;
         const ttl = ttlMs < 0 ? "none" : ttlMs || undefined;
         const options = { ttl, tags, ttlJitterPct, graceMs, ...stamped };
-        return (await set(key, value.original, options)).stored ? "stored" : "superseded";
+        return (await set(key, value.original, options)).stored ? "stored" : "suspect";
       }
       const ttl = ttlFields(ttlMs);
       const jitter = ttlJitterPct === undefined ? {} : { ttlJitterPct };
@@ -364,7 +367,7 @@ export class LoadCalls<Value> {
       // If the value may still be stored, ending the lease now could overtake the fill.
       const isInDoubt = error instanceof CacheError && error.outcome === "indeterminate";
       if (token !== undefined && !isInDoubt) this.#releaseLease(keyBytes(key), token, true);
-      return "unconfirmed";
+      return reason instanceof CacheError && reason.retryable ? "suspect" : "skipped";
     }
   }
 
@@ -461,7 +464,7 @@ export class LoadCalls<Value> {
     const reply = await this.#run(operation, {});
     const isStored = reply.status === cache.v1.FillResponse.Status.STORED;
     if (isStored) onWrite(key, reply.version);
-    return isStored ? "stored" : "superseded";
+    return isStored ? "stored" : "suspect";
   }
 
   #run<Result>(

@@ -557,7 +557,7 @@ export class Loads<Value> {
       const { key, claim } = toLoad[index] as KeyToLoad<Value>;
       const result = { inputs: running.inputs.state, ...one };
       ends[index]?.(one);
-      if (claim === unavailableClaim) return loadedValueOf(one, claim, running, "unconfirmed");
+      if (claim === unavailableClaim) return loadedValueOf(one, claim, running, "skipped");
       const outcome = await this.#calls.fill(key, claim, result, settings);
       return loadedValueOf(one, claim, running, outcome);
     });
@@ -617,8 +617,8 @@ function loadedValueOf<Value>(
 ): LoadedValue<Value> {
   // Without the cache, no input can be confirmed, which does not make the value stale.
   const provenance = inputs.provenance(tags.length > 0 && claim !== unavailableClaim);
-  // What the cluster rejects as outdated must stay out of other caches too.
-  const status = outcome === "superseded" ? "STALE" : provenance.status;
+  // What may be outdated must stay out of other caches too.
+  const status = outcome === "suspect" ? "STALE" : provenance.status;
   return { value: value?.asCacheHit(), provenance: { ...provenance, status } };
 }
 

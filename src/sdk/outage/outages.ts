@@ -130,8 +130,7 @@ export class Outages implements CallGate {
     this.#recordReport(namespace, [key], error);
     const isInvalidation = kind === "delete" || invalidatesOnFailure in options;
     if (!isInvalidation || !this.#mayQueue(error, options)) return error;
-    const local = kind === "set" && !this.#reachesLinks(namespace, kind);
-    const terms = { namespace, soft: false, local, slots: allSlots };
+    const terms = { namespace, soft: false, local: false, slots: allSlots };
     return this.#queue(
       { kind: kind === "set" ? "sets" : "keys", ...terms },
       [byteName(key)],
@@ -251,18 +250,13 @@ export class Outages implements CallGate {
     const { kind, anyReplica } = operation;
     const replaces = kind === "delete" || (kind === "set" && isUnconditional(options));
     const names = replaces && this.#hasBacklog ? [byteName(key)] : [];
-    const cancel = this.replayer.supersede(namespace, names, this.#reachesLinks(namespace, kind));
+    const reachesLinks = kind === "delete" || this.replayer.setsReachLinks(namespace);
+    const cancel = this.replayer.supersede(namespace, names, reachesLinks);
     return () => {
       // ⚑ write-cancels-replay
       cancel();
       if (!anyReplica) this.#shards.recordResponse(this.#deps.router.storedSlot(namespace, key));
     };
-  }
-
-  /** Whether all linked clusters, if there are any, learn of this kind of write. */
-  #reachesLinks(namespace: string, kind: string): boolean {
-    const link = this.#deps.router.map.rules.get(namespace)?.link;
-    return link === undefined || link === "writes" || kind === "delete";
   }
 
   /** Remembers the outage that an error reports for the shard of one of these keys. */

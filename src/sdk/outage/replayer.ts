@@ -77,13 +77,27 @@ export class Replayer {
     const superseded = names.flatMap((name) =>
       this.queue
         .groupsWithKey(namespace, name)
-        .filter(({ terms }) => reachesLinks || terms.local)
+        .filter(({ terms }) => reachesLinks || this.#isLocal(terms))
         .map((group) => ({ group, entry: group.entries.get(name) as Entry })),
     );
     return () => {
       for (const { group, entry } of superseded) this.queue.remove(group, [entry]);
       if (superseded.length > 0) this.#deps.onChange();
     };
+  }
+
+  /** Whether all linked clusters, if there are any, learn of the namespace's sets. */
+  setsReachLinks(namespace: string): boolean {
+    const link = this.#deps.router.map.rules.get(namespace)?.link;
+    return link === undefined || link === "writes";
+  }
+
+  /**
+   * A replay reaches linked clusters only if its call would have. That is decided late, because a
+   * lazy client queues calls before it knows the namespace's settings.
+   */
+  #isLocal({ namespace, kind, local }: Terms): boolean {
+    return local || (kind === "sets" && !this.setsReachLinks(namespace));
   }
 
   /**
@@ -175,7 +189,7 @@ export class Replayer {
   /** Removes the entries once a node has applied or refused them. @throws a temporary error */
   async #deliver(group: Group, entries: readonly Entry[], soft: boolean): Promise<void> {
     const { terms } = group;
-    const { namespace, kind, local, slots } = terms;
+    const { namespace, kind, slots } = terms;
     const scope = kind === "tags" ? { [onlySlots]: slots } : {};
     const options = {
       // ⚑ replay-drops-only-copies
@@ -183,7 +197,7 @@ export class Replayer {
       [neverReplayed]: true,
       timeoutMs: requestMs,
       soft,
-      local,
+      local: this.#isLocal(terms),
       ...scope,
     };
     try {

@@ -6,6 +6,7 @@ import { type CacheError, connect, text } from "../../../src/sdk/fetch.js";
 type State = "up" | "killed" | "frozen" | "reporting";
 
 let states: State[];
+let reply: cache.v1.GetResponse.$Properties;
 let send: typeof fetch;
 const endpoints = [0, 1, 2].map((at) => `http://127.0.0.1:750${at}`);
 const items = () => connect({ endpoints, fetch: send }).namespace("default", { codec: text });
@@ -18,14 +19,13 @@ async function respond(url: string, { signal, body }: RequestInit): Promise<Resp
   if (stateOf() === "killed" || signal?.aborted) throw new Error("no connection");
   const isServed = stateOf() === "up" || Buffer.from(body as Uint8Array).includes("healthy");
   const error = { code: "NO_PRIMARY", outcome: "refused", retryable: true, unavailable: true };
-  const hit = cache.v1.GetResponse.encode({ status: 1, value: Buffer.from("cached") }).finish();
   // A real Response would read its body in real time.
   return {
     ok: isServed,
     status: isServed ? 200 : 503,
     headers: new Map([["content-type", "application/proto"]]),
     text: async () => JSON.stringify({ error }),
-    arrayBuffer: async () => hit,
+    arrayBuffer: async () => cache.v1.GetResponse.encode(reply).finish(),
   } as unknown as Response;
 }
 
@@ -42,6 +42,7 @@ async function timed(call: Promise<unknown>): Promise<[unknown, number]> {
 }
 
 beforeEach(() => {
+  reply = { status: 1, value: Buffer.from("cached") };
   vi.useFakeTimers({ now: 1e9, toFake: ["setTimeout", "clearTimeout", "Date"] });
   send = (url, request = {}) => respond(`${url}`, request);
 });
@@ -103,4 +104,25 @@ it("supports cacheTimeout and outageTtl", async () => {
   expect(await read()).toEqual(["2", 0]);
   await vi.advanceTimersByTimeAsync(60_000);
   expect((await read())[0]).toBe("3");
+});
+
+it.each<[string, string, () => Promise<unknown>]>([
+  ["a set of another key", "old", () => items().set("other", "v")],
+  ["a set", "new", () => items().set("k", "v")],
+  ["a delete by bytes", "new", () => items().delete(Buffer.from("k"))],
+  ["a tag invalidation", "new", () => items().invalidateTags(["t"])],
+])("after %s during a load, outageTtl gives the %s value", async (_, expected, change) => {
+  states = ["killed", "killed", "killed"];
+  const read = (loader: () => Promise<string>) =>
+    timed(items().getOrLoad("k", loader, { outageTtl: "1m", tags: ["t"] }));
+  await read(() => Promise.allSettled([change()]).then(() => "old"));
+  expect((await read(async () => "new"))[0]).toBe(expected);
+});
+
+it.each([{}, { cacheTimeout: 20 }])("calls an unanswered fill stale with %j", async (options) => {
+  states = ["up", "up", "up"];
+  reply = { status: cache.v1.GetResponse.Status.MISS, lease: { token: Buffer.from("t") } };
+  const onStatus = vi.fn();
+  await timed(items().getOrLoad("k", () => states.fill("killed").join(), { onStatus, ...options }));
+  expect(onStatus.mock.calls).toEqual([["STALE", "k"]]);
 });

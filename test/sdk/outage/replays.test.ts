@@ -158,4 +158,45 @@ it("never removes an only copy, and reports what the node refuses", async () => 
   expect(await kept.getMany(["a", "b"])).toEqual(["data", "data"]);
   expect(dropped.flatMap(({ keys, tags }) => [...keys, ...tags]).sort()).toEqual(["a", "b", "t"]);
   expect(dropped.every(({ reason }) => reason === "refused")).toBe(true);
+  expect(warnings.join()).not.toContain("were dropped");
+});
+
+it("warns once about dropped invalidations if nothing listens", async () => {
+  await direct("kept").set("a", "data");
+  await using client = await connectLazily();
+  const kept = client.namespace("kept", { codec: text });
+  await Promise.all([kept.delete("a"), kept.invalidateTags(["t"])].map(isQueued));
+  await recover(client);
+  expect(await kept.get("a")).toBe("data");
+  expect(warnings.filter((one) => one.includes("namespace kept were dropped"))).toHaveLength(1);
+});
+
+it("loads by itself if a lease from the end of an outage is never filled", async () => {
+  let fill: ((value: string) => void) | undefined;
+  const stalled = () =>
+    new Promise<string>((resolve) => {
+      fill = resolve;
+    });
+  const holding = direct("rows").getOrLoad("orphan", stalled, { hardTimeout: "1m" });
+  await eventually(() => expect(fill).toBeDefined());
+  await using client = await connectLazily();
+  const rows = client.namespace("rows", { codec: text });
+  await expect(rows.get("orphan")).rejects.toThrow();
+  await recover(client);
+  const load = (strict: boolean) =>
+    rows.getOrLoad("orphan", () => "own", { hardTimeout: 200, strict });
+  expect(await load(false)).toBe("own");
+  await expect(load(true)).rejects.toThrow();
+  fill?.("late");
+  await holding;
+});
+
+it("calls a load stale if its fill gets no response", async () => {
+  await using client = await connectLazily();
+  await recover(client);
+  const onStatus = vi.fn();
+  const loader = () => port.set("refuse").then(() => "loaded");
+  await client.namespace("rows", { codec: text }).getOrLoad("unanswered", loader, { onStatus });
+  expect(onStatus.mock.calls).toEqual([["STALE", "unanswered"]]);
+  await recover(client);
 });

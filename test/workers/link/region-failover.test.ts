@@ -3,6 +3,7 @@
 import * as api from "@opentelemetry/api";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
+import { KeyvHoldfast } from "../../../src/adapters/keyv.js";
 import { createUseCacheHandler } from "../../../src/adapters/next.js";
 import { type Cache, type ConnectOptions, connect, text } from "../../../src/sdk/index.js";
 import { eventually } from "../../eventually.js";
@@ -132,6 +133,26 @@ it("starts in the fallback, and shares Next.js entries with that region's instan
   await inFallback.updateTags(["path"]);
   for (const one of [failedOver, inFallback])
     expect(await one.get("key", ["path"])).toBeUndefined();
+});
+
+it("uses the fallback if a lazy client starts during an outage", async () => {
+  await itemsOf(pair.us).set("lazy", "remote");
+  const { cache } = await application("cut", { lazy: true });
+  expect(await eventually(() => itemsOf(cache).get("lazy"))).toBe("remote");
+  expect(cache.activeCluster).toBe(1);
+});
+
+it("forwards a lazy client's replay only if the link would have forwarded its call", async () => {
+  const keys = ["was-set", "was-deleted"];
+  for (const key of keys) for (const one of [pair.eu, pair.us]) await itemsOf(one).set(key, "old");
+  const { cache, proxy } = await application("cut", { lazy: true, fallback: [] });
+  const keyv = new KeyvHoldfast(cache, { namespace: "pages" });
+  await expect(keyv.set("was-set", "new")).rejects.toMatchObject({ queued: true });
+  await expect(itemsOf(cache).delete("was-deleted")).rejects.toMatchObject({ queued: true });
+  proxy.setShape({ kind: "open" });
+  expect(await eventually(() => itemsOf(cache).getMany(keys))).toEqual([undefined, undefined]);
+  await pair.awaitDelivery();
+  expect(await itemsOf(pair.us).getMany(keys)).toEqual(["old", undefined]);
 });
 
 it("replays a flush, an update of an absent key and a replaced Next.js entry", async () => {
