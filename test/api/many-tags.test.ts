@@ -1,5 +1,5 @@
 // Every write path accepts more than 16 tags only from cluster version 7.
-import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { supportedVersions } from "../../src/model/cluster-version.js";
 import { introducedIn } from "../../src/model/feature-versions.js";
 import { slotOfText } from "../../src/model/slot.js";
@@ -70,4 +70,10 @@ it("lets an older cachectl omit such an item only if it is a cached copy", async
     });
   expect(() => run("kept", 6)).toThrow("more than 16 tags; update it");
   expect([run("default", 6).done, run("kept", 7).done]).toEqual([true, true]);
+  await sdk.admin.setNamespace("kept", { eviction: "volatile-lru" });
+  expect(() => run("kept", 6)).toThrow("more than 16 tags; update it");
+  await items("kept").touch("k", { ttl: "1h" });
+  using warn = vi.spyOn(node.running.node.options.ports.logger, "warn");
+  expect(run("kept", 6).done).toBe(true);
+  expect(warn.mock.calls).toMatchObject([[expect.stringContaining("omitted"), { items: 1 }]]);
 });

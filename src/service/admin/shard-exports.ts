@@ -20,7 +20,7 @@ import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { itemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
-import { isUnevictable } from "../../model/namespace-config.js";
+import { isVolatile, type NamespaceConfig } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
 import { fewTagsMax } from "../../model/tag-limit.js";
@@ -51,9 +51,11 @@ type Session = {
   /** The newest format that the caller reads. */
   readonly version: ClusterVersion;
   readonly ids: readonly NamespaceId[];
-  /** The namespaces that are more than caches, if the caller would drop items with many tags. */
-  readonly atRisk: readonly NamespaceId[];
-  /** Whether the caller would drop an item of those. */
+  /** The eviction policies of the namespaces, if the caller drops items with many tags. */
+  readonly atRisk: ReadonlyMap<NamespaceId, NamespaceConfig["eviction"]>;
+  /** How many such items it drops that eviction could drop too. */
+  omitted: number;
+  /** Whether it would drop an unevictable one. */
   isLossy: boolean;
   readonly shard: Shard;
   readonly driver: ShardDriver;
@@ -90,7 +92,7 @@ export class ShardExports {
   next(request: ExportRequest): ExportPart {
     const session = request.session === "" ? this.#open(request) : this.#resume(request);
     const { driver, shard, ids } = session;
-    const { clock } = this.#node.options.ports;
+    const { clock, logger } = this.#node.options.ports;
     const now = clock.now();
     session.expiresAt = after(now, idleMs);
     const frames: ExportFrame[] = [];
@@ -114,6 +116,10 @@ export class ShardExports {
     // Otherwise the export could contain writes that a failover rolls back.
     const done = session.end !== undefined && replica.acked() >= position.last;
     if (done) this.#close(session);
+    if (done && session.omitted > 0) {
+      const text = `an export omitted cached items with more than ${fewTagsMax} tags`;
+      logger.warn(`${text}; update its cachectl`, { shard: shard.id, items: session.omitted });
+    }
     const progress = session.cursor / scanEnd;
     return { session: session.id, frames, lastSlot: shard.slots.hi, progress, done, ...position };
   }
@@ -135,15 +141,14 @@ export class ShardExports {
       throw new CacheError("OVERLOADED", `a node exports at most ${sessionsMax} shards at a time`);
     }
     const populated = new Set(driver.store.populatedNamespaces());
-    const kept = [...state.namespaces.values()].filter(
-      ({ id, config }) => ids.includes(id) && (config.durable || isUnevictable(config)),
-    );
+    const atRisk = clusterVersion < introducedIn.manyTags ? [...state.namespaces.values()] : [];
     const session: Session = {
       id: options.ports.identity.unique(),
       names: namespaces.join(),
       version: clusterVersion,
       ids,
-      atRisk: clusterVersion < introducedIn.manyTags ? kept.map(({ id }) => id) : [],
+      atRisk: new Map(atRisk.map(({ id, config }) => [id, config.eviction])),
+      omitted: 0,
       isLossy: false,
       shard,
       driver,
@@ -225,11 +230,19 @@ function inVersion(record: DataRecord, version: number): DataRecord {
 
 function checkTagCounts(
   session: Session,
-  items: Iterable<{ readonly namespace: NamespaceId; readonly tags: readonly string[] }>,
+  items: Iterable<{
+    readonly namespace: NamespaceId;
+    readonly tags: readonly string[];
+    readonly expiresAt: number;
+  }>,
 ): void {
-  if (session.atRisk.length === 0) return;
-  for (const { namespace, tags } of items)
-    session.isLossy ||= tags.length > fewTagsMax && session.atRisk.includes(namespace);
+  if (session.atRisk.size === 0) return;
+  for (const { namespace, tags, expiresAt } of items) {
+    if (tags.length <= fewTagsMax) continue;
+    const eviction = session.atRisk.get(namespace) ?? "none";
+    if (eviction === "none" || (isVolatile(eviction) && expiresAt === 0)) session.isLossy = true;
+    else session.omitted++;
+  }
 }
 
 /** The buffered records, then the next chunks, which already show their effects. */
