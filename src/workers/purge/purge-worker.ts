@@ -102,6 +102,13 @@ export class PurgeWorker implements AsyncDisposable {
         fix: "compare namespaces with cachectl namespace list; no page is purged for this one",
       });
     }
+    for (const { name, config } of await cache.admin.namespaces().catch(() => [])) {
+      if (config.nearAllowed || !settings.namespaces.includes(name)) continue;
+      listener.onWarning("a namespace has near_allowed=false, so no page is purged for it", {
+        namespace: name,
+        fix: `cachectl namespace set ${name} near_allowed=true`,
+      });
+    }
     return new PurgeWorker(settings, listener, cache);
   }
 

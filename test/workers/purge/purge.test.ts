@@ -352,11 +352,13 @@ describe("content delivery networks", () => {
     await eventually(() => expect(restarted.lines.join()).toContain("were missed"));
   });
 
-  it("warns about a misspelt namespace", async () => {
+  it("warns about a namespace that is misspelt or sends no events", async () => {
+    await cache.admin.createNamespace("silent", { max_bytes: "1mb", near_allowed: false });
     using fastly = await mock();
     const target = { fastly: "SERVICE", token: "secret", api: fastly.api };
-    const { lines } = await startWorker(target, { namespaces: ["default", "defualt"] });
+    const { lines } = await startWorker(target, { namespaces: ["default", "defualt", "silent"] });
     expect(lines.filter((line) => line.includes("does not exist"))).toHaveLength(1);
+    expect(lines.filter((line) => line.includes("near_allowed=false"))).toHaveLength(1);
   });
 
   it("reports a failing proxy in the receipt, without affecting cached queries", async () => {
