@@ -46,6 +46,14 @@ export const regionMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "remote-scans-fill-the-link",
+    rule: "§13 the scans to a node in another region share a window",
+    at: "remote-scans-share-a-window",
+    change: alwaysFalse,
+    scenarios: ["rebuild-over-a-slow-link"],
+    seedsMax: 5,
+  },
+  {
     name: "lost-region-is-awaited",
     rule: "§13 declaring a region lost ends the wait for it",
     at: "lost-region-is-not-awaited",

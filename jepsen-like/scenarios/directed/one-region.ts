@@ -68,6 +68,38 @@ function lasting(region: string, how: "stop" | "crash"): Directed {
   };
 }
 
+const slowRebuild: Directed = {
+  name: "rebuild-over-a-slow-link",
+  rule: "§13 a rebuild uses a slow link without pushing the other backups out of sync",
+  knobs: { ...withWitness, shards: 8 },
+  script(stage) {
+    const { control, network, random } = stage.cluster;
+    const [valueBytes, itemsPerShard, bytesPerSecond] = [4000, 50, 80_000];
+    for (const { id } of control.newest.shards) {
+      for (let at = 0; at < itemsPerShard; at++) {
+        const options = { namespace, writeConcern: "async" } as const;
+        const request = setRequest(stage.keyIn(id, `large${at}`), "v".repeat(valueBytes), options);
+        call(stage, stage.primary(id), request);
+      }
+    }
+    stage.runFor(500);
+    const survivor = random.pick(stage.region("us"));
+    const missing = (): number =>
+      control.newest.shards.filter(({ inSync }) => inSync.every(({ node }) => node !== survivor.id))
+        .length;
+    for (const { id } of stage.region("eu")) network.throttle(id, survivor.id, bytesPerSecond);
+    for (const node of stage.region("us")) if (node !== survivor) stage.kill(node);
+    let fewest = missing();
+    const copyMs = (1000 * fewest * itemsPerShard * valueBytes) / bytesPerSecond;
+    const isRebuilt = (): boolean => {
+      stage.demand(missing() <= fewest, "I22", "a healthy backup left its in-sync set");
+      fewest = missing();
+      return fewest === 0;
+    };
+    stage.eventually("the end of the rebuild", isRebuilt, copyMs + 8000);
+  },
+};
+
 const missedRemoval: Directed = {
   name: "one-region-removes",
   rule: "§13 only removals that are not durable need one region, and no failover undoes them",
@@ -139,6 +171,7 @@ const readReplicasBuilt: Directed = {
 
 export const oneRegionScenarios: readonly Directed[] = [
   ...["eu", "us"].flatMap((region) => [lasting(region, "stop"), lasting(region, "crash")]),
+  slowRebuild,
   missedRemoval,
   declaredLost,
   readReplicasBuilt,

@@ -89,6 +89,8 @@ type Link = {
   cut: CutMode | undefined;
   extraDelayMs: number;
   extraDropChance: number;
+  /** The transmission time of replication traffic; 0 means unlimited bandwidth. */
+  msPerByte: number;
   /** Since when it has been healthy. */
   openSince: number;
   readonly lastArrival: Record<PeerLane | "farCalls", number>;
@@ -368,6 +370,11 @@ export class SimNetwork {
     link.extraDropChance = extra.dropChance;
   }
 
+  /** Limits the replication traffic in one direction. Other messages do not queue behind it. */
+  throttle(from: NodeId, to: NodeId, bytesPerSecond: number): void {
+    this.#link(from, to).msPerByte = 1000 / bytesPerSecond;
+  }
+
   /** Restores everything and makes every link healthy. */
   heal(): void {
     const ends = new Set([...this.#endpoints.values()].flat().map(({ end }) => end));
@@ -375,6 +382,7 @@ export class SimNetwork {
       for (const to of ends) {
         if (from === to) continue;
         this.degrade(from, to, { delayMs: 0, dropChance: 0 });
+        this.throttle(from, to, Number.POSITIVE_INFINITY);
         this.reconnect(from, to);
       }
     }
@@ -442,7 +450,8 @@ export class SimNetwork {
     const distanceMs = this.#distanceMs(from, target.node);
     const delay = this.#delay(link) + distanceMs;
     const queue = isCall(message) && distanceMs > 0 ? "farCalls" : lane;
-    const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[queue]);
+    const transmitMs = queue === "bulk" ? message.payload.length * link.msPerByte : 0;
+    const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[queue]) + transmitMs;
     link.lastArrival[queue] = arrival;
     this.#scheduler.at(arrival, () => {
       // Lost if the target process has died; a paused one gets it later.
@@ -489,6 +498,7 @@ export class SimNetwork {
         cut: undefined,
         extraDelayMs: 0,
         extraDropChance: 0,
+        msPerByte: 0,
         openSince: 0,
         lastArrival: { control: 0, bulk: 0, farCalls: 0 },
         held: [],

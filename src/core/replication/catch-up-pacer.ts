@@ -2,6 +2,7 @@
 // became primary of everything would encode the whole cache at once and lose its leases.
 
 import type { NodeId, ShardId } from "../../model/ids.js";
+import { RemoteWindow } from "./remote-window.js";
 
 /** Bytes per refill interval (25 ms). */
 export type CatchUpPace = {
@@ -33,6 +34,7 @@ export class CatchUpPacer {
   /** The slow-start threshold for resynchronization: the rate after the last backoff. */
   #slowStartThreshold: number;
   #isUsed = false;
+  readonly #remoteWindows = new Map<NodeId, RemoteWindow>();
   /** Whether a shard's catch-up to a node is paused for lack of memory. */
   isPaused: (node: NodeId, shard: ShardId) => boolean = () => false;
   /** Whether there is time to read a chunk now. If not, the driver runs the replica again later. */
@@ -48,6 +50,18 @@ export class CatchUpPacer {
   /** Whether another chunk may be sent; the last one may overdraw. */
   get hasAllowance(): boolean {
     return this.#allowance > 0;
+  }
+
+  /** The window that all scans to a node in another region share. */
+  windowTo(node: NodeId): RemoteWindow {
+    const window = this.#remoteWindows.get(node) ?? new RemoteWindow();
+    this.#remoteWindows.set(node, window);
+    return window;
+  }
+
+  /** Forgets a removed node. */
+  forget(node: NodeId): void {
+    this.#remoteWindows.delete(node);
   }
 
   spend(bytes: number): void {

@@ -27,11 +27,13 @@ export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): 
   const windowBytes = chunksInFlightMax * chunkBytes;
   while (progress.scanSent < scanEnd && progress.chunkBytesInFlight < windowBytes) {
     if (!pacer.hasAllowance || pacer.isPaused(progress.member.node, head.shard)) return;
+    const bytesMax = Math.min(chunkBytes, progress.remoteWindow?.sendableBytes(now) ?? chunkBytes);
+    if (bytesMax === 0) return;
     const from = progress.scanSent;
     const retained = progress.retained?.rangeAt(from, now);
     if (retained === "awaited" || !pacer.takeTurn(progress.member.node, head.shard)) return;
     const itemBytes = Math.ceil(progress.bytesScanned / Math.max(1, progress.itemsScanned));
-    const bytes = Math.min(chunkBytes, Math.max(chunkBytesMin, itemsPerChunk * itemBytes));
+    const bytes = Math.min(bytesMax, Math.max(chunkBytesMin, itemsPerChunk * itemBytes));
     // Listing needs a turn: it takes milliseconds, and many shards start at once.
     progress.hottest ??= data.store.hottest(hottestMax);
     const chunk =
@@ -43,7 +45,7 @@ export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): 
     if (retained === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
     else outbox.send(progress.member, { kind: "changes", ...part, kept });
     // An empty chunk takes time too, and a huge item must not close the window by itself.
-    progress.recordChunkSent(to, Math.min(chunkBytes, Math.max(bytes, items.weight)));
+    progress.recordChunkSent(to, Math.min(chunkBytes, Math.max(bytes, items.weight)), now);
     pacer.spend(items.weight);
     progress.itemsScanned += items.length + (retained === undefined ? 0 : kept.length);
     progress.bytesScanned += items.weight;

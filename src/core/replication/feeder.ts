@@ -221,9 +221,17 @@ export class Feeder {
       const requestsAck = isAckAwaited && progress.acked < this.#data.last;
       if (requestsAck) this.#sendAppend(progress, now);
       if (progress.state === "walking" && progress.next === this.#data.log.end) {
-        sendChunks(progress, this.contextOf(progress, now));
+        this.#sendChunks(progress, now);
       }
     }
+  }
+
+  #sendChunks(progress: ReplicaProgress, now: Instant): void {
+    const { member } = progress;
+    const isRemote = this.#regionOf(member) !== this.#regionOf(this.#data.self);
+    // ⚑ remote-scans-share-a-window
+    if (isRemote) progress.remoteWindow ??= this.#pacer.windowTo(member.node);
+    sendChunks(progress, this.contextOf(progress, now));
   }
 
   /**

@@ -10,6 +10,7 @@ import { scanEnd } from "../../model/shard-store.js";
 import type { Ack } from "./message.js";
 import type { ReplicaProgressStatus } from "./ready.js";
 import type { OutgoingRecord } from "./record-parts.js";
+import type { RemoteWindow } from "./remote-window.js";
 import { unjournaledCursor } from "./replica-journal.js";
 import type { RecordRun } from "./replication-log.js";
 import type { RetainedItems } from "./retained-items.js";
@@ -74,7 +75,9 @@ export class ReplicaProgress {
   tables: OutgoingTables | undefined;
   /** The part of the scan's window that is in use. */
   chunkBytesInFlight = 0;
-  /** Alternating entries: the end and the size of each chunk in flight. */
+  /** A further limit on the scan, if the replica is in another region. */
+  remoteWindow: RemoteWindow | undefined;
+  /** Three entries for each chunk in flight: its end, its size and when it was sent. */
   readonly #chunks = new NumberQueue();
   /** Alternating entries: the last sequence and the size of each message in flight. */
   readonly #inFlight = new NumberQueue();
@@ -122,11 +125,13 @@ export class ReplicaProgress {
   }
 
   /** @param to the cursor where the chunk ends */
-  recordChunkSent(to: number, bytes: number): void {
+  recordChunkSent(to: number, bytes: number, now: Instant): void {
     this.scanSent = to;
     this.#chunks.push(to);
     this.#chunks.push(bytes);
+    this.#chunks.push(now);
     this.chunkBytesInFlight += bytes;
+    this.remoteWindow?.recordSent(this, now);
   }
 
   /**
@@ -166,8 +171,9 @@ export class ReplicaProgress {
     // The scan is complete, so free the set, which may be large.
     if (this.cursor === scanEnd && this.sentAhead.size > 0) this.sentAhead.clear();
     while (this.#chunks.length > 0 && this.#chunks.at(0) <= this.cursor) {
+      this.remoteWindow?.recordAck(this.#chunks.at(1), now - this.#chunks.at(2), now);
       this.chunkBytesInFlight -= this.#chunks.at(1);
-      this.#chunks.drop(2);
+      this.#chunks.drop(3);
     }
     const inFlight = this.#inFlight;
     while (inFlight.length > 0 && inFlight.at(0) <= this.received) {
