@@ -140,4 +140,6 @@ export const introducedIn = {
   warningReports: 7,
   /** A region that is declared lost is not awaited, and promotions report unevictable items. */
   lostRegions: 7,
+  /** The pool's evictable items may use more of a node's memory. */
+  largerPool: 7,
 } as const;

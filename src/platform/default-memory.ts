@@ -11,7 +11,8 @@ const defaultMiB = 1024;
 const minMiB = 64;
 
 /**
- * The overhead of a process besides its items: a fixed number of MiB, plus a fraction of the items.
+ * The least overhead of a process: a fixed number of MiB, plus a fraction of the items. The manual
+ * recommends more, but a smaller default might not hold the data of an upgraded node.
  */
 const overhead = { mib: 250, fraction: 0.25 };
 
@@ -29,7 +30,8 @@ export function defaultMemory(nodes = 1, bytes = availableMemory()): string {
   return max >= defaultMiB ? "1gb" : `${Math.max(minMiB, max)}mb`;
 }
 
-function availableMemory(): number {
+/** The memory of this machine or container. */
+export function availableMemory(): number {
   // Without a limit, this is 0 or exceeds physical memory.
   const limit = process.constrainedMemory();
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();

@@ -8,6 +8,7 @@ import { runInNewContext } from "node:vm";
 import { watchTraffic } from "../base/buffer-traffic.js";
 import { reuseLargeBuffers } from "../base/large-buffers.js";
 import { containerBytesFor } from "../model/memory/container.js";
+import { availableMemory } from "./default-memory.js";
 
 export type Collection = "minor" | "full";
 
@@ -31,12 +32,17 @@ const reserveBytes = 64 * mib;
 
 export class GarbageGuard {
   readonly #memoryBytes: number;
+  readonly #limitBytes: number;
   readonly #heap: Heap;
   /** The smallest size of all buffers since the last forced collection of each kind. */
   readonly #lowWaterMarks = { minor: Number.POSITIVE_INFINITY, full: Number.POSITIVE_INFINITY };
 
-  /** @param memoryBytes the node's memory for items */
-  constructor(memoryBytes: number, heap: Heap) {
+  /**
+   * @param memoryBytes the node's memory for items
+   * @param availableBytes the container's actual limit, which may be below the recommended one
+   */
+  constructor(memoryBytes: number, heap: Heap, availableBytes = availableMemory()) {
+    this.#limitBytes = Math.min(containerBytesFor(memoryBytes), availableBytes);
     this.#memoryBytes = memoryBytes;
     this.#heap = heap;
   }
@@ -47,7 +53,7 @@ export class GarbageGuard {
     const growth = this.#heap.isMarking() ? growthBytes.minorWhileMarking : growthBytes.minor;
     if (this.#growthSince("minor") < growth) return;
     this.#collect("minor");
-    this.#collectAllAbove(containerBytesFor(this.#memoryBytes) - reserveBytes);
+    this.#collectAllAbove(this.#limitBytes - reserveBytes);
   }
 
   /** Incremental collection is too slow when each retry or forward may leave 8 MB. */

@@ -8,7 +8,7 @@ const mib = 1024 ** 2;
 const memoryBytes = 256 * mib;
 
 /** Passes 1,000 MiB through a node. Each leaves the given MiB of dead buffers. */
-function serve({ young = 0, old = 0, live = 450, isMarking = false }) {
+function serve({ young = 0, old = 0, live = 450, isMarking = false, available = 4096 }) {
   const dead = { young: 0, old: 0 };
   const seen = { minor: 0, full: 0, peak: 0 };
   const bytes = (): number => (live + dead.young + dead.old) * mib;
@@ -18,7 +18,7 @@ function serve({ young = 0, old = 0, live = 450, isMarking = false }) {
     if (kind === "full") dead.old = 0;
   };
   const heap = { bufferBytes: bytes, residentBytes: bytes, isMarking: () => isMarking, collect };
-  const guard = new GarbageGuard(memoryBytes, heap);
+  const guard = new GarbageGuard(memoryBytes, heap, available * mib);
   watchTraffic(() => guard.onTraffic());
   onTestFinished(() => watchTraffic(undefined));
   for (let count = 0; count < 1000; count++) {
@@ -36,6 +36,11 @@ it("forces no collection for traffic that leaves no buffers, even near the limit
 
 it("frees short-lived buffers without a full collection, even near the limit", () => {
   expect(serve({ young: 1, live: 630 })).toMatchObject({ full: 0, peak: 635 });
+});
+
+it("stays within a container that is smaller than recommended", () => {
+  expect(serve({ old: 1 }).peak).toBeGreaterThan(570);
+  expect(serve({ old: 1, available: 570 }).peak).toBeLessThan(570);
 });
 
 it("waits longer for incremental marking, but not indefinitely", () => {

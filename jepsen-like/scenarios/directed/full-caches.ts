@@ -143,7 +143,9 @@ const delayedGrant: Directed = {
       if (round === 0)
         write(stage, { namespace: "pages", count: 2, shards: [shardLedBy(stage, stale)] });
     }
-    write(stage, { namespace: "pages", count: 16, shards: [shardLedBy(stage, stale)] });
+    // This uses up that grant, a sixth of the node. I41 does not cover a primary that goes beyond it
+    // because the node seems unresponsive.
+    write(stage, { namespace: "pages", count: 8, shards: [shardLedBy(stage, stale)] });
     stage.runFor(100);
     isWithinMemory(stage);
   },

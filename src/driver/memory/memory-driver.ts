@@ -7,7 +7,7 @@ import type { MemoryReport } from "../../core/control/lease/message.js";
 import { type ControlState, initialControlState } from "../../core/control/state/control-state.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { unevictableBytesOf } from "../../model/memory/room.js";
+import { poolFractionAt, unevictableBytesOf } from "../../model/memory/room.js";
 import {
   allReplicasOf,
   hasMember,
@@ -30,7 +30,7 @@ import { type NodeContents, RoomGrants } from "./room-grants.js";
 const checkMs = 250;
 /** The fraction of the memory that is kept free ahead of a journal's replay. */
 const replayHeadroom = 1 / 8;
-/** The fraction of a limit from which dead items are worth a search. Eviction starts at 0.9. */
+/** The fraction of a limit from which dead items are worth a search. Eviction starts later. */
 const pressureFraction = 0.8;
 
 export type MemoryDriverOptions = {
@@ -223,14 +223,20 @@ export class MemoryDriver {
         reserved: this.#reservedBy(slots),
       };
     });
+    const poolFraction = poolFractionAt(this.#state.clusterVersion);
     // ⚑ replay-takes-room
     const replayed = this.#options.replayedBytes();
     if (replayed === undefined) {
-      return { capacity: this.#capacity, localBytes: engine.bytesUsed(), replicas };
+      return { capacity: this.#capacity, poolFraction, localBytes: engine.bytesUsed(), replicas };
     }
     // Replayed items belong to no replica yet, so deduct them from the capacity.
     const capacity = Math.max(1, Math.floor(this.#capacity * (1 - replayHeadroom)) - replayed);
-    return { capacity, localBytes: Math.max(0, engine.bytesUsed() - replayed), replicas };
+    return {
+      capacity,
+      poolFraction,
+      localBytes: Math.max(0, engine.bytesUsed() - replayed),
+      replicas,
+    };
   }
 
   #reservedBy(slots: Shard["slots"]): number {

@@ -19,6 +19,7 @@ const reportThreshold = 1 / 1024;
 /** The node's contents according to local information. */
 export type NodeContents = {
   readonly capacity: number;
+  readonly poolFraction: number;
   readonly localBytes: number;
   readonly replicas: readonly Omit<PlannedReplica, "localBytes">[];
 };
@@ -78,7 +79,7 @@ export class RoomGrants {
   /** Recomputes the grants, and sends those that were requested or have changed. */
   settle(contents: NodeContents, now: Instant): RoomPlan {
     this.isStale = false;
-    const { capacity, localBytes } = contents;
+    const { capacity, poolFraction, localBytes } = contents;
     const primaries = new Set(contents.replicas.map(({ primary }) => primary));
     // A primary that is ahead of this node's shard map gets its grant once the map has caught up.
     const claims = [...this.#claims].filter(([node]) => primaries.has(node));
@@ -96,7 +97,7 @@ export class RoomGrants {
         isSilent: now - requestedAt >= unresponsiveMs,
       }),
     );
-    const plan = planRoom({ capacity, localBytes, replicas, claimants });
+    const plan = planRoom({ capacity, poolFraction, localBytes, replicas, claimants });
     const { largestWrite, evictsFrom, isFull, evictsFixed } = plan;
     const hasWaiters = plan.paused.length > 0 || claimants.some(({ wanted }) => wanted > 0);
     for (const [at, [node, claim]] of claims.entries()) {

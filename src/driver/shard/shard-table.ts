@@ -269,6 +269,7 @@ export class ShardTable {
     for (const { id, state } of nodes.values()) {
       if (state !== "GONE") continue;
       this.#frames.forget(id);
+      this.#pacer.forget(id);
       this.#contacts.forget(id);
       this.memory.allowances.update(id, 1);
     }

@@ -12,7 +12,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import {
-  poolFraction,
+  pinnedFraction,
   type ShardUsage,
   shardUsage,
   unevictableBytesOf,
@@ -83,7 +83,7 @@ function capacityError(
   shards: readonly ShardUsage[],
 ): CacheError | undefined {
   const sizes = shards.map(
-    (one) => unevictableBytesOf(one) + one.poolPinned * (1 / poolFraction - 1),
+    (one) => unevictableBytesOf(one) + one.poolPinned * (1 / pinnedFraction - 1),
   );
   const total = sizes.reduce((sum, bytes) => sum + bytes, 0);
   for (const site of budgetSites(state)) {

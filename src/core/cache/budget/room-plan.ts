@@ -5,7 +5,7 @@ import type { NodeId, ShardId } from "../../../model/ids.js";
 import {
   evictionScore,
   type MemoryGrant,
-  poolFraction,
+  pinnedFraction,
   type ShardUsage,
   unevictableBytesOf,
 } from "../../../model/memory/room.js";
@@ -65,6 +65,7 @@ export type Claimant = {
 
 export type GrantPlanInput = {
   readonly capacity: number;
+  readonly poolFraction: number;
   /** The size of all local items, including those of replicas that are being dropped or loaded. */
   readonly localBytes: number;
   readonly replicas: readonly PlannedReplica[];
@@ -110,7 +111,7 @@ export function planRoom(input: GrantPlanInput): RoomPlan {
   const used = sum(counted, ({ usage }) => usage.bytes);
   const pool = sum(counted, ({ usage }) => usage.pool.bytes);
   const fixed = sum(counted, ({ usage }) => usage.fixed.bytes);
-  const free = targetOf(capacity, used - pool) - used;
+  const free = targetOf(basis, used - pool) - used;
   const floor = Math.min(poolFloor.bytes, capacity * poolFloor.part);
   const evictsFixed = pool <= floor && fixed > 0;
   const donors = claimants.map(({ node, isSilent }) => {
@@ -144,7 +145,7 @@ export function planRoom(input: GrantPlanInput): RoomPlan {
   const rooms = divideFreeMemory(grantable, demands, basis);
   const reserved = sum(counted, (replica) => replica.reserved);
   const poolPinned = sum(counted, ({ usage }) => usage.poolPinned);
-  const pinnedMax = Math.max(capacity * poolFraction - reserved, capacity * poolFloor.part);
+  const pinnedMax = Math.max(capacity * pinnedFraction - reserved, capacity * poolFloor.part);
   const needed = Math.max(pinnedNeeded, isFull && evictsFixed ? reserved + poolPinned : 0);
   return {
     shares: donors.map((donor, at) => ({
@@ -295,7 +296,7 @@ function divideFreeMemory(
 }
 
 /** The bytes to fill. The pool gets only a fraction of what the other namespaces leave. */
-function targetOf(capacity: number, unpooled: number): number {
+function targetOf({ capacity, poolFraction }: GrantPlanInput, unpooled: number): number {
   return Math.min(capacity, capacity * poolFraction + unpooled * (1 - poolFraction));
 }
 

@@ -3,6 +3,7 @@
 import { type MapPart, memoizeByPart, SortedMap } from "../../../base/sorted-map.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { NodeId } from "../../../model/ids.js";
+import { poolFractionAt } from "../../../model/memory/room.js";
 import {
   defaultNamespaceName,
   initialNamespaceConfig,
@@ -20,12 +21,6 @@ import type { Refusal } from "./outcome.js";
 const fragmentationPct = 12;
 
 const mib = 1024 * 1024;
-
-/**
- * The fraction of the memory that namespaces with `max_bytes_pct` may use. The rest is headroom for
- * nodes that have more replicas than others.
- */
-const automaticFraction = 0.9;
 
 /** The minimum size of an automatically sized namespace, regardless of other reservations. */
 export const automaticBytesMin = 16 * mib;
@@ -217,19 +212,20 @@ export function resizeAutoNamespaces(draft: Draft): void {
   const reserved = sumOfBytes(
     [...draft.namespaces.values()].filter((one) => !autoSized.includes(one)),
   );
+  const poolFraction = poolFractionAt(draft.clusterVersion);
   const capacities = budgetSites(draft).map((site) => {
     const nodes = countedNodes.filter((node) => isAtSite(site, node));
     const memory = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
-    return (memory * automaticFraction * 100) / (site.copies * (100 + fragmentationPct));
+    return (memory * poolFraction * 100) / (site.copies * (100 + fragmentationPct));
   });
   const max = Math.min(...capacities);
   if (!Number.isFinite(max)) return;
   const isPool = draft.clusterVersion >= introducedIn.grants;
-  // Automatically sized namespaces get the memory that others cannot reserve, even from the margin
-  // for uneven nodes.
+  // Automatically sized namespaces get the memory that others cannot reserve, even from the pool's
+  // margin.
   const retained = Math.min(
     (isPool ? 1 : autoSized.length) * automaticBytesMin,
-    max / automaticFraction - reserved,
+    max / poolFraction - reserved,
   );
   const freeBytes = Math.max(max - reserved, retained);
   const parts = autoSized.reduce((sum, { config }) => sum + config.maxBytesPct, 0);

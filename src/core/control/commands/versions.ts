@@ -8,7 +8,7 @@ import {
   initialNamespaceConfig,
 } from "../../../model/namespace-config.js";
 import type { Draft } from "../state/draft.js";
-import { autoSizeDefaultNamespace, moveDatabasesToPool } from "./budget.js";
+import { autoSizeDefaultNamespace, moveDatabasesToPool, resizeAutoNamespaces } from "./budget.js";
 import type { CommandResult, RaiseVersion } from "./command.js";
 import { backfillNewcomers } from "./newcomers.js";
 import { done, refused } from "./outcome.js";
@@ -47,6 +47,7 @@ export function migrate(
     moveDatabasesToPool(draft);
     if (isNew) useAutomaticTrustedOutage(draft);
   }
+  if (crosses(introducedIn.largerPool)) resizeAutoNamespaces(draft);
 }
 
 /** Long operations no longer block their node, so the former default cap has lost its purpose. */

@@ -51,7 +51,7 @@ function fill(roundTripMs: number): { readonly bytes: number; readonly wasUnresp
       const state = { usage: usage(), isComplete: true };
       return { shard, primary: self.node, ...state, slots: 100, reserved: 0 };
     });
-    grants.settle({ capacity, localBytes: writer.grown, replicas }, now);
+    grants.settle({ capacity, poolFraction: 0.9, localBytes: writer.grown, replicas }, now);
   }
   return { bytes: writer.grown, wasUnresponsive };
 }
@@ -87,7 +87,7 @@ it.each([
   accounts.configure([{ record, store: { shard, usage: () => usage, setMemoryAccounts } }]);
   const account = Object.assign(charged[0] as MemoryAccount, problem);
   for (let turn = 0; turn < 5; turn++) {
-    grants.settle({ capacity, localBytes: bytes, replicas }, now);
+    grants.settle({ capacity, poolFraction: 0.9, localBytes: bytes, replicas }, now);
     account.evicted += account.waitingBytes;
     accounts.settle(now);
   }

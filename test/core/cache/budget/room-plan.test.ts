@@ -36,7 +36,7 @@ function plan(replicas: PlannedReplica[], claims: Partial<Claimant>[] = []) {
   const idle = { wanted: 0, isEvicting: false, held: 0, isSilent: false };
   const claimants = replicas.map((_, at) => ({ node: nodeId(`n${at}`), ...idle, ...claims[at] }));
   const localBytes = replicas.reduce((sum, one) => sum + one.localBytes, 0);
-  return planRoom({ capacity, localBytes, replicas, claimants });
+  return planRoom({ capacity, poolFraction: 0.9, localBytes, replicas, claimants });
 }
 
 it("frees memory for a joining replica before it starts to sync", () => {
@@ -118,7 +118,7 @@ it("regrants memory only after a report confirms the lower limit", () => {
       { kind: "report", wantsAnswer: true, ...head, ...account },
       instant(0),
     );
-    grants.settle({ capacity, localBytes: 600_000, replicas }, instant(0));
+    grants.settle({ capacity, poolFraction: 0.9, localBytes: 600_000, replicas }, instant(0));
     return last.get(node);
   };
   const initial = report("n0", 0);

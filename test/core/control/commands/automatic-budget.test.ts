@@ -47,6 +47,14 @@ describe("the default namespace of a new cluster", () => {
     expect(configOf(machine).maxBytes).toBe(budgetFor(3 * gib));
   });
 
+  it("gets the larger pool with cluster version 7, and not before", () => {
+    const machine = newCluster();
+    machine.must(raise(6));
+    expect(configOf(machine).maxBytes).toBe(budgetFor(3 * gib));
+    machine.must(raise(7));
+    expect(configOf(machine).maxBytes).toBe(1344 * mib);
+  });
+
   it("keeps its size while a node is temporarily down", () => {
     const machine = newCluster();
     const before = machine.state.namespaces.get("default");
