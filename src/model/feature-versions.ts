@@ -130,6 +130,8 @@ export const introducedIn = {
   writeClaims: 7,
   /** Write-behind tells readers which partial rows are new. */
   newRows: 7,
+  /** Cold starts also wait for the changes that remain unflushed after write-behind has ended. */
+  backlogReports: 7,
   /** A primary's new epoch is a clean takeover, with a history event of its own. */
   epochRenewals: 7,
   /** Removed nodes do not count towards the node limit. */

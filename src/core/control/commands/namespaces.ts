@@ -110,7 +110,7 @@ export function replaceConfig(
   const generation = namespace.generation + (isRemapped || startsWriteBehind ? 1 : 0);
   const linked = namespace.config.link === "none" && linkFields(draft, config);
   const endsWriteBehind =
-    draft.clusterVersion >= introducedIn.newRows &&
+    draft.clusterVersion >= introducedIn.backlogReports &&
     namespace.config.writePolicy === "write_behind" &&
     config.writePolicy !== "write_behind";
   const backlog = endsWriteBehind && { mayHaveBacklog: true };
