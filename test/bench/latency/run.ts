@@ -4,7 +4,7 @@
 import { writeFileSync } from "node:fs";
 import { table } from "../../../cli/output/table.js";
 import { UsageError } from "../../../src/server/config/flags.js";
-import { buildOf } from "../../compat/upgrade/release-build.js";
+import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion, repoRoot } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
@@ -40,7 +40,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   let [baseline, current, redis]: [Phases, Phases, Phases] = [{}, {}, {}];
   if (isChosen("baseline")) {
     log("release 0.5.0");
-    baseline = await measureHoldfast(buildOf(baselineCommit), plan);
+    baseline = await measureHoldfast(shippedBuildOf(baselineCommit), plan);
   }
   if (isChosen("current")) {
     log("this checkout");

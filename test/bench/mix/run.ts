@@ -5,7 +5,7 @@
 
 import { table } from "../../../cli/output/table.js";
 import { releases } from "../../compat/releases.js";
-import { buildOf } from "../../compat/upgrade/release-build.js";
+import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
 import { BenchCluster, type BenchClusterOptions } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
@@ -85,7 +85,7 @@ function holdfastOf(cluster: BenchCluster, basePort: number): Subject {
 }
 
 function startLastRelease(options: BenchClusterOptions): Promise<BenchCluster> {
-  const release = buildOf(releases.at(-1)?.commit ?? "");
+  const release = shippedBuildOf(releases.at(-1)?.commit ?? "");
   const basePort = options.basePort + baseline.portOffset;
   return BenchCluster.start({ ...options, basePort, release });
 }

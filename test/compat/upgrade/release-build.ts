@@ -9,25 +9,38 @@ import { repoRoot } from "../../house/scratch.js";
 const cache = join(repoRoot, ".test-results", "releases");
 /** The files of a node, its client and its command line. */
 const parts = ["package.json", "package-lock.json", "proto", "src", "cli"];
+/** No dependency needs an install script. */
+const install = ["ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"];
 
 /**
  * The folder of a release's build; its `dist/` is laid out as this checkout's.
  * @throws {Error} when the history does not reach back to it, or it cannot be built
  */
 export function buildOf(commit: string): string {
-  const folder = join(cache, commit);
+  return cachedBuild(commit, join(cache, commit), (staging) => {
+    run("tar", ["-x"], staging, run("git", ["archive", commit, ...parts], repoRoot));
+    run("npm", [...install, "--omit=dev"], staging);
+    compile(staging);
+  });
+}
+
+/** Like {@link buildOf}, but by the release's own slower build, whose bundling affects speed. */
+export function shippedBuildOf(commit: string): string {
+  return cachedBuild(commit, join(cache, `${commit}-shipped`), (staging) => {
+    run("tar", ["-x"], staging, run("git", ["archive", commit], repoRoot));
+    run("npm", install, staging);
+    run(process.execPath, ["scripts/prepare.mjs"], staging);
+  });
+}
+
+function cachedBuild(commit: string, folder: string, build: (staging: string) => void): string {
   if (existsSync(folder)) return folder;
   requireHistory(commit);
   const staging = `${folder}.${process.pid}`;
   rmSync(staging, { recursive: true, force: true });
   mkdirSync(staging, { recursive: true });
   try {
-    const archive = run("git", ["archive", commit, ...parts], repoRoot);
-    run("tar", ["-x"], staging, archive);
-    // Dev dependencies are not needed, and no dependency has an install script.
-    const only = ["--omit=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"];
-    run("npm", ["ci", ...only], staging);
-    compile(staging);
+    build(staging);
     renameSync(staging, folder);
   } finally {
     rmSync(staging, { recursive: true, force: true });
