@@ -1,5 +1,5 @@
 // `npm run check:demos`: runs every demo of package.json briefly, and exits with 0 when all are
-// correct. Speed targets are ignored, since short concurrent runs measure nothing.
+// correct. Speed targets are ignored, since short runs measure nothing.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -14,7 +14,7 @@ import { exitCodes, passes } from "./verdict.js";
 const folder = mkdtempSync(join(tmpdir(), "holdfast-demos-"));
 removeOnExit(folder);
 
-/** The arguments for a short run of each demo, the longest first. */
+/** The arguments for a short run of each demo. */
 const shortRuns: Readonly<Record<string, readonly string[]>> = {
   "demo:regions": ["--quick"],
   "demo:origins": ["--json", "--rows=5000", "--only=updates"],
@@ -26,12 +26,11 @@ const shortRuns: Readonly<Record<string, readonly string[]>> = {
   "demo:hotkey": ["--json", "--quick", `--html=${join(folder, "hotkey.html")}`],
   "demo:memory": ["--quick"],
 };
-const concurrency = 2;
 const demoMsMax = 300_000;
 const maySkip = !process.env["CI"];
 
-/** Returns the demo's exit code. */
-async function run(name: string, script: string, args: readonly string[]): Promise<number | null> {
+/** Returns whether the demo passed. */
+async function run(name: string, script: string, args: readonly string[]): Promise<boolean> {
   await using ports = await PortBlock.reserve(5);
   const startedAt = performance.now();
   const program = script.split(" ").at(-1) ?? "";
@@ -49,7 +48,7 @@ async function run(name: string, script: string, args: readonly string[]): Promi
   const note = code === exitCodes.skipped ? `, skipped: ${printed.stderr.trim()}` : "";
   console.log(`${ok ? "✓" : "✗"} ${seconds.padStart(5)} s  ${name}${note}`);
   if (!ok) console.log(`${printed.stdout}${printed.stderr}exit code ${code}`);
-  return code;
+  return ok;
 }
 
 const { scripts }: { scripts: Record<string, string> } = JSON.parse(
@@ -58,23 +57,8 @@ const { scripts }: { scripts: Record<string, string> } = JSON.parse(
 const missing = Object.keys(scripts).filter((name) => /^demo:/.test(name) && !(name in shortRuns));
 if (missing.length > 0) throw new Error(`no short run is defined for ${missing.join(", ")}`);
 const chosen = process.argv.slice(2);
-const waiting = Object.entries(shortRuns)
-  .filter(([name]) => chosen.length === 0 || chosen.includes(name))
-  .values();
-const disrupted: string[] = [];
-await Promise.all(
-  Array.from({ length: concurrency }, async () => {
-    for (const [name, args] of waiting) {
-      const code = await run(name, scripts[name] ?? "", args);
-      if (code === exitCodes.disrupted) disrupted.push(name);
-      else if (!passes(code, { maySkip })) process.exitCode = 1;
-    }
-  }),
-);
-// Retry disrupted demos alone, since the other demo may have starved them. Incorrect results are
-// never retried.
-for (const name of disrupted) {
-  console.log(`RETRIED ${name}: requests were disrupted`);
-  const code = await run(name, scripts[name] ?? "", shortRuns[name] ?? []);
-  if (!passes(code, { maySkip })) process.exitCode = 1;
+// One at a time, so that no demo starves another. A failure is never retried.
+for (const [name, args] of Object.entries(shortRuns)) {
+  if (chosen.length > 0 && !chosen.includes(name)) continue;
+  if (!(await run(name, scripts[name] ?? "", args))) process.exitCode = 1;
 }
