@@ -1,10 +1,10 @@
 // Data directories of released versions open intact: every entry keeps its meaning, and current
-// nodes resume from them.
+// nodes resume from them. A restarted cluster mostly waits for old leases, so two run at a time.
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ControlState } from "../../src/core/control/state/control-state.js";
 import { stateHash } from "../../src/core/control/state/state-hash.js";
 import { recover } from "../../src/core/raft/recovery.js";
@@ -77,7 +77,7 @@ for (const release of releases) {
       ]);
     });
 
-    it("can start a cluster on the current code", async () => {
+    it.concurrent("can start a cluster on the current code", async () => {
       await using cluster = await MixedCluster.start({ build: repoRoot, shards: 1, populate });
       await cluster.untilHealthy();
       const { admin } = cluster.client;
@@ -100,7 +100,7 @@ for (const release of releases) {
 
     // Nodes of the first release did not persist items.
     if (release.clusterVersion === 1) return;
-    it("contain checkpointed items of every type", async () => {
+    it.concurrent("contain checkpointed items of every type", async () => {
       const bytes = readFileSync(join(folderOf(release), "items.br"));
       const options = { build: repoRoot, shards: 1, populate: (at: string) => unpack(bytes, at) };
       await using cluster = await MixedCluster.start({ ...options, hasRedis: true });
@@ -118,13 +118,13 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
       return MixedCluster.start({ build: repoRoot, shards: 1, populate, hasRedis: true });
     };
 
-    it("wrote journals that restore a durable namespace after a crash", async () => {
+    it.concurrent("wrote journals that restore a durable namespace after a crash", async () => {
       await using cluster = await startFrom("journals.br");
       await cluster.untilHealthy();
       expect(await eventually(() => readQueue(cluster.redisPort))).toEqual(queueContents);
     });
 
-    it("wrote a policy that still applies, and a link that resumes without a gap", async () => {
+    it.concurrent("wrote a policy that applies, and a link that has no gap", async (test) => {
       await using source = await startFrom("linked.br");
       await using target = await startOneNode();
       await source.untilHealthy();
@@ -140,7 +140,7 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
       const keys = ["in-backlog", "in-link-log", "untouched"];
       for (const key of keys) await items.set(key, "cached");
       const folder = mkdtempSync(join(tmpdir(), "holdfast-link-"));
-      onTestFinished(() => rmSync(folder, { recursive: true }));
+      test.onTestFinished(() => rmSync(folder, { recursive: true }));
       const state = join(folder, "state.json");
       copyFileSync(pathOf("link-state.json"), state);
       await using worker = await LinkWorker.start(

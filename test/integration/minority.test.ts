@@ -1,5 +1,6 @@
 // Two of three nodes are paused or dead: the last one refuses writes promptly with a specific error
 // and still reports its status, and the cluster heals once quorum returns.
+import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, describe, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { adminServiceDefinition as admin, cacheServiceDefinition } from "../../src/gen/services.js";
@@ -13,6 +14,8 @@ import { type CallResult, RawClient } from "./wire-call.js";
 
 /** This deadline is never reached, since every call is rejected long before. */
 const deadlineMs = 60_000;
+/** The survivor's lease has usually expired after this time. */
+const leaseEndMs = 4000;
 
 const { get, set, increment } = cacheServiceDefinition;
 const { Outcome } = cache.v1.Error;
@@ -53,13 +56,17 @@ function probeAllShards(raw: RawClient): Promise<CallResult<unknown>[]> {
 /** Once its lease expires, the survivor promptly rejects everything with a specific error. */
 async function expectRefusals(survivor: string, label: string): Promise<void> {
   using raw = new RawClient(cluster.addressOf(survivor));
-  const first = await probeAllShards(raw);
-  // On a slow machine leases are longer, and may outlast some rounds.
-  const second = await eventually(async () => {
-    const round = await probeAllShards(raw);
-    expect(round.filter(({ ok }) => ok)).toEqual([]);
-    return round;
-  });
+  const untilAllFail = async () => {
+    await delay(leaseEndMs);
+    // On a slow machine leases are longer, and may outlast some rounds.
+    return eventually(async () => {
+      const round = await probeAllShards(raw);
+      expect(round.filter(({ ok }) => ok)).toEqual([]);
+      return round;
+    });
+  };
+  // The rounds overlap, since each waits 30 s for a failover.
+  const [first, second] = await Promise.all([probeAllShards(raw), untilAllFail()]);
   // The first requests may succeed while the lease is still valid, but none may hang.
   for (const result of first) if (!result.ok) expect(codes).toContain(result.refusal.code);
   const refusals = second.map((result) => {

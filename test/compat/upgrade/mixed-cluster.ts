@@ -3,6 +3,7 @@
 
 import { cpSync } from "node:fs";
 import { CacheClient, type ClusterStatus } from "../../../src/sdk/index.js";
+import { repoRoot } from "../../house/scratch.js";
 import { untilHealthy, untilStatus } from "../../support/cluster-health.js";
 import { ClusterLauncher } from "../../support/cluster-launcher.js";
 import { optimizeLate } from "../../support/node-options.js";
@@ -58,7 +59,8 @@ export class MixedCluster implements AsyncDisposable {
   static async start(options: MixedClusterOptions): Promise<MixedCluster> {
     const { build, shards, populate, hasRedis = false } = options;
     const ports = await PortBlock.reserve(nodes);
-    const launcher = new ClusterLauncher({ nodes, basePort: ports.base, build, isRelease: true });
+    const isRelease = build !== repoRoot;
+    const launcher = new ClusterLauncher({ nodes, basePort: ports.base, build, isRelease });
     populate?.(launcher.data);
     await launcher.configure((_, at) => {
       const redisProxy = hasRedis ? `127.0.0.1:${ports.base + 150 + at}` : undefined;
