@@ -4,9 +4,11 @@ import { type FinishedJob, runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { faultNames } from "../../jepsen-like/scenarios/redis-clients/faults.js";
 import { runRedisClients } from "../../jepsen-like/scenarios/redis-clients/run.js";
 import { Recording } from "../../jepsen-like/world/sim/recording.js";
+import { repetitions } from "../support/repetitions.js";
 
-it("keeps all guarantees in four seeds of each fault", async () => {
-  const jobs = Array.from({ length: 4 }, () => faultNames)
+it("keeps all guarantees under each fault", async () => {
+  const seedsPerFault = repetitions({ usual: 1, thorough: 4 });
+  const jobs = Array.from({ length: seedsPerFault }, () => faultNames)
     .flat()
     .map((fault, index) => {
       return { scenario: `redis-clients:${fault}`, seed: 1 + index };

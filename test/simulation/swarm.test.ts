@@ -3,7 +3,8 @@
 import { expect, it } from "vitest";
 import { runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { addCoverage, noCoverage } from "../../jepsen-like/scenarios/coverage.js";
-import { planOf } from "../../jepsen-like/scenarios/plan.js";
+import { type Plan, planOf } from "../../jepsen-like/scenarios/plan.js";
+import { repetitions } from "../support/repetitions.js";
 import { firstFailure } from "./seeds.js";
 
 /** This many consecutive seeds cover everything that the suite is meant to provoke. */
@@ -11,17 +12,44 @@ const seeds = 150;
 /** Shorter than the command-line default. */
 const faultsMs = 12_000;
 
-it(`keeps every invariant over ${seeds} seeds of all faults, which take effect`, async () => {
+/** These reach rare events. If they no longer do, the test only takes longer. */
+const rareSeeds = [47, 48, 105];
+const batchSize = 10;
+
+/** Separates a few plans that have every kind of fault from those that only repeat them. */
+function dividePlans(): { readonly essential: Plan[]; readonly further: Plan[] } {
+  const essential: Plan[] = [];
+  const further: Plan[] = [];
+  const planned = new Set<string>();
+  for (let seed = 1; seed <= seeds; seed++) {
+    const plan = planOf(seed, { faultsMs });
+    const hasNewFault = plan.faults.some(({ name }) => !planned.has(name));
+    for (const { name } of plan.faults) planned.add(name);
+    (hasNewFault || rareSeeds.includes(seed) ? essential : further).push(plan);
+  }
+  return { essential, further };
+}
+
+it("keeps every invariant under all faults, which take effect", async () => {
   let reached = noCoverage;
   const failures: string[] = [];
-  const jobs = Array.from({ length: seeds }, (_, i) => ({ plan: planOf(1 + i, { faultsMs }) }));
-  await runJobs(jobs, {}, ({ seed, failure, coverage, lastEvents }) => {
-    reached = addCoverage(reached, coverage);
-    if (failure === undefined) return;
-    failures.push([`seed ${seed}: ${failure.message}`, ...lastEvents.slice(-40)].join("\n"));
-  });
+  const missing = () => Object.entries(reached).filter(([, count]) => count === 0);
+  const run = (plans: readonly Plan[]): Promise<void> => {
+    const jobs = plans.map((plan) => ({ plan }));
+    return runJobs(jobs, {}, ({ seed, failure, coverage, lastEvents }) => {
+      reached = addCoverage(reached, coverage);
+      if (failure === undefined) return;
+      failures.push([`seed ${seed}: ${failure.message}`, ...lastEvents.slice(-40)].join("\n"));
+    });
+  };
+  const { essential, further } = dividePlans();
+  await run([...essential, ...further.splice(0, repetitions({ usual: 0, thorough: seeds }))]);
+  while (missing().length > 0 && further.length > 0) {
+    console.info(`running more seeds to reach ${missing().map(([name]) => name)}`);
+    await run(further.splice(0, batchSize));
+  }
   expect(failures.join("\n\n")).toBe("");
-  expect(Object.entries(reached).filter(([, count]) => count === 0)).toEqual([]);
+  expect(missing()).toEqual([]);
 });
 
 it("drops a checkpoint being loaded when a merge reassigns its shard id", () => {

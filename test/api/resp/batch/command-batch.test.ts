@@ -9,6 +9,7 @@ import { FastPath } from "../../../../src/service/fast-path.js";
 import { eventually } from "../../../eventually.js";
 import { PlainClient, type Request } from "../../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../../redis/redis-node.js";
+import { repetitions } from "../../../support/repetitions.js";
 
 let node: RedisNode;
 beforeAll(async () => {
@@ -153,7 +154,8 @@ function requestsOf(random: Random): Request[] {
       ]),
     ]);
   };
-  return Array.from({ length: 1200 }, (_, at): Request[] => {
+  const length = repetitions({ usual: 400, thorough: 1200 });
+  return Array.from({ length }, (_, at): Request[] => {
     const first = command(random.between(0, 7));
     if (at % 8 > 0 || /TTL|EVAL/.test(String(first[0]))) return [first];
     return [["MULTI"], first, ["EXPIRE", first[1] ?? "", 2 * hour], ["EXEC"]];

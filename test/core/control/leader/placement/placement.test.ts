@@ -15,9 +15,10 @@ import {
 } from "../../../../../src/core/control/leader/placement/replica-plans.js";
 import { Ring } from "../../../../../src/core/control/leader/placement/ring.js";
 import type { NodeId } from "../../../../../src/model/ids.js";
+import { repetitions } from "../../../../support/repetitions.js";
 import { gib, type Machine, threeNodes } from "../../machine.js";
 
-const parameters = { seed: 20_250_103, numRuns: 200 };
+const parameters = { seed: 20_250_103, numRuns: repetitions({ usual: 60, thorough: 200 }) };
 
 const node = (id: string, zone = "", region = "", memoryBytes = gib): PlacementNode => ({
   id: id as NodeId,
