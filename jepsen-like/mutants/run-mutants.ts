@@ -213,7 +213,8 @@ function runTests(
   return runChild(
     [...importTypeScript, join(root, "jepsen-like/mutants/test-judge.ts")],
     tests,
-    env,
+    // With CI set, `eventually` outlasts the test's time limit, and a timeout is not a kill.
+    { ...env, CI: undefined, THOROUGH: "1" },
   );
 }
 
