@@ -28,7 +28,7 @@ const growthBytes = { minor: 4 * mib, minorWhileMarking: 24 * mib, full: 40 * mi
 /** A process's typical memory use apart from items. Below this, a pause is not worthwhile. */
 const baselineBytes = 224 * mib;
 /** Ordinary traffic forces a full collection only this close to the container's limit. */
-const reserveBytes = 64 * mib;
+const reserveBytes = 96 * mib;
 
 export class GarbageGuard {
   readonly #memoryBytes: number;

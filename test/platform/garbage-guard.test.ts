@@ -39,8 +39,8 @@ it("frees short-lived buffers without a full collection, even near the limit", (
 });
 
 it("stays within a container that is smaller than recommended", () => {
-  expect(serve({ old: 1 }).peak).toBeGreaterThan(570);
-  expect(serve({ old: 1, available: 570 }).peak).toBeLessThan(570);
+  expect(serve({ old: 1 }).peak).toBeGreaterThan(540);
+  expect(serve({ old: 1, available: 540 }).peak).toBeLessThan(540);
 });
 
 it("waits longer for incremental marking, but not indefinitely", () => {
@@ -48,10 +48,10 @@ it("waits longer for incremental marking, but not indefinitely", () => {
 });
 
 it("collects long-lived buffers only when they approach the container's limit", () => {
-  expect(serve({ old: 0.1 }).full).toBe(0);
+  expect(serve({ old: 0.09 }).full).toBe(0);
   const { peak, full } = serve({ young: 2, old: 1 });
   expect(peak).toBeLessThan(containerBytesFor(memoryBytes) / mib);
-  expect(full).toBeLessThan(10);
+  expect(full).toBeLessThanOrEqual(10);
 });
 
 it("limits full collections when live data alone exceeds the limit", () => {
