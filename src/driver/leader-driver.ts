@@ -11,7 +11,7 @@ import { Coordinator } from "../core/control/leader/coordinator.js";
 import type { Divergence } from "../core/control/leader/divergence.js";
 import type { LeaseMessage } from "../core/control/lease/message.js";
 import type { ControlState } from "../core/control/state/control-state.js";
-import type { Membership } from "../core/raft/membership.js";
+import { allMembers, type Membership } from "../core/raft/membership.js";
 import type { Raft } from "../core/raft/raft.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { LogIndex, NodeId, ShardId, Term } from "../model/ids.js";
@@ -138,7 +138,7 @@ export class LeaderDriver {
     this.#recordChanges(now);
     this.#raiseVersion(now);
     const { voters, machine } = this.#options;
-    if (!voters.maintain(machine.state, now)) this.#addLearner(now);
+    if (!voters.maintain(machine.state, now)) this.#addLearners(now);
   }
 
   /** Carries out the coordinator's effects. Returns whether there were any. */
@@ -242,28 +242,28 @@ export class LeaderDriver {
     });
   }
 
-  /** Adds registered nodes to the group, with one change of membership at a time. */
-  #addLearner(now: Instant): void {
+  /**
+   * Adds all registered nodes to the group in one entry. A node sends no heartbeat until it has the
+   * log, so with one commit each, the last of many would be fenced while they wait.
+   */
+  #addLearners(now: Instant): void {
     const { raft, machine } = this.#options;
     const membership = raft.membership();
     const current = { state: machine.state, membership };
     if (isSame(this.#lastReconciled, current)) return;
-    const members = [...membership.voters, ...membership.learners];
-    for (const node of machine.state.nodes.values()) {
-      if (node.state === "GONE") continue;
-      const listed = members.find((member) => member.id === node.id);
-      const member = { id: node.id, storeId: node.storeId };
-      if (listed === undefined) {
-        raft.proposeMembership({ kind: "addLearner", member }, now);
-        return;
-      }
-      const isLearner = membership.learners.some((learner) => learner.id === node.id);
-      if (isLearner && listed.storeId !== node.storeId) {
-        raft.proposeMembership({ kind: "rebindLearner", member }, now);
-        return;
-      }
-    }
-    this.#lastReconciled = current;
+    const { nodes } = machine.state;
+    const listed = new Set(allMembers(membership).map(({ id }) => id));
+    const stores = new Map(membership.learners.map(({ id, storeId }) => [id, storeId]));
+    const registered = [...nodes.values()]
+      .filter(({ state }) => state !== "GONE")
+      .map(({ id, storeId }) => ({ id, storeId }));
+    const members = registered.filter(({ id }) => !listed.has(id));
+    const wiped = registered.find(
+      ({ id, storeId }) => stores.has(id) && stores.get(id) !== storeId,
+    );
+    if (members.length > 0) raft.proposeMembership({ kind: "addLearners", members }, now);
+    else if (wiped) raft.proposeMembership({ kind: "rebindLearner", member: wiped }, now);
+    else this.#lastReconciled = current;
   }
 
   #propose(command: Command, now: Instant, done: (result: CommandResult | "lost") => void): void {

@@ -33,7 +33,8 @@ export const { encode: encodeMembership, decode: decodeMembership } = message(me
 
 /** A change of membership that a leader can propose. */
 export type MembershipChange =
-  | { readonly kind: "addLearner"; readonly member: GroupMember }
+  /** Learners affect no quorum, so one entry may add any number of them. */
+  | { readonly kind: "addLearners"; readonly members: readonly GroupMember[] }
   | { readonly kind: "removeLearner"; readonly id: NodeId }
   | { readonly kind: "rebindLearner"; readonly member: GroupMember }
   /**
@@ -61,11 +62,12 @@ export function hasStoreMismatch(membership: Membership, member: GroupMember): b
 
 /** Every member once, voters first. */
 export function allMembers(membership: Membership): GroupMember[] {
-  const members = [...membership.voters];
-  for (const member of [...(membership.votersOutgoing ?? []), ...membership.learners]) {
-    if (!members.some((other) => other.id === member.id)) members.push(member);
+  const { voters, votersOutgoing = [], learners } = membership;
+  const members = new Map<NodeId, GroupMember>();
+  for (const member of [...voters, ...votersOutgoing, ...learners]) {
+    if (!members.has(member.id)) members.set(member.id, member);
   }
-  return members;
+  return [...members.values()];
 }
 
 /** The membership after the change, or undefined if the change is invalid. */
@@ -77,9 +79,10 @@ export function applyChange(
   const isJoint = membership.votersOutgoing !== undefined;
   if (isJoint !== (change.kind === "leaveJoint")) return undefined;
   switch (change.kind) {
-    case "addLearner": {
-      if (allMembers(membership).some((member) => member.id === change.member.id)) return undefined;
-      return { ...membership, learners: [...learners, change.member] };
+    case "addLearners": {
+      const ids = [...allMembers(membership), ...change.members].map(({ id }) => id);
+      if (new Set(ids).size < ids.length) return undefined;
+      return { ...membership, learners: [...learners, ...change.members] };
     }
     case "removeLearner": {
       const rest = learners.filter((member) => member.id !== change.id);

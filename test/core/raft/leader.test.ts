@@ -258,7 +258,7 @@ describe("membership", () => {
     cluster.propose("n1", "a");
     cluster.run();
     cluster.add("n4");
-    const added = { kind: "addLearner", member: member("n4") } as const;
+    const added = { kind: "addLearners", members: [member("n4")] } as const;
     expect(cluster.raft("n1").proposeMembership(added, cluster.now)).toMatchObject({ ok: true });
     cluster.run();
     expect(cluster.node("n4").applied).toEqual(["a"]);
@@ -275,7 +275,7 @@ describe("membership", () => {
     const node = new SingleNode();
     node.becomeLeader();
     const change = (name: string) =>
-      node.raft.proposeMembership({ kind: "addLearner", member: member(name) }, node.now);
+      node.raft.proposeMembership({ kind: "addLearners", members: [member(name)] }, node.now);
     expect(change("n4")).toEqual({ ok: false, reason: "CHANGE_IN_FLIGHT" });
     node.ack("n2", 1);
     expect(change("n4")).toMatchObject({ ok: true });
@@ -288,8 +288,9 @@ describe("membership", () => {
   it("an invalid change is refused, as is any change on a follower", () => {
     const node = new SingleNode({ learners: ["n4"] });
     const changes = [
-      { kind: "addLearner", member: member("n2") },
-      { kind: "addLearner", member: member("n4") },
+      { kind: "addLearners", members: [member("n2")] },
+      { kind: "addLearners", members: [member("n4")] },
+      { kind: "addLearners", members: [member("n5"), member("n5")] },
       { kind: "removeLearner", id: nodeId("n2") },
       { kind: "rebindLearner", member: member("n3", "other") },
     ] as const;
@@ -324,7 +325,7 @@ describe("membership", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.run();
-    const added = { kind: "addLearner", member: member("n4") } as const;
+    const added = { kind: "addLearners", members: [member("n4")] } as const;
     cluster.raft("n1").proposeMembership(added, cluster.now);
     cluster.run();
     cluster.crash("n2");

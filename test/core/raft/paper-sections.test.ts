@@ -300,7 +300,7 @@ describe("§6 Cluster membership changes", () => {
     const node = new SingleNode();
     node.becomeLeader();
     node.ack("n2", 1);
-    node.raft.proposeMembership({ kind: "addLearner", member: member("n4") }, node.now);
+    node.raft.proposeMembership({ kind: "addLearners", members: [member("n4")] }, node.now);
     const sent = node.drain();
     expect(node.status.membership.learners).toEqual([member("n4")]);
     expect(ofKind(sent, "append", "n4")).toHaveLength(1);

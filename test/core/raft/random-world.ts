@@ -211,8 +211,11 @@ export class RandomWorld {
     } else {
       const id = nodeId("n8");
       const added = member("n8", `s8-${random.between(0, 3)}`);
-      const kind = random.pick(["addLearner", "removeLearner", "rebindLearner"] as const);
-      const change = kind === "removeLearner" ? { kind, id } : { kind, member: added };
+      const change = random.pick([
+        { kind: "addLearners", members: [added] },
+        { kind: "removeLearner", id },
+        { kind: "rebindLearner", member: added },
+      ] as const);
       node.raft.proposeMembership(change, this.now);
     }
   }

@@ -136,8 +136,12 @@ class Scenario {
       this.#printResult(raft.proposeMembership({ kind: "removeLearner", id: nodeId(id) }, now));
       return;
     }
-    const kind = verb === "rebind" ? "rebindLearner" : "addLearner";
-    this.#printResult(raft.proposeMembership({ kind, member: member(id, store) }, now));
+    const learner = member(id, store);
+    const change =
+      verb === "rebind"
+        ? ({ kind: "rebindLearner", member: learner } as const)
+        : ({ kind: "addLearners", members: [learner] } as const);
+    this.#printResult(raft.proposeMembership(change, now));
     if (!this.#cluster.nodes.has(id)) this.#cluster.add(id, store);
   }
 
