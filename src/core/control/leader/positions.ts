@@ -95,12 +95,14 @@ export class PositionRounds {
    * @param isMultiRegion the cluster spans regions
    */
   isRoundOver(time: PlanTime, isMultiRegion: boolean): boolean {
+    const waitMs = isMultiRegion ? this.#waitMs : positionWaitMs.first;
+    return this.isRoundOverAfter(Math.max(this.#timeouts.now, waitMs), time);
+  }
+
+  /** Like {@link isRoundOver}, with a fixed timeout. */
+  isRoundOverAfter(waitMs: Duration, time: PlanTime): boolean {
     const round = this.#round;
     if (round === undefined) return false;
-    const waitMs = Math.max(
-      this.#timeouts.now,
-      isMultiRegion ? this.#waitMs : positionWaitMs.first,
-    );
     return round.awaited.size === 0 || time.hasPassed(after(round.startedAt, waitMs));
   }
 

@@ -18,7 +18,7 @@ import { isClusterStable } from "./returned-nodes.js";
  * How long a process must have been up continuously, and the cluster idle, before shards move. A
  * node that crashes at once gets nothing, and nodes that start together share one plan.
  */
-const cooldownMs: Duration = 5000;
+export const cooldownMs: Duration = 5000;
 
 /** Each split pauses a shard and changes every client's map, so many are spread over rounds. */
 const splitsPerRoundMax = 32;

@@ -12,6 +12,8 @@ import { type CandidatePosition, type PositionRequest, PositionRounds } from "..
 const roundOffset = 2 ** 33;
 /** The pause between two rounds. */
 const pauseMs: Duration = 250;
+/** A failover's timeout adapts to the nearest region, and would miss the responses of the others. */
+const timeoutMs: Duration = 1000;
 
 /** Tracks the requests of one leader term. */
 export class FollowerArrivals {
@@ -30,7 +32,7 @@ export class FollowerArrivals {
 
   /** Closes the round if it is complete. Its responses are valid until the next call. */
   check(time: PlanTime): void {
-    const isOver = this.#positions.isRoundOver(time, true);
+    const isOver = this.#positions.isRoundOverAfter(timeoutMs, time);
     this.#responses = isOver ? this.#positions.finish() : new Map();
   }
 

@@ -18,6 +18,7 @@ import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { FollowerArrivals } from "./follower-arrivals.js";
 import { type AddedFollower, spreadFollowers } from "./follower-spread.js";
+import { NewRegions } from "./new-regions.js";
 import { ReadReplicaRegion } from "./read-replica-region.js";
 
 type Change = ChangeFollowers["items"][number];
@@ -33,6 +34,7 @@ const topic = "followers spread anew";
 export class FollowerPlan {
   readonly #catchUp: FollowerArrivals;
   readonly #throttle = new TransferThrottle();
+  readonly #newRegions = new NewRegions();
   /** When each shard began to have surplus read replicas. */
   readonly #surplusSince = new Map<ShardId, Instant>();
 
@@ -57,7 +59,7 @@ export class FollowerPlan {
     const { state, roster, time } = cluster;
     const isEnabled = state.settings.home !== "";
     if (!isEnabled && state.shards.every(({ followers }) => followers === undefined)) return [];
-    const regions = isEnabled ? regionsOf(cluster, lost) : [];
+    const regions = isEnabled ? regionsOf(cluster, lost, this.#newRegions) : [];
     this.#catchUp.check(time);
     const items: Change[] = [];
     const requests: PositionRequest[] = [];
@@ -146,20 +148,22 @@ function isFree(shard: Shard, { roster }: LeaderView, proposals: ProposalTracker
   );
 }
 
-/** Omits partitioned regions, which keep their current read replicas. */
+/** Omits regions that are starting, and partitioned ones, which keep their read replicas. */
 function regionsOf(
-  { state, roster }: LeaderView,
+  cluster: LeaderView,
   lost: ReadonlySet<NodeId>,
+  newRegions: NewRegions,
 ): readonly ReadReplicaRegion[] {
+  const { state, roster } = cluster;
   const byRegion = new Map<string, NodeRecord[]>();
   for (const { record } of roster.active) {
     const nodes = byRegion.get(record.region) ?? [];
     byRegion.set(record.region, nodes);
     nodes.push(record);
   }
-  return [...byRegion].map(
-    ([region, nodes]) => new ReadReplicaRegion({ region, nodes, state, lost }),
-  );
+  return [...byRegion]
+    .filter(([region, nodes]) => !newRegions.isStarting(region, nodes, cluster))
+    .map(([region, nodes]) => new ReadReplicaRegion({ region, nodes, state, lost }));
 }
 
 function propose(items: readonly Change[], proposals: ProposalTracker, topicName?: string): void {
