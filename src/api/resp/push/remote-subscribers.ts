@@ -209,14 +209,11 @@ export class RemoteSubscribers {
     else names.add(`${kind} ${name}`);
   }
 
-  /** Detects restarted peers and lost updates. */
+  /** Detects removed and restarted peers, and lost updates. */
   tick(now: Instant): void {
     if (isSameInterval(this.#checkedAt, now, checkMs)) return;
     this.#checkedAt = now;
     this.#updates.send();
-  }
-
-  receive({ node, incarnation, isFirst, rows }: CountsUpdate): void {
     const { nodes } = this.#options.map();
     for (const known of this.#tables.keys()) {
       if (nodes.get(known)?.state !== "GONE") continue;
@@ -224,6 +221,9 @@ export class RemoteSubscribers {
       this.#leases.delete(known);
       this.expiryRecipients.delete(known);
     }
+  }
+
+  receive({ node, incarnation, isFirst, rows }: CountsUpdate): void {
     let table = this.#tables.get(node);
     if (table === undefined || isFirst) {
       const names = { channel: new Map(), pattern: new PatternIndex<Counts>(), shard: new Map() };
