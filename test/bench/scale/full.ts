@@ -41,6 +41,7 @@ const zones = 3;
 const restarts = 10;
 const steadyMs = 3000;
 const sampleMs = 50;
+const progressSeconds = 10;
 
 const phases: Readonly<Record<string, (fleet: SimFleet) => Promise<void>>> = {
   idle: (fleet) => fleet.runFor(steadyMs),
@@ -99,18 +100,36 @@ function fleetOf(nodes: number): SimFleet {
 
 async function measureSize(nodes: number): Promise<SizeResult> {
   using fleet = fleetOf(nodes);
+  log(`${nodes} nodes: start`);
+  logProgress(fleet);
   await fleet.boot(trafficNamespaces);
   await fleet.until("a quiet control plane", unchangedFor(fleet, 1500));
   const results: PhaseResult[] = [];
   for (const [phase, run] of Object.entries(phases)) {
     log(`${nodes} nodes: ${phase}`);
-    results.push({ phase, ...(await measurePhase(fleet, run)) });
+    const result = await measurePhase(fleet, run);
+    log(`  took ${result.seconds} simulated s; ${result.failedRequests} requests failed`);
+    results.push({ phase, ...result });
     fleet.cluster.checkAtEnd();
     // No phase may lose a shard, so the checker is given no cold start to excuse a missing write.
     const facts = { coldStarts: () => [], clockSlackMs: 0 };
     checkHistory(fleet.cluster.history, workloadNamespaces, facts);
   }
   return { nodes, shards: fleet.cluster.shardCount, phases: results };
+}
+
+/** Logs at intervals of real time, since a simulated second can take many real ones. */
+function logProgress({ cluster, clock }: SimFleet): void {
+  let loggedAt = process.uptime();
+  const check = (): void => {
+    clock.after(1, check);
+    if (process.uptime() - loggedAt < progressSeconds) return;
+    loggedAt = process.uptime();
+    const simulated = `${(cluster.now / 1000).toFixed(1)} s simulated in ${Math.round(loggedAt)} s`;
+    const megabytes = Math.round(process.memoryUsage.rss() / 1e6);
+    log(`  ${simulated}, ${cluster.control.newest.appliedIndex} Raft entries, ${megabytes} MB`);
+  };
+  check();
 }
 
 /** A condition that holds once the control state has not changed for this long. */
