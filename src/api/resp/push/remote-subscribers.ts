@@ -215,8 +215,10 @@ export class RemoteSubscribers {
     this.#checkedAt = now;
     this.#updates.send();
     const { nodes } = this.#options.map();
-    for (const known of this.#tables.keys()) {
-      if (nodes.get(known)?.state !== "GONE") continue;
+    for (const [known, { incarnation }] of this.#tables) {
+      const record = nodes.get(known);
+      // A removed node may have returned, and its table may arrive before the map does.
+      if (record?.state !== "GONE" || incarnation > record.incarnation) continue;
       this.#tables.delete(known);
       this.#leases.delete(known);
       this.expiryRecipients.delete(known);
