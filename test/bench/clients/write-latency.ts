@@ -59,7 +59,7 @@ export async function benchWriteLatency(spec: BenchOptions): Promise<BenchResult
   const columns = heads.map((head) => ({ head }));
   return {
     versions: { holdfast: holdfastVersion() },
-    text: `${table(columns, rows.map(Object.values))}\n${nearHits} near cache hits in ${reads} reads`,
+    text: `${table(columns, rows.map(Object.values))}\n${nearHits} hits in ${reads} reads`,
     record: { rows, reads, nearHits },
   };
 }

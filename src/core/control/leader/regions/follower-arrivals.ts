@@ -12,7 +12,7 @@ import { type CandidatePosition, type PositionRequest, PositionRounds } from "..
 const roundOffset = 2 ** 33;
 /** The pause between two rounds. */
 const pauseMs: Duration = 250;
-/** A failover's timeout adapts to the nearest region, and would miss the responses of the others. */
+/** A failover's timeout adapts to the nearest region, and would miss the others' responses. */
 const timeoutMs: Duration = 1000;
 
 /** Tracks the requests of one leader term. */

@@ -9,7 +9,7 @@ import type { LeaderView } from "../roster.js";
 
 /** Tracks new regions for one leader term. */
 export class NewRegions {
-  /** The highest node count of each, so that a node that keeps restarting cannot extend the wait. */
+  /** The highest node count of each, so that a restarting node cannot extend the wait. */
   readonly #peaks = new Map<string, { readonly nodes: number; readonly at: Instant }>();
 
   /** @param nodes the region's active nodes */
