@@ -482,6 +482,10 @@ export type StoreImport = {
   ): { readonly items: readonly RetainedItem[]; readonly to: number };
   /** Restores an item unchanged. Returns false if it was not set aside. */
   restoreItem(hash: number): boolean;
+  /** Frees items that are still set aside in a range of hashes that the scan has passed. */
+  trimSetAside(from: number, to: number): void;
+  /** Frees all items that are set aside. */
+  dropSetAside(): void;
   /** Call this once all items have arrived. Frees those that are still set aside. */
   complete(last: Sequence): void;
   /** Removes the evictable items with pages, after a restore that may have missed some pages. */

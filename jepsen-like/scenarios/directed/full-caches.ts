@@ -10,6 +10,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { pickRoles } from "./parts.js";
 import { threeRegions } from "./regions.js";
+import { fullSyncs } from "./restarts.js";
 import type { Stage } from "./stage.js";
 
 const mib = 1024 ** 2;
@@ -143,8 +144,8 @@ const delayedGrant: Directed = {
       if (round === 0)
         write(stage, { namespace: "pages", count: 2, shards: [shardLedBy(stage, stale)] });
     }
-    // This uses up that grant, a sixth of the node. I41 does not cover a primary that goes beyond it
-    // because the node seems unresponsive.
+    // This uses up that grant, a sixth of the node. I41 does not cover a primary that goes beyond
+    // it because the node seems unresponsive.
     write(stage, { namespace: "pages", count: 8, shards: [shardLedBy(stage, stale)] });
     stage.runFor(100);
     isWithinMemory(stage);
@@ -361,6 +362,35 @@ const shortAbsence: Directed = {
   },
 };
 
+const outdatedReturn: Directed = {
+  name: "full-node-returns-outdated",
+  rule: "§12 items that are set aside never keep a catch-up paused",
+  knobs: { shards: 3, nodeBytes: 4 * mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    write(stage, { namespace: "pages", count: 4 * perMib });
+    const node = stage.node(3);
+    node.terminate();
+    stage.until("its exit", () => node.running === undefined);
+    write(stage, { namespace: "pages", count: perMib });
+    stage.runFor(3000);
+    // The simulator's replication logs are large, but a rebuilt replica starts with none.
+    for (const other of stage.others(node)) {
+      stage.kill(other);
+      other.boot();
+      stage.runFor(8000);
+    }
+    const lists = stage.hold({ from: node, replication: ({ kind }) => kind === "kept" });
+    const before = fullSyncs(stage);
+    node.boot();
+    stage.until("the resynchronizations", () => fullSyncs(stage) >= before + 3);
+    write(stage, { namespace: "pages", count: 12 });
+    stage.runFor(300);
+    lists.release();
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
+  },
+};
+
 const urgentRebuild: Directed = {
   name: "full-cache-with-sessions",
   rule: "§6.8 a shard with unevictable items is rebuilt at once",
@@ -428,6 +458,7 @@ const idleNamespace: Directed = {
 
 export const fullCacheScenarios: readonly Directed[] = [
   shortAbsence,
+  outdatedReturn,
   urgentRebuild,
   stalledSessions,
   idleNamespace,

@@ -55,7 +55,7 @@ const oneNode: Directed = {
   },
 };
 
-function fullSyncs(stage: Stage): number {
+export function fullSyncs(stage: Stage): number {
   return stage.cluster.metrics.value("holdfast_replication_events_total{snapshot-begun}");
 }
 

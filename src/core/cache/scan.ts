@@ -182,6 +182,18 @@ export function scanSummaries(
   return { items: retained, to };
 }
 
+/** The items that {@link trimRange} looks up at a time, and its limit on lookups. */
+const trimming = { items: 32, steps: 64 };
+
+/** Removes the items in a range of hashes. A long range keeps some, to keep the call short. */
+export function trimRange(state: ShardState, from: number, to: number): void {
+  const range: Handle[] = [];
+  for (let at = from, step = 0; at < to && step < trimming.steps; step++) {
+    at = state.range(at, range, trimming.items);
+    for (const item of range) if (state.items.computeHash(item) < to) state.remove(item, false);
+  }
+}
+
 /** The keys of a namespace's live items from a hash on; see {@link KeyQuery}. */
 export function scanKeys(
   state: ShardState,

@@ -72,7 +72,15 @@ import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
 import type { RetiredCounters } from "./retired-counters.js";
 import { sampleItems } from "./sample-items.js";
-import { copyItem, hottestHashes, pickItems, scanItems, scanKeys, scanSummaries } from "./scan.js";
+import {
+  copyItem,
+  hottestHashes,
+  pickItems,
+  scanItems,
+  scanKeys,
+  scanSummaries,
+  trimRange,
+} from "./scan.js";
 import { checkState, itemsAt } from "./shard-queries.js";
 import { ShardState, type StateOptions } from "./shard-state.js";
 import { inheritState } from "./split-state.js";
@@ -383,7 +391,7 @@ export class CacheShardStore implements ShardStore {
   setAside(): boolean {
     if (!this.comparesItems) return false;
     const previous = this.#detachState();
-    this.#dropStashed();
+    this.dropSetAside();
     this.#stashed = previous;
     // Tag stamps are needed only for the active state.
     previous.tags.clear();
@@ -413,11 +421,15 @@ export class CacheShardStore implements ShardStore {
   }
 
   complete(last: Sequence): void {
-    this.#dropStashed();
+    this.dropSetAside();
     this.#state.pages.settle(last);
   }
 
-  #dropStashed(): void {
+  trimSetAside(from: number, to: number): void {
+    if (this.#stashed !== undefined) trimRange(this.#stashed, from, to);
+  }
+
+  dropSetAside(): void {
     this.#stashed?.clear();
     this.#stashed = undefined;
   }
@@ -536,7 +548,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   clear(): void {
-    this.#dropStashed();
+    this.dropSetAside();
     this.#retired.record(this.shard, this.stats());
     this.#state.clear();
     this.#sweeper.restart();

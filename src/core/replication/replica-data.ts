@@ -194,6 +194,8 @@ export class ReplicaData {
 
   /** Advances the scan cursor. At the end of the scan, the replica is complete. */
   advanceScan(cursor: number): void {
+    // A full node has no memory for the outdated items beside those that replace them.
+    this.store.trimSetAside(this.cursor, cursor);
     this.cursor = cursor;
     if (cursor < scanEnd) return;
     this.namesFrom = this.last;

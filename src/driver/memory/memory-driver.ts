@@ -140,6 +140,7 @@ export class MemoryDriver {
     this.accounts.settle(now);
     this.#receiveLocal(now);
     if (!this.#grants.isStale) return;
+    this.#dropSetAsideIfOverfull();
     const contents = this.#contents();
     const plan = this.#grants.settle(contents, now);
     const shards = contents.replicas
@@ -161,6 +162,14 @@ export class MemoryDriver {
   /** Handles a "memory" message. @throws {DecodeError} when it is malformed */
   receive(from: NodeId, payload: Uint8Array, now: Instant): void {
     this.#handle(from, memoryMessage.decode(payload), now);
+  }
+
+  /** Evictions do not reach items that are set aside, so catch-ups would stay paused forever. */
+  #dropSetAsideIfOverfull(): void {
+    for (const { store } of this.#drivers.values()) {
+      if (this.#options.engine.bytesUsed() <= this.#capacity) return;
+      store.dropSetAside();
+    }
   }
 
   #receiveLocal(now: Instant): void {

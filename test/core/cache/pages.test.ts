@@ -194,6 +194,10 @@ describe("pages", () => {
       const chunk = shard.store.walk(from, 100, { to: scanEnd, isHeld });
       replica.store.seed(chunk.items);
       for (const hash of chunk.skipped) expect(replica.store.restoreItem(hash)).toBe(true);
+      replica.store.trimSetAside(from, chunk.to);
+      expect(replica.store.listSetAside(0, 1).items.every(({ hash }) => hash >= chunk.to)).toBe(
+        true,
+      );
       replica.store.sweep(sequence(replica.last), 1000);
       from = chunk.to;
     }
