@@ -382,7 +382,7 @@ export class OriginWorker implements AsyncDisposable {
     await this.#invalidate(suspect, signal);
   }
 
-  /** The standby that this worker has left may have returned old rows. */
+  /** The server that this worker has left may have returned old rows. */
   async #invalidateLoaded(): Promise<void> {
     if (this.#tasks.counts.loads === 0) return;
     const loaded = new Targets();

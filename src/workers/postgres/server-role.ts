@@ -3,7 +3,7 @@
 
 import type { SessionFacts } from "./session-settings.js";
 
-type Reached = Pick<SessionFacts, "isStandby" | "server">;
+type Reached = Pick<SessionFacts, "isStandby" | "server" | "time">;
 
 /** How long a standby is refused where a primary was. Afterwards, the change counts as intended. */
 const refusalMs = 30_000;
@@ -14,6 +14,10 @@ export class ServerRole {
   #refusedSince: number | undefined;
   /** What the latest WAL stream has reached, and when. */
   #stream: (Reached & { readonly since: number }) | undefined;
+  /** What the latest connection to a primary has reached. */
+  #primary: Reached | undefined;
+  /** Whether connections have reached two running primaries since the latest WAL stream began. */
+  #hasSwitched = false;
   readonly #events = new EventTarget();
 
   get isPrimary(): boolean {
@@ -21,7 +25,8 @@ export class ServerRole {
   }
 
   /** Records what a new connection has reached. @throws {Error} if it must not be used */
-  admit({ isStandby, server }: Reached, now = performance.now()): void {
+  admit(reached: Reached, now = performance.now()): void {
+    const { isStandby, server } = reached;
     if (isStandby && this.isPrimary) {
       this.#refusedSince ??= now;
       if (now - this.#refusedSince < refusalMs) {
@@ -34,8 +39,13 @@ export class ServerRole {
     this.#role = isStandby ? "standby" : "primary";
     this.#refusedSince = undefined;
     if (hasLeftStandby) this.#events.dispatchEvent(new Event("primary"));
+    if (isStandby) return;
+    const former = this.#primary ?? reached;
+    // After a mere restart, the start time is later than every earlier contact.
+    this.#hasSwitched ||= server !== former.server && Number(server) < former.time;
+    this.#primary = reached;
     const isStreamed = this.#stream?.server === server && !this.#stream.isStandby;
-    if (!isStandby && !isStreamed) this.#events.dispatchEvent(new Event("moved"));
+    if (!isStreamed) this.#events.dispatchEvent(new Event("moved"));
   }
 
   /**
@@ -47,6 +57,9 @@ export class ServerRole {
     this.admit(reached);
     this.#stream = { since: performance.now(), ...reached };
     this.#events.addEventListener("moved", onMoved, { signal });
+    // Only now are the connections to the former primary superseded.
+    if (this.#hasSwitched) this.#events.dispatchEvent(new Event("primary"));
+    this.#hasSwitched = false;
   }
 
   /** Whether a connection leads to a server that the worker has left since it was opened. */
@@ -56,7 +69,7 @@ export class ServerRole {
     return stream !== undefined && stream.server !== server && openedAt < stream.since;
   }
 
-  /** Calls back whenever a primary replaces a standby, until the signal is aborted. */
+  /** Calls back whenever a primary replaces another server, until the signal is aborted. */
   onPrimary(listener: () => void, signal: AbortSignal): void {
     this.#events.addEventListener("primary", listener, { signal });
   }

@@ -38,15 +38,19 @@ export type SessionFacts = {
   readonly isStandby: boolean;
   /** The server's start time. Its address and system identifier may be those of another server. */
   readonly server: string;
+  /** The server's current time. Both times are in seconds since 1970. */
+  readonly time: number;
 };
 
 /** Changes nothing. A pooler is detected because it reports other process ids than the server. */
 export async function inspectSession(client: ClientBase): Promise<SessionFacts> {
-  const { rows } = await client.query<{ pid: number; standby: boolean; server: string }>(
+  type Row = { pid: number; standby: boolean; server: string; time: string };
+  const { rows } = await client.query<Row>(
     `SELECT pg_backend_pid() AS pid, pg_is_in_recovery() AS standby,
-       extract(epoch FROM pg_postmaster_start_time())::text AS server`,
+       extract(epoch FROM pg_postmaster_start_time())::text AS server,
+       extract(epoch FROM now())::text AS time`,
   );
   const { processID } = client as { readonly processID?: number | null };
-  const { pid, standby = false, server = "" } = rows[0] ?? {};
-  return { isPooled: pid !== processID, isStandby: standby, server };
+  const { pid, standby = false, server = "", time } = rows[0] ?? {};
+  return { isPooled: pid !== processID, isStandby: standby, server, time: Number(time) };
 }

@@ -1,5 +1,5 @@
 // A worker whose database URL leads through a pooler, or to different servers over time.
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { checkOrigin } from "../../../src/workers/origin/origin-check.js";
@@ -18,11 +18,27 @@ if (isPostgresMissing)
 
 it("accepts a standby in place of the primary once the change has lasted", () => {
   const role = new ServerRole();
-  const standby = { isStandby: true, server: "b" };
-  role.admit({ isStandby: false, server: "a" }, 0);
+  const standby = { isStandby: true, server: "2", time: 3 };
+  role.admit({ isStandby: false, server: "1", time: 3 }, 0);
   for (const now of [100_000, 129_000]) expect(() => role.admit(standby, now)).toThrow("standby");
   role.admit(standby, 130_000);
   expect(role.isPrimary).toBe(false);
+});
+
+it.each([
+  ["a restart", "21", 0],
+  ["a switchover", "15", 1],
+])("tells from start times whether %s has replaced the primary", (_event, server, calls) => {
+  const role = new ServerRole();
+  const { signal } = new AbortController();
+  const listener = vi.fn();
+  role.onPrimary(listener, signal);
+  role.admitStream({ isStandby: false, server: "10", time: 20 }, () => undefined, signal);
+  role.admit({ isStandby: false, server, time: 30 });
+  expect(listener).not.toHaveBeenCalled();
+  for (const time of [31, 32])
+    role.admitStream({ isStandby: false, server, time }, () => undefined, signal);
+  expect(listener).toHaveBeenCalledTimes(calls);
 });
 
 describe.skipIf(isPostgresMissing)("a worker's connections", () => {
@@ -153,10 +169,21 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     await using worker = await OriginWorker.start(table.options);
     await untilFollowing(worker);
     await next.sql("SELECT pg_promote()");
-    await postgres.sql(`CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql
-        AS 'BEGIN RAISE read_only_sql_transaction; END';
-      CREATE TRIGGER refuse BEFORE INSERT ON fenced EXECUTE FUNCTION refuse()`);
+    await next.sql("UPDATE fenced SET n = 1");
+    // Another worker takes the new slot, and so clears the namespace before the old row is loaded.
+    const tables = table.options.tables;
+    await using other = await OriginWorker.start({
+      cache: node.address,
+      postgres: next.url,
+      tables,
+    });
+    await untilFollowing(other);
+    await eventually(async () => {
+      await table.rows.invalidateKeys(["1"]);
+      expect(await table.rows.get("1")).toMatchObject({ n: 0 });
+    });
     address.repoint(`127.0.0.1:${next.port}`);
+    await eventually(async () => expect(await table.rows.get("1")).toMatchObject({ n: 1 }));
     await expectToUse(next, table);
   });
 

@@ -11,6 +11,7 @@ import type { Targets } from "../../../core/changes/targets.js";
 import type { CacheClient } from "../../../sdk/cache-client.js";
 import { connectionConfig, type Database } from "../../postgres/database.js";
 import { loadPg, loadReplication, type Replication } from "../../postgres/packages.js";
+import { probeEveryMs, probePrimary } from "../../postgres/primary-probe.js";
 import type { ServerRole } from "../../postgres/server-role.js";
 import { inspectSession, sessionSettingsSql } from "../../postgres/session-settings.js";
 import { readCatalogue } from "../catalogue.js";
@@ -156,7 +157,7 @@ class LogStream {
   }
 
   async run({ PgoutputPlugin }: Replication): Promise<void> {
-    const { settings, signal } = this.#deps;
+    const { settings, signal, url, role } = this.#deps;
     const read = (bytes: Buffer, decode: () => Pgoutput.Message) => this.#read(bytes, decode);
     const finished = new AbortController();
     const open = (client: Client) => this.#open(client, finished.signal);
@@ -174,6 +175,9 @@ class LogStream {
     }
     const follower = new Follower({ protoVersion: 1, publicationNames: [settings.publication] });
     preserveBom(follower);
+    // A failure to connect, as at the connection limit, is no reason to end a working stream.
+    const probe = () => void probePrimary(url, role).catch(() => undefined);
+    const probeTimer = setInterval(probe, probeEveryMs);
     try {
       await new Promise<void>((resolve, reject) => {
         this.#onStarted = (working) => void working.then(resolve, reject);
@@ -187,6 +191,7 @@ class LogStream {
     } catch (error) {
       throw slotError(error);
     } finally {
+      clearInterval(probeTimer);
       finished.abort();
       await this.#close();
     }
