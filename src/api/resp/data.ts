@@ -55,7 +55,7 @@ import type { Databases } from "./databases.js";
 import { readInChunks } from "./long-reads.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { NamespaceMeta, NamespaceMetaCache } from "./namespace-meta.js";
-import { readsThrough, readThrough } from "./origin-reads.js";
+import { needsWholeRow, readsThrough, readThrough } from "./origin-reads.js";
 import { filtersOwnWrites, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
 
@@ -218,18 +218,19 @@ export class Data {
     const isCached = isRead && isTracked;
     const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
       this.step(client, key, { work, isRead, isCached, isForReplicas, turn, repeats, onApplied });
-    if (meta.config.origin === "read_through" && loadsMisses(client, command)) {
+    if (meta.config.origin === "read_through" && mayNeedOrigin(client, command, meta)) {
+      const { readMode = meta.config.readMode } = client;
       return (
-        this.checkRedirect(client, key) ??
+        this.checkRedirect(client, key, isForReplicas) ??
         readThrough({
           command: command.name,
           version: client.version,
           args,
           keys,
-          hasPartialRows: meta.config.writePolicy === "write_behind",
+          hasPartialRows: meta.hasPartialRows,
           step: (commands) =>
             andThen(send(commandsOf(commands)), (sent) => ("kind" in sent ? [sent] : sent.replies)),
-          load: (one) => this.#load(client, one),
+          load: (one) => this.#load(client, one, readMode),
           // The client would not learn when a value that the cache has not stored expires.
           onUntracked: isCached ? () => client.tracker?.invalidate(keys) : undefined,
         })
@@ -240,9 +241,13 @@ export class Data {
     return andThen(send(commandsOf([args])), onlyReply);
   }
 
-  #load(client: DataClient, key: Uint8Array): MaybeAsync<DataReply | CacheError> {
+  #load(
+    client: DataClient,
+    key: Uint8Array,
+    readMode: ReadMode,
+  ): MaybeAsync<DataReply | CacheError> {
     const { namespace, readYourWrites } = client;
-    const request = { kind: "get", namespace, key, readMode: "linearizable" } as const;
+    const request = { kind: "get", namespace, key, readMode } as const;
     return andThen(this.execute(request, { readYourWrites }), (reply) => {
       if ("fence" in reply && reply.kind === "get") client.received?.(reply.value.length);
       return reply;
@@ -486,8 +491,10 @@ export class Data {
   }
 }
 
-function loadsMisses({ readMode, isExecuting }: DataClient, { name }: ItemCommand): boolean {
-  return readMode === "linearizable" && !isExecuting && readsThrough(name);
+/** A read in a weaker mode loads no miss, but it does complete a partial row. */
+function mayNeedOrigin(client: DataClient, { name }: ItemCommand, meta: NamespaceMeta): boolean {
+  if (client.isExecuting || !readsThrough(name)) return false;
+  return client.readMode === "linearizable" || (meta.hasPartialRows && needsWholeRow(name));
 }
 
 function isRelayed({ isImporter }: DataClient, meta: NamespaceMeta): boolean {

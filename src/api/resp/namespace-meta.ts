@@ -29,6 +29,8 @@ export type NamespaceMeta = {
   readonly isSynced: boolean;
   /** Whether replicas may serve its reads. */
   readonly isReadNearby: boolean;
+  /** Whether write-behind may have cached only the changed columns of a row. */
+  readonly hasPartialRows: boolean;
   /** The time limit for scripts that cannot move to the background; 0 means the usual limits. */
   readonly longScriptMs: number;
 };
@@ -93,6 +95,7 @@ export class NamespaceMetaCache {
       emitsEvents: hasCommandEvents(config.keyspaceEvents) ? hasEventSubscribers : never,
       isSynced: config.durable && settings.journal === "synced",
       isReadNearby: record !== undefined && readModeOf(record) !== "linearizable",
+      hasPartialRows: config.writePolicy === "write_behind" || record?.mayHaveBacklog === true,
       longScriptMs: tag === undefined ? 0 : longMs,
     };
   }

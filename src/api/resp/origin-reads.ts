@@ -42,6 +42,11 @@ export function readsThrough(command: string): boolean {
   return Object.hasOwn(replies, command);
 }
 
+/** Whether a partial row would give a wrong reply to one of those commands. */
+export function needsWholeRow(command: string): boolean {
+  return command !== "exists" && command !== "type";
+}
+
 export type OriginRead = {
   readonly command: string;
   readonly args: Args;
@@ -72,8 +77,7 @@ export function readThrough(read: OriginRead): MaybeAsync<Reply> {
     );
     return { kind: "encoded", bytes };
   };
-  // A partial row can answer these even if it cannot be completed.
-  const acceptsPartial = read.hasPartialRows && (command === "exists" || command === "type");
+  const acceptsPartial = read.hasPartialRows && !needsWholeRow(command);
   if (keys.length === 1 && onUntracked === undefined && !acceptsPartial) return fromLoads(0);
   // Cached keys of one slot are still read atomically, and tracked.
   return andThen(read.step([[exists, ...keys], args]), ([found = null, reply]) => {

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { Template } from "../../../src/core/changes/template.js";
@@ -90,7 +91,9 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
   });
 
   it("reports only the rows that the table stores with other values", async () => {
-    await postgres.sql(`CREATE TABLE public.lines (id int PRIMARY KEY, price numeric(6, 2),
+    await postgres.sql(`CREATE DOMAIN public.amount AS numeric(6, 2);
+      CREATE TABLE public.lines (id int PRIMARY KEY, price numeric(6, 2),
+      tax amount, weight real, day date, paid boolean,
       naive timestamp, code uuid, span interval, prices numeric(30, 10)[],
       at timestamptz(1), doc jsonb, n bigint, next bigint GENERATED ALWAYS AS (n + 1) STORED)`);
     const pg = await loadPg();
@@ -110,9 +113,16 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
       put("7", JSON.stringify({ naive: new Date(123), n: "9007199254740993", price: "100" })),
       put("8", JSON.stringify({ code: "A".repeat(32), span: "1h", prices: [1234567.05, 10] })),
       put("9", JSON.stringify({ doc: { b: 0.1 + 0.2, a: 1 } })),
+      put("10", JSON.stringify({ tax: "1.5", weight: 0.1, day: new Date(0), paid: 1 })),
+      put("11", '{"tax":1.239}'),
+      put("12", '{"weight":1.23456789012}'),
+      put("13", '{"naive":"2030-01-01T05:00:00+05:00"}'),
+      put("14", '{"naive":"now"}'),
+      put("15", '{"day":"2030-01-01T23:30:00Z"}'),
+      put("16", '{"paid":"no"}'),
     ];
     const { altered } = await source.flush("l", [part(1, ...rows)], new AbortController().signal);
-    expect(altered).toEqual([1, 2, 3, 6].map((row) => ({ part: 0, row })));
+    expect(altered).toEqual([1, 2, 3, 6, 11, 12, 13, 14, 15, 16].map((row) => ({ part: 0, row })));
   });
 });
 
@@ -280,13 +290,16 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
   let first: OneNode;
   let second: RunningNode;
   let folder: string;
+  let redis: Redis;
   let cache: CacheClient;
   let worker: OriginWorker;
   const counters = () => cache.namespace("counters");
   const carts = () => cache.namespace("carts", { codec: json<{ owner: string }>() });
 
   beforeAll(async () => {
-    first = await startOneNode();
+    const proxy = `127.0.0.1:${await freePort()}`;
+    first = await startOneNode({ flags: { "redis-proxy": proxy } });
+    redis = new Redis(proxy, { db: 1, lazyConnect: true });
     folder = mkdtempSync(join(tmpdir(), "holdfast-behind-"));
     const flags = { id: "n2", data: join(folder, "n2"), log: join(folder, "log"), http: "none" };
     const listen = `127.0.0.1:${await freePort()}`;
@@ -302,7 +315,8 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     });
     const policy = { origin: "read_through", write_policy: "write_behind", max_bytes: "4mb" };
     const namespaces = {
-      ...{ counters: {}, carts: {}, customers: {}, behind: {}, loaded: { write_policy: "cache" } },
+      ...{ counters: {}, carts: {}, behind: {}, loaded: { write_policy: "cache" } },
+      customers: { redis_db: 1 },
       // The default TTL of a loaded row must not count as a renewal.
       through: { write_policy: "write_through", ttl_default: "20m" },
     };
@@ -325,6 +339,7 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     await eventually(() => expect(worker.status().state).toBe("following"));
   });
   afterAll(async () => {
+    redis?.disconnect();
     await worker?.close();
     await cache?.close();
     await second?.stop();
@@ -381,6 +396,12 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     expect(await items.getMany(["1", "3"])).toEqual([expected[0], '{"name":"Grace"}']);
     expect(await items.getOrLoad("1", () => "unused")).toBe(expected[0]);
     expect(await items.get("1", { readMode: "any" })).toBe(expected[0]);
+    await redis.readonly();
+    await eventually(async () => {
+      expect(await redis.mget("1", "9", "1")).toEqual([expected[0], null, expected[0]]);
+      expect(await redis.strlen("1")).toBe(expected[0]?.length);
+    });
+    await redis.readwrite();
     await using nearClient = await connect({
       endpoints: [first.address],
       near: { maxBytes: "1mb" },
@@ -395,6 +416,9 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
       await items.invalidateKeys(["2"]);
       expect(await items.get("2")).toBe(row(2, "Grace", city, "1"));
     }
+    const leave = ["namespace", "set", "customers", "write_policy=cache", "--wait"];
+    await cachectl([...leave, "--endpoints", first.address]);
+    expect(await redis.mget("1", "1")).toEqual([expected[0], expected[0]]);
     await other.end();
     await eventually(async () => {
       expect(await cache.admin.failedWrites("customers")).toMatchObject([{ key: "5" }]);

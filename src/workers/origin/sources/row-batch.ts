@@ -224,7 +224,7 @@ export class RowBatch {
     if (differing.length === 0) return;
     const normalized = await this.#rows.normalize(client, differing);
     for (const [at, { key, fields, part, row }] of differing.entries()) {
-      if (this.#rows.isAltered(normalized[at] ?? fields, stored.get(key)))
+      if (this.#rows.isAltered(fields, stored.get(key), normalized[at]))
         this.#altered.push({ part, row });
     }
   }

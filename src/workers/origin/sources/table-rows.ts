@@ -11,6 +11,7 @@ import type { TableMapping } from "../../../model/flush.js";
 import type { Database } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
 import type { MappedTable } from "../origin-options.js";
+import { isStoredAsGiven } from "./stored-values.js";
 import { type Column, columnsOf } from "./table-columns.js";
 
 /** An item's value, and the columns of its key as text. */
@@ -283,12 +284,14 @@ export class TableRows {
   }
 
   /** Whether the table stored other values than these. Always false for a `value` mapping. */
-  isAltered(fields: RowFields, stored: LoadedRow | undefined): boolean {
+  isAltered(fields: RowFields, stored: LoadedRow | undefined, normalized?: RowFields): boolean {
     const { key, value } = this.#options;
     if (value !== undefined) return false;
     const columns = jsonParts(stored?.value ?? "{}");
     return [...fields].some(
-      ([name, given]) => !key.columns.includes(name) && !isSameJson(given, columns?.get(name)),
+      ([name, given]) =>
+        !key.columns.includes(name) &&
+        !isStoredAsGiven(given, normalized?.get(name), columns?.get(name)),
     );
   }
 
@@ -348,7 +351,7 @@ export class TableRows {
     return this.#typedRowsSql(names);
   }
 
-  /** The types have no length or scale, so no value is rounded. */
+  /** The types have no length or scale, except within a domain. */
   #typedRowsSql(names: readonly string[]): string {
     const typed = names.map((name) => `${this.#quote(name)} ${this.#columns.get(name)?.type}`);
     return `json_to_recordset($1::json) AS given (${typed.join(", ")})`;
@@ -379,15 +382,6 @@ export class TableRows {
     this.#columns = await columnsOf(this.#database, this.#options.mapped);
     this.#columnsReadAt = requestedAt;
   }
-}
-
-/** Ignores the zeros that the scale of a `numeric` column adds. */
-function isSameJson(one: string, other = ""): boolean {
-  return one === other || withoutTrailingZeros(one) === withoutTrailingZeros(other);
-}
-
-function withoutTrailingZeros(json: string): string {
-  return json.includes('"') ? json : json.replace(/(?:\.|(\.\d*[1-9]))0+\b/g, "$1");
 }
 
 function jsonOf(rows: readonly NewRow[]): string {
