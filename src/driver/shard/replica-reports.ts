@@ -119,7 +119,9 @@ export class ReplicaReports {
         const message = "replicas need a full resynchronization";
         const level =
           event.reason === "cannot-apply" || event.reason === "no-room" ? "warn" : "info";
-        this.events.record(shard, { level, message, fields: { reason: event.reason } }, now);
+        const { reason, detail } = event;
+        const fields = reason === "cannot-apply" ? { reason, detail } : { reason };
+        this.events.record(shard, { level, message, fields }, now);
         return;
       }
       case "loss-uncounted": {
