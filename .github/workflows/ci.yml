@@ -25,7 +25,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [checks, short, computing, image-node, upgrade, waiting, postgres-18]
+        job: [checks, short, computing, image-node, upgrade, waiting]
     steps:
       - uses: actions/checkout@v4
         with:

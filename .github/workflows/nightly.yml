@@ -28,6 +28,7 @@ jobs:
             seeds,
             fuzzers,
             releases,
+            postgres-18,
             demos,
             clients,
             crashes,

@@ -1,10 +1,11 @@
-// One minute of the live fault suite: real processes are killed, paused and partitioned under load.
+// A short run of the live fault suite: real processes are killed, paused and partitioned under load.
 // It checks correctness, not speed.
 import { expect, it } from "vitest";
 import { runLive } from "../../jepsen-like/scenarios/live/run-live.js";
+import { repetitions } from "../support/repetitions.js";
 
 /** The duration of the fault phase. Each nemesis runs at least once. */
-const seconds = 50;
+const seconds = repetitions({ usual: 20, thorough: 50 });
 const seed = 3;
 
 it("survives a kill, a pause and a partition of real processes", async () => {
