@@ -597,8 +597,8 @@ export type CacheEngine = {
   evaluateEmpty(request: StepRequest): Evaluation;
   /** Notifies the listener of items removed from this node's primaries. */
   listen(listener: RemovalListener): void;
-  /** Sets the source of the lag that limits TTL renewals. */
-  setLinkLagSource(linkLagMs: LinkLag): void;
+  /** Supplies the lag that limits TTL renewals, and whether a namespace has `link=writes`. */
+  setLinkSources(sources: { linkLagMs: LinkLag; forwardsWrites(namespace: string): boolean }): void;
   /** The counters of replicas that were dropped or emptied. */
   retiredCounters(): readonly {
     readonly shard: ShardId;

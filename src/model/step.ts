@@ -125,6 +125,8 @@ export type StepItems = PlainItems & {
   readonly mayDefer: boolean;
   /** Whether all nodes accept records of up to `limits.longStepBytesMax`. */
   readonly hasLargeRecords: boolean;
+  /** Whether the namespace has `link=writes`. */
+  forwardsWrites(): boolean;
   /** Whether all nodes support pages. */
   readonly hasPages: boolean;
   /** The pages of the current item; undefined if it has none. */

@@ -91,6 +91,10 @@ export class PrefixedItems implements StepItems {
     this.#items.allowManyKeys();
   }
 
+  forwardsWrites(): boolean {
+    return this.#items.forwardsWrites();
+  }
+
   awaitReplicas(): void {
     this.#items.awaitReplicas();
   }

@@ -80,7 +80,10 @@ export function createNodeServices<Worker extends WorkerView>(
   const shardInvalidations = new InvalidationService(dataNode, shards, admin);
   const outgoingLinks = shardInvalidations.subscriptions.links;
   const incomingLinks = new IncomingLinks(dataNode, admin);
-  node.options.engine.setLinkLagSource((namespace) => incomingLinks.lagMs(namespace));
+  node.options.engine.setLinkSources({
+    linkLagMs: (name) => incomingLinks.lagMs(name),
+    forwardsWrites: (name) => dataNode.state.namespaces.get(name)?.config.link === "writes",
+  });
   const ordered = new OrderedRequests(dataNode, shards, timers);
   const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);

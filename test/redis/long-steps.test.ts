@@ -33,6 +33,7 @@ function withDetachedView(program: StepProgram, onRoundTrip?: () => void): StepP
       key,
       isRead: false,
       hasWaited,
+      forwardsWrites: items.forwardsWrites(),
       now,
       last,
       namespace,

@@ -79,7 +79,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       rules.clusterVersion = version;
       for (const store of stores.values()) store.applyRules();
     },
-    setLinkLagSource: (linkLagMs) => void Object.assign(rules, { linkLagMs }),
+    setLinkSources: (sources) => void Object.assign(rules, sources),
     listen: (listener) => void Object.assign(rules, { listener }),
     get needsEviction() {
       return memory.budgets.overBudget.size > 0;

@@ -10,6 +10,7 @@ export type CacheRules = {
   clusterVersion: ClusterVersion;
   listener?: RemovalListener;
   linkLagMs?: LinkLag;
+  forwardsWrites?: (namespace: string) => boolean;
 };
 
 /** The limits of one shard's tables, equal on every node of a cluster. */

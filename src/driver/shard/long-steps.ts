@@ -372,6 +372,7 @@ function jobOf({ isRead }: StepRequest, payload: StepPayload, items: StepItems):
     key,
     isRead,
     hasWaited,
+    forwardsWrites: items.forwardsWrites(),
     now,
     last,
     namespace,

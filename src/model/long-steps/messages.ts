@@ -27,6 +27,7 @@ const job = struct({
   key: bytes,
   isRead: flag,
   hasWaited: flag,
+  forwardsWrites: flag,
   now: time,
   last: counter<Sequence>(),
   namespace: struct({ name: text(), config: namespaceConfig }),

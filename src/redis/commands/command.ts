@@ -132,7 +132,9 @@ export function removalCommand(run: ItemCommand["run"]): CommandSpec {
     run: (items, args) => {
       // ⚑ removal-awaits-replicas
       items.awaitReplicas();
-      return run(items, args);
+      const reply = run(items, args);
+      if (args[1] !== undefined) items.forwardRemoval(args[1]);
+      return reply;
     },
   };
 }

@@ -492,6 +492,14 @@ export class Items {
     return this.#items.delete(key);
   }
 
+  /**
+   * Call this after a removal of elements. A key that is absent here may exist in a linked region,
+   * so with `link=writes` it is deleted, which the link forwards.
+   */
+  forwardRemoval(key: Uint8Array): void {
+    if (this.#items.forwardsWrites() && this.item(key) === undefined) this.invalidate(key);
+  }
+
   /** Milliseconds until it expires; infinite means never, undefined means that there is no item. */
   ttlOf(key: Uint8Array): number | undefined {
     const item = this.#items.get(key);

@@ -190,6 +190,10 @@ export class BatchView implements StepItems, StepItem {
     return existed;
   }
 
+  forwardsWrites(): boolean {
+    return this.#route.record.config.link === "writes";
+  }
+
   awaitReplicas(): void {
     if (!this.shard.replica.acksAtOnce()) decline();
   }

@@ -116,6 +116,12 @@ const writes: Record<string, Action> = {
   MSET: ({ redis }) => redis.mset("k", "v", "other", "v"),
   INCR: ({ redis }) => redis.incr("k"),
   HSET: ({ redis }) => redis.hset("k", "field", "v"),
+  HDEL: ({ redis }) => redis.hdel("k", "field"),
+  SREM: ({ redis }) => redis.srem("k", "member"),
+  "ZREM in a pipeline": ({ redis }) => redis.pipeline().zrem("k", "member").zcard("k").exec(),
+  "LREM in a transaction": ({ redis }) => redis.multi().lrem("k", 0, "element").exec(),
+  "HDEL in a long script": ({ redis }) =>
+    redis.eval("for i = 1, 300000 do end return redis.call('hdel', KEYS[1], 'field')", 1, "k"),
   "SET in a transaction": ({ redis }) => redis.multi().set("k", "v").exec(),
   "SET in a script": ({ redis }) => redis.eval("return redis.call('set', KEYS[1], 1)", 1, "k"),
   "SET over HTTP": ({ name }) => http(name, "set/k/v"),
@@ -123,6 +129,7 @@ const writes: Record<string, Action> = {
 
 const local: Record<string, Action> = {
   getOrLoad: ({ items }) => items.getOrLoad("k", () => "v"),
+  "polling an empty list": ({ redis }) => redis.lpop("k"),
   "a rate limit": ({ items }) => items.limit("k", { max: 5, per: "1m" }),
   "a load and EXPIRE": ({ items, redis }) =>
     items.getOrLoad("k", () => "v").then(() => redis.expire("k", 100)),

@@ -128,6 +128,7 @@ class DetachedView implements StepItems {
   readonly hasLargeRecords = true;
   readonly mayDefer = false;
   readonly expect: (keys: readonly Uint8Array[]) => void;
+  readonly forwardsWrites: () => boolean;
   readonly #isRead: boolean;
   readonly #fetch: (request: Fetch) => FetchResult;
   readonly #entries = new Map<string, Entry>();
@@ -144,6 +145,7 @@ class DetachedView implements StepItems {
     this.now = job.now;
     this.last = job.last;
     this.hasWaited = job.hasWaited;
+    this.forwardsWrites = () => job.forwardsWrites;
     this.#isRead = job.isRead;
     this.#fetch = reads.fetch;
     this.expect = (keys) => reads.expect(keys.filter((key) => checkKey(key) === undefined));

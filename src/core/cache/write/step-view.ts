@@ -220,6 +220,10 @@ export class StepView implements StepItems {
     this.awaits = { ...wait, keys: wait.keys.map(aliasEmptyKey) };
   }
 
+  forwardsWrites(): boolean {
+    return this.#decision.state.rules.forwardsWrites?.(this.namespace.name) ?? false;
+  }
+
   awaitReplicas(): void {
     this.awaitsReplicas = true;
     this.#dependOn(this.last);
