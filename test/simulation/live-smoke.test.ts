@@ -1,4 +1,4 @@
-// A short run of the live fault suite: real processes are killed, paused and partitioned under load.
+// A short live fault suite run: real processes are killed, paused and partitioned under load.
 // It checks correctness, not speed.
 import { expect, it } from "vitest";
 import { runLive } from "../../jepsen-like/scenarios/live/run-live.js";
