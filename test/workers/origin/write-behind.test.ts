@@ -90,10 +90,10 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     expect(await count("b")).toBeUndefined();
   });
 
-  it("reports only the rows that the table stores with other values", async () => {
+  it("reports the rows that the table may have stored with other values", async () => {
     await postgres.sql(`CREATE DOMAIN public.amount AS numeric(6, 2);
       CREATE TABLE public.lines (id int PRIMARY KEY, price numeric(6, 2),
-      tax amount, weight real, day date, paid boolean,
+      tax amount, weight real, day date, paid boolean, taxes amount[], days date[], note text,
       naive timestamp, code uuid, span interval, prices numeric(30, 10)[],
       at timestamptz(1), doc jsonb, n bigint, next bigint GENERATED ALWAYS AS (n + 1) STORED)`);
     const pg = await loadPg();
@@ -101,28 +101,31 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     const mapped = { schema: "public", table: "lines", mappings: [] };
     const fence = new Fence(database, () => "first cache");
     const key = new Template("{id}");
-    const source = new TableSource({ database, fence, pg, mapped, key, value: undefined });
-    const rows = [
-      put("0", '{"id":0,"price":1.5,"doc":{"b":[1,2],"a":null},"n":1,"next":2}'),
-      put("1", '{"price":1.555}'),
-      put("2", '{"n":2,"next":2}'),
-      put("3", '{"n":9007199254740992,"next":9007199254740992}'),
-      put("4", undefined),
-      put("5", JSON.stringify({ at: new Date(100) })),
-      put("6", JSON.stringify({ at: new Date(123) })),
-      put("7", JSON.stringify({ naive: new Date(123), n: "9007199254740993", price: "100" })),
-      put("8", JSON.stringify({ code: "A".repeat(32), span: "1h", prices: [1234567.05, 10] })),
-      put("9", JSON.stringify({ doc: { b: 0.1 + 0.2, a: 1 } })),
-      put("10", JSON.stringify({ tax: "1.5", weight: 0.1, day: new Date(0), paid: 1 })),
-      put("11", '{"tax":1.239}'),
-      put("12", '{"weight":1.23456789012}'),
-      put("13", '{"naive":"2030-01-01T05:00:00+05:00"}'),
-      put("14", '{"naive":"now"}'),
-      put("15", '{"day":"2030-01-01T23:30:00Z"}'),
-      put("16", '{"paid":"no"}'),
+    const alteredOf = async (items: readonly string[], value?: string) => {
+      const source = new TableSource({ database, fence, pg, mapped, key, value });
+      const parts = [part(1, ...items.map((item, id) => put(`${id}`, item)))];
+      const { altered } = await source.flush(`l${value}`, parts, new AbortController().signal);
+      return items.filter((_item, at) => altered?.some(({ row }) => row === at));
+    };
+    const equal = [
+      '{"id":0,"price":1.5,"doc":{"b":[1,2],"a":null},"n":1,"next":2}',
+      JSON.stringify({ at: new Date(100), naive: new Date(123), day: new Date(0) }),
+      '{"at":"2030-01-01T05:30:00+05:30","n":"9007199254740993","price":"100"}',
+      '{"tax":"1.5","weight":0.1,"paid":true,"prices":[1234567.05, 10, 0]}',
+      JSON.stringify({ doc: { b: 0.1 + 0.2, a: [1e-7, 1e21, '"1.0\\'] } }),
     ];
-    const { altered } = await source.flush("l", [part(1, ...rows)], new AbortController().signal);
-    expect(altered).toEqual([1, 2, 3, 6, 11, 12, 13, 14, 15, 16].map((row) => ({ part: 0, row })));
+    const others = [
+      ...['{"price":1.555}', '{"tax":1.239}', '{"weight":1.23456789012}', '{"taxes":[1.239]}'],
+      ...['{"n":2,"next":2}', '{"n":9007199254740992,"next":9007199254740992}', '{"id":777}'],
+      ...['{"at":"2030-01-01T00:00:00.1001Z"}', '{"naive":"2030-01-01T05:00:00+05:00"}'],
+      ...['{"naive":"now"}', '{"day":"2030-01-01T23:30:00Z"}', '{"days":["today"]}'],
+      ...['{"paid":"no"}', '{"note":{"a":1}}', '{"note":1}', '{"prices":"{1}"}', '{"span":"1h"}'],
+      JSON.stringify({ code: "A".repeat(32) }),
+    ];
+    expect(await alteredOf([...equal, ...others])).toEqual(others);
+    expect(await alteredOf(["5", "-1.5", "1.239"], "price")).toEqual(["1.239"]);
+    expect(await alteredOf(['{"b":1,"a":2}'], "doc")).toEqual([]);
+    expect(await alteredOf([new Date(100).toISOString(), "now"], "at")).toEqual(["now"]);
   });
 });
 

@@ -32,6 +32,8 @@ type PendingRow = {
   readonly key: string;
   readonly values: readonly string[];
   readonly fields: RowFields | undefined;
+  /** The cached value that the fields came from. */
+  readonly cached: Uint8Array | undefined;
 };
 
 /** A row that the table has rejected so far. */
@@ -110,7 +112,7 @@ export class RowBatch {
       const fields = value && (await this.#rows.fieldsOf(value, values, carried));
       const columns = JSON.stringify(fields && [...fields.keys()].sort());
       const group = this.#groups.get(columns) ?? [];
-      group.push({ ...item, key: text, values, fields });
+      group.push({ ...item, key: text, values, fields, cached: value });
       this.#groups.set(columns, group);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
@@ -190,7 +192,7 @@ export class RowBatch {
       const areCanonical = results.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
       if (areCanonical && (results.length === pending.length || pending[0]?.fields === undefined)) {
         await client.query("RELEASE SAVEPOINT piece");
-        await this.#noteAltered(client, pending, results);
+        this.#noteAltered(pending, results);
         return;
       }
       if (results.length === 0) failure = new Error(skippedRowMessage);
@@ -211,20 +213,10 @@ export class RowBatch {
     } else if (first !== undefined) await this.#reject(client, first, failure);
   }
 
-  /** Finds the rows that were stored with other values, rather than just another spelling. */
-  async #noteAltered(
-    client: PoolClient,
-    pending: readonly PendingRow[],
-    results: readonly LoadedRow[],
-  ): Promise<void> {
+  #noteAltered(pending: readonly PendingRow[], results: readonly LoadedRow[]): void {
     const stored = new Map(results.map((row) => [this.#rows.keyOf(row), row]));
-    const differing = pending.flatMap(({ key, fields, part, row }) =>
-      fields && this.#rows.isAltered(fields, stored.get(key)) ? { key, fields, part, row } : [],
-    );
-    if (differing.length === 0) return;
-    const normalized = await this.#rows.normalize(client, differing);
-    for (const [at, { key, fields, part, row }] of differing.entries()) {
-      if (this.#rows.isAltered(fields, stored.get(key), normalized[at]))
+    for (const { key, cached, part, row } of pending) {
+      if (cached && this.#rows.isAltered(cached, stored.get(key)))
         this.#altered.push({ part, row });
     }
   }

@@ -1,29 +1,45 @@
-// Tells whether PostgreSQL has stored the value that it was given. All values are JSON text.
+// Decides whether a flushed value may stay cached: only if it provably equals the stored one.
+// Nothing here rounds or predicts PostgreSQL's parsing, so an unknown spelling costs a cache miss.
 
-/** @param parsed the given value as its column's type spells it */
-export function isStoredAsGiven(given: string, parsed = given, stored = ""): boolean {
-  return isSameJson(given, stored) || (isSameJson(parsed, stored) && !isLossy(given, stored));
+import { isDeepStrictEqual } from "node:util";
+import type { Column } from "./table-columns.js";
+
+const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const decimal = /^"?(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,9}))?"?$/;
+const isoTime = /^"(\d{4}-\d\d-\d\d)(?:[T ]([\d:]{8})(?:\.(\d+))?(?:Z|([+-]\d\d)(:\d\d)?)?)?"$/;
+
+/** Both values are JSON text. */
+export function isStoredAsGiven(given: string, stored: string, kind: Column["kind"]): boolean {
+  if (given === stored) return true;
+  const exact = kind === "number" ? exactNumber : kind === "time" ? exactTime : exactJson;
+  try {
+    return isDeepStrictEqual(exact(given), exact(stored));
+  } catch {
+    // Very deep nesting overflows the stack.
+    return false;
+  }
 }
 
-/** Parsing alone can round a number, drop a time of day or a zone, or evaluate "now". */
-function isLossy(givenJson: string, storedJson: string): boolean {
-  const [given, stored]: unknown[] = [JSON.parse(givenJson), JSON.parse(storedJson)];
-  if (typeof stored === "number") return Number(given) !== stored;
-  if (typeof stored === "boolean") return Boolean(given) !== stored;
-  if (typeof stored !== "string" || !/^\d{4}-\d\d-\d\d/.test(stored)) return false;
-  return instantOf(String(given)) !== instantOf(stored);
+/** Significant digits and exponent. Drivers put `bigint` and `numeric` values in strings. */
+function exactNumber(json: string): string {
+  const [, sign, whole, fraction = "", exponent = "0"] = decimal.exec(json) ?? [];
+  if (whole === undefined) return json;
+  const digits = `${whole}${fraction}`.replace(/(?<!0)0+$/, "");
+  const scale = Number(exponent) + whole.length - digits.length;
+  return digits === "" ? "0" : `${sign}${digits.replace(/^0+/, "")}e${scale}`;
 }
 
-/** A time without a zone is in UTC, as in the worker's sessions. */
-function instantOf(text: string): number {
-  return Date.parse(/[T ][\d:.]+$/.test(text) ? `${text}Z` : text);
+/** An instant with all its digits. Without a zone it is in UTC, as in the worker's sessions. */
+function exactTime(json: string): unknown {
+  const [, day, time = "00:00:00", fraction = "0", hours = "+00", minutes = ":00"] =
+    isoTime.exec(json) ?? [];
+  const ms = day === undefined ? Number.NaN : Date.parse(`${day}T${time}${hours}${minutes}`);
+  return Number.isNaN(ms) ? json : [ms, exactNumber(`0.${fraction}`)];
 }
 
-/** Ignores the zeros that the scale of a `numeric` column adds. */
-function isSameJson(one: string, other: string): boolean {
-  return one === other || withoutTrailingZeros(one) === withoutTrailingZeros(other);
-}
-
-function withoutTrailingZeros(json: string): string {
-  return json.includes('"') ? json : json.replace(/(?:\.|(\.\d*[1-9]))0+\b/g, "$1");
+/** Parses numbers into strings to keep their precision. A prefix tells them from real strings. */
+function exactJson(json: string): unknown {
+  const prefixed = (token: string) =>
+    token.startsWith('"') ? `"s${token.slice(1)}` : `"n${exactNumber(token)}"`;
+  return JSON.parse(json.replace(jsonToken, prefixed));
 }

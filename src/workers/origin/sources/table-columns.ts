@@ -11,6 +11,8 @@ export type Column = {
   readonly isNumbered: boolean;
   /** Its type in SQL, without a length or scale. */
   readonly type: string;
+  /** The category of its type, or of a domain's base type. */
+  readonly kind: "number" | "time" | "text" | "other";
   /** Whether the type is a domain, which may have its own constraints. */
   readonly isDomain: boolean;
   /** Whether rows record the transaction that wrote them. False for views. */
@@ -26,6 +28,8 @@ export async function columnsOf(
        COALESCE(NULLIF(t.typbasetype, 0), t.oid) IN ('json'::regtype, 'jsonb'::regtype) AS "isJson",
        attgenerated <> '' OR attidentity = 'a' AS "isComputed", attidentity = 'a' AS "isNumbered",
        format_type(atttypid, -1) AS type, t.typtype = 'd' AS "isDomain",
+       CASE t.typcategory WHEN 'N' THEN 'number' WHEN 'D' THEN 'time' WHEN 'S' THEN 'text'
+         ELSE 'other' END AS kind,
        c.relkind IN ('r', 'p') AS "isStored"
      FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid
        JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_type t ON t.oid = atttypid

@@ -283,35 +283,24 @@ export class TableRows {
     await client.query(text, [jsonOf([row])]);
   }
 
-  /** Whether the table stored other values than these. Always false for a `value` mapping. */
-  isAltered(fields: RowFields, stored: LoadedRow | undefined, normalized?: RowFields): boolean {
-    const { key, value } = this.#options;
-    if (value !== undefined) return false;
-    const columns = jsonParts(stored?.value ?? "{}");
-    return [...fields].some(
-      ([name, given]) =>
-        !key.columns.includes(name) &&
-        !isStoredAsGiven(given, normalized?.get(name), columns?.get(name)),
-    );
-  }
-
-  /**
-   * Returns rows that share a column list as PostgreSQL spells their values, such as 5 for "5" in
-   * an integer column. A failure returns none, and leaves the transaction intact.
-   */
-  async normalize(client: PoolClient, rows: readonly NewRow[]): Promise<(RowFields | undefined)[]> {
-    const given = this.#typedRowsSql([...(rows[0]?.fields.keys() ?? [])]);
-    const text = `SELECT row_to_json(given.*)::text AS value FROM ${given}`;
-    await client.query("SAVEPOINT normalize_rows");
-    try {
-      const result = await client.query<{ value: string }>(text, [jsonOf(rows)]);
-      await client.query("RELEASE SAVEPOINT normalize_rows");
-      return result.rows.map(({ value }) => jsonParts(value));
-    } catch {
-      // A column's type may have changed since it was read.
-      await client.query("ROLLBACK TO SAVEPOINT normalize_rows");
-      return [];
+  /** Whether the table may have stored something other than this value of an item. */
+  isAltered(item: Uint8Array, row: LoadedRow | undefined): boolean {
+    if (row?.value == null) return true;
+    const given = fromUtf8(item);
+    const { value } = this.#options;
+    if (value === undefined) {
+      const stored = jsonParts(row.value);
+      return [...(jsonParts(given) ?? [])].some(([name, json]) => {
+        const other = stored?.get(name);
+        const kind = this.#columns.get(name)?.kind ?? "other";
+        return other === undefined || !isStoredAsGiven(json, other, kind);
+      });
     }
+    const { kind = "text", isJson = false } = this.#columns.get(value) ?? {};
+    if (isJson) return !isStoredAsGiven(given, row.value, kind);
+    // These load in a form that the writer's codec may not read, such as t for true.
+    if (kind === "other") return false;
+    return !isStoredAsGiven(JSON.stringify(given), JSON.stringify(row.value), kind);
   }
 
   /** The cache key that a row maps to. */
@@ -348,11 +337,6 @@ export class TableRows {
       return `json_populate_recordset(NULL::${this.#table}, $1::json) AS given`;
     }
     // A domain type may reject the NULL used for an omitted column.
-    return this.#typedRowsSql(names);
-  }
-
-  /** The types have no length or scale, except within a domain. */
-  #typedRowsSql(names: readonly string[]): string {
     const typed = names.map((name) => `${this.#quote(name)} ${this.#columns.get(name)?.type}`);
     return `json_to_recordset($1::json) AS given (${typed.join(", ")})`;
   }
