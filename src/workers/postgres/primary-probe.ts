@@ -16,7 +16,7 @@ export async function probePrimary(url: string, role: ServerRole): Promise<void>
   try {
     await client.connect();
     const reached = await inspectSession(client);
-    if (!reached.isStandby) role.admit(reached);
+    if (!reached.isStandby && !role.isDemoted(reached)) role.admit(reached);
   } finally {
     await client.end();
   }

@@ -3,9 +3,9 @@
 
 import type { SessionFacts } from "./session-settings.js";
 
-type Reached = Pick<SessionFacts, "isStandby" | "server" | "time">;
+type Reached = Pick<SessionFacts, "isStandby" | "isReadOnly" | "server" | "time">;
 
-/** How long a standby is refused where a primary was. Afterwards, the change counts as intended. */
+/** How long a demoted server is refused. Afterwards, the change counts as intended. */
 const refusalMs = 30_000;
 
 /** Shared by all connections to one URL, so that loads and the WAL stream use the same server. */
@@ -24,14 +24,28 @@ export class ServerRole {
     return this.#role === "primary";
   }
 
+  /** Whether this is a standby in place of a primary, or read-only beside a writable one. */
+  isDemoted(reached: Reached): boolean {
+    if (!this.isPrimary) return false;
+    if (reached.isStandby) return true;
+    return reached.isReadOnly && this.#primary?.isReadOnly === false && this.#isOther(reached);
+  }
+
+  /** After a mere restart of the primary, its start time is later than every earlier contact. */
+  #isOther({ server }: Reached): boolean {
+    const known = this.#primary;
+    return known !== undefined && server !== known.server && Number(server) < known.time;
+  }
+
   /** Records what a new connection has reached. @throws {Error} if it must not be used */
   admit(reached: Reached, now = performance.now()): void {
     const { isStandby, server } = reached;
-    if (isStandby && this.isPrimary) {
+    if (this.isDemoted(reached)) {
       this.#refusedSince ??= now;
       if (now - this.#refusedSince < refusalMs) {
+        const state = isStandby ? "a standby" : "read-only";
         throw new Error(
-          "the database is now a standby; waiting for its address to lead to the new primary",
+          `the database is now ${state}; waiting for its address to lead to the new primary`,
         );
       }
     }
@@ -40,9 +54,7 @@ export class ServerRole {
     this.#refusedSince = undefined;
     if (hasLeftStandby) this.#events.dispatchEvent(new Event("primary"));
     if (isStandby) return;
-    const former = this.#primary ?? reached;
-    // After a mere restart, the start time is later than every earlier contact.
-    this.#hasSwitched ||= server !== former.server && Number(server) < former.time;
+    this.#hasSwitched ||= this.#isOther(reached);
     this.#primary = reached;
     const isStreamed = this.#stream?.server === server && !this.#stream.isStandby;
     if (!isStreamed) this.#events.dispatchEvent(new Event("moved"));

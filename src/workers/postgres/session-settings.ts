@@ -36,6 +36,7 @@ export const trackedSettingsSql = tracked.map((setting) => `SET ${setting}`).joi
 export type SessionFacts = {
   readonly isPooled: boolean;
   readonly isStandby: boolean;
+  readonly isReadOnly: boolean;
   /** The server's start time. Its address and system identifier may be those of another server. */
   readonly server: string;
   /** The server's current time. Both times are in seconds since 1970. */
@@ -44,13 +45,20 @@ export type SessionFacts = {
 
 /** Changes nothing. A pooler is detected because it reports other process ids than the server. */
 export async function inspectSession(client: ClientBase): Promise<SessionFacts> {
-  type Row = { pid: number; standby: boolean; server: string; time: string };
+  type Row = { pid: number; standby: boolean; readOnly: boolean; server: string; time: string };
   const { rows } = await client.query<Row>(
     `SELECT pg_backend_pid() AS pid, pg_is_in_recovery() AS standby,
+       current_setting('transaction_read_only')::boolean AS "readOnly",
        extract(epoch FROM pg_postmaster_start_time())::text AS server,
        extract(epoch FROM now())::text AS time`,
   );
   const { processID } = client as { readonly processID?: number | null };
-  const { pid, standby = false, server = "", time } = rows[0] ?? {};
-  return { isPooled: pid !== processID, isStandby: standby, server, time: Number(time) };
+  const { pid, standby: isStandby = false, readOnly = false, server = "", time } = rows[0] ?? {};
+  return {
+    isPooled: pid !== processID,
+    isStandby,
+    isReadOnly: readOnly,
+    server,
+    time: Number(time),
+  };
 }

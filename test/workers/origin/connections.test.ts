@@ -16,10 +16,21 @@ const isPostgresMissing = postgresBinDir() === undefined;
 if (isPostgresMissing)
   process.stderr.write(`skipped: database connections; ${noPostgresMessage}\n`);
 
+const writable = { isStandby: false, isReadOnly: false };
+
+it("refuses a former primary that is read-only, unless the current one is too", () => {
+  const role = new ServerRole();
+  const former = { isStandby: false, isReadOnly: true, server: "1", time: 4 };
+  role.admit({ ...writable, server: "2", time: 3 });
+  expect(() => role.admit(former)).toThrow("now read-only");
+  role.admit({ ...former, server: "2" });
+  expect(role.isDemoted(former)).toBe(false);
+});
+
 it("accepts a standby in place of the primary once the change has lasted", () => {
   const role = new ServerRole();
-  const standby = { isStandby: true, server: "2", time: 3 };
-  role.admit({ isStandby: false, server: "1", time: 3 }, 0);
+  const standby = { isStandby: true, isReadOnly: true, server: "2", time: 3 };
+  role.admit({ ...writable, server: "1", time: 3 }, 0);
   for (const now of [100_000, 129_000]) expect(() => role.admit(standby, now)).toThrow("standby");
   role.admit(standby, 130_000);
   expect(role.isPrimary).toBe(false);
@@ -33,11 +44,11 @@ it.each([
   const { signal } = new AbortController();
   const listener = vi.fn();
   role.onPrimary(listener, signal);
-  role.admitStream({ isStandby: false, server: "10", time: 20 }, () => undefined, signal);
-  role.admit({ isStandby: false, server, time: 30 });
+  role.admitStream({ ...writable, server: "10", time: 20 }, () => undefined, signal);
+  role.admit({ ...writable, server, time: 30 });
   expect(listener).not.toHaveBeenCalled();
   for (const time of [31, 32])
-    role.admitStream({ isStandby: false, server, time }, () => undefined, signal);
+    role.admitStream({ ...writable, server, time }, () => undefined, signal);
   expect(listener).toHaveBeenCalledTimes(calls);
 });
 
