@@ -65,7 +65,7 @@ it("has types for compilers that do not support package exports", () => {
 
 it("has a small, dependency-free client for edge functions", () => {
   const code = readFileSync(join(installed, "fetch.js"), "utf8");
-  expect(code.length).toBeLessThan(24_000);
+  expect(code.length).toBeLessThan(25_000);
   expect(code).not.toMatch(/\bimport\b|\brequire\(|\bprocess\.|\bBuffer\b/);
   const program = `
     import { CacheError, connect } from "holdfast-client/fetch";

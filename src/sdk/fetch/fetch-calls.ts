@@ -43,6 +43,8 @@ const avoidMs = 30_000;
  * Keyed by URL. The map outlives clients, because edge functions often create one for each request.
  */
 const avoidedUntil = new Map<string, number>();
+/** Shared by the same clients as an outage, so that a request sees the writes of earlier ones. */
+const writesByCluster = new WeakMap<FetchOutage, OwnWrites>();
 
 type RequestOptions = CallOptions & {
   /** How long the node may hold the request before it responds. */
@@ -82,7 +84,7 @@ type Hints = Pick<NonNullable<ErrorBody["error"]>, "retryAfterMs" | "unavailable
 export class FetchCalls {
   readonly outage: FetchOutage;
   readonly options: FetchOptions;
-  readonly writes = new OwnWrites();
+  readonly writes: OwnWrites;
   /** The running loaders of this client. */
   readonly loads = new Set<{ readonly until: number }>();
   readonly #targets: readonly HttpTarget[];
@@ -102,6 +104,8 @@ export class FetchCalls {
       throw invalid("set either token or a password in the endpoint URLs, not both");
     }
     this.outage = outageOf(options.fetch ?? fetch, given);
+    this.writes = writesByCluster.get(this.outage) ?? new OwnWrites();
+    writesByCluster.set(this.outage, this.writes);
     const isUsable = ({ url }: HttpTarget) => (avoidedUntil.get(url) ?? 0) <= Date.now();
     this.#preferred = Math.max(0, this.#targets.findIndex(isUsable));
   }

@@ -16,6 +16,7 @@ import {
   parseMs,
   ttlFields,
 } from "./fetch-fields.js";
+import { warnNotStored } from "./fetch-warning.js";
 import {
   inLoadGroup,
   isRunning,
@@ -50,6 +51,8 @@ const pollMs = 10;
 /** Errors in the caller's arguments or credentials. Falling back to the origin would hide them. */
 const callerErrors =
   /^(?:INVALID_ARGUMENT|KEY_TOO_LARGE|UNKNOWN_NAMESPACE|UNAUTHENTICATED|PERMISSION_DENIED)$/;
+/** Errors that recur on every attempt to store the same value. */
+const valueErrors = /^(?:INVALID_ARGUMENT|ITEM_TOO_LARGE)$/;
 
 type Namespace<Value> = {
   readonly name: string;
@@ -107,7 +110,7 @@ export class FetchLoad<Value> {
     this.#cacheMs =
       cacheTimeout === undefined
         ? undefined
-        : Math.min(hardMsMax, parseMs("cacheTimeout", cacheTimeout));
+        : Math.min(hardMsMax, parseMs("cacheTimeout", cacheTimeout, 1));
     this.#outageMs = parseMs("outageTtl", outageTtl);
     this.#fillFields = [
       [9, checkInteger("ttlJitterPct", options.ttlJitterPct, 100)],
@@ -301,15 +304,7 @@ export class FetchLoad<Value> {
     else load.outcome = { bytes };
     const ttlMs = fields.find(([number]) => number === 7)?.[1];
     if (load.outcome) keep?.(bytes, typeof ttlMs === "number" ? ttlMs : this.#outageMs);
-    // What may be outdated must stay out of other caches too.
-    const onError = ({ retryable }: CacheError): void => {
-      if (retryable) load.status = "STALE";
-    };
-    const filled = this.#fill(lease, fields, onError).then((response) => {
-      load.status ??= response?.number(1) === superseded ? "STALE" : "LOADED";
-      // Other callers would wait for the lease of a rejected value until it expires.
-      return response ?? this.#fill(lease, releaseFields);
-    });
+    const filled = this.#store(load, reply, fields);
     const { waitUntil } = this.#calls.options;
     waitUntil?.(filled);
     if (waitUntil === undefined || this.#options.onStatus) {
@@ -319,6 +314,28 @@ export class FetchLoad<Value> {
     // A miss must return the same types as a hit.
     const decoded = this.#decode(bytes);
     return { value: decoded === undefined ? value : decoded, status: load.status ?? "LOADED" };
+  }
+
+  /** Sends the result of a load to the cache, and sets its status. Never rejects. */
+  async #store(
+    load: SharedLoad,
+    reply: ProtoMessage | undefined,
+    fields: readonly ProtoField[],
+  ): Promise<void> {
+    const lease = leaseOf(reply);
+    let isUnstorable = false;
+    const response = await this.#fill(lease, fields, (error) => {
+      // What may be outdated must stay out of other caches too.
+      if (error.retryable) load.status = "STALE";
+      else if (error.outcome === "refused") warnNotStored(this.#item[0], error);
+      isUnstorable = valueErrors.test(error.code);
+    });
+    load.status ??= response?.number(1) === superseded ? "STALE" : "LOADED";
+    if (response !== undefined) return;
+    // No refresh can replace the old value, so it would be served for its whole grace period.
+    if (isUnstorable && reply?.number(1) === stale) await this.#dropCopy();
+    // Other callers would wait for the lease of a rejected value until it expires.
+    await this.#fill(lease, releaseFields);
   }
 
   async #runLoader(lease: Lease, cached: Value | undefined): Promise<Loaded<Value>> {

@@ -1,5 +1,5 @@
 // Read-your-writes for `holdfast/fetch`. Its requests may use any connection or node, so each read
-// tells the replica which of the client's writes it must have.
+// tells the replica which of this process's writes it must have.
 
 import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";

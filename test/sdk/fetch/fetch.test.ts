@@ -252,3 +252,38 @@ it("takes no stale value from a partitioned replica that lacks its write", async
   await items.set("cut off", "new");
   await expect(items.get("cut off")).rejects.toMatchObject({ code: "NO_PRIMARY" });
 });
+
+it("requires replicas to have the writes of an earlier request's client", async () => {
+  const send = vi.fn(fetch);
+  const items = () => localClient({ fetch: send }).namespace("default", { codec: text });
+  const { version } = await items().set("per request", "v");
+  await items().getOrLoad("per request", () => "loaded");
+  const read = cache.v1.GetRequest.decode(send.mock.lastCall?.[1]?.body as Uint8Array);
+  expect(read.atLeast).toBe(version);
+});
+
+it("warns once of a loaded value that is too large, and stops serving the old one", async () => {
+  using warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
+  await using full = await connectFully({ endpoints: [node.endpoint], shared: false });
+  const settings = { max_bytes: "4mb", max_item_bytes: "1kb" };
+  const { index } = await full.admin.createNamespace("small", settings);
+  await full.admin.waitEffective("small", index, { timeoutMs: 60_000 });
+  const work: Promise<unknown>[] = [];
+  const items = () =>
+    localClient({ waitUntil: (one) => work.push(one) }).namespace("small", { codec: text });
+  await items().set("grown", "old", { ttl: "1h", grace: "1h", tags: ["grown"] });
+  await items().invalidateTags(["grown"], { soft: true });
+  const large = "v".repeat(2000);
+  for (const expected of ["old", large]) {
+    expect(await items().getOrLoad("grown", () => large)).toBe(expected);
+    while (work.length > 0) await work.pop();
+  }
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/namespace small.*max_item_bytes/)]]);
+});
+
+it("rejects a cacheTimeout of 0, which would bypass the cache", async () => {
+  const items = localClient().namespace("default", { codec: text });
+  await expect(items.getOrLoad("a", () => "v", { cacheTimeout: 0 })).rejects.toMatchObject({
+    code: "INVALID_ARGUMENT",
+  });
+});
