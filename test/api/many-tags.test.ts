@@ -42,9 +42,14 @@ const writes = Object.entries<(key: string, tags: string[]) => Promise<unknown>>
 
 it.each(writes)("limits the tags of %s by the cluster version", async (key, write) => {
   const { engine } = node.running.node.options;
-  const upgrade = (): void => engine.setClusterVersion(supportedVersions.newest);
-  onTestFinished(upgrade);
   engine.setClusterVersion(introducedIn.manyTags - 1);
+  // Any change of the control state would set the version again.
+  const pinned = vi.spyOn(engine, "setClusterVersion").mockImplementation(() => undefined);
+  const upgrade = (): void => {
+    pinned.mockRestore();
+    engine.setClusterVersion(supportedVersions.newest);
+  };
+  onTestFinished(upgrade);
   await expect(write(key, numbered(17))).rejects.toThrow("16 tags needs cluster version 7");
   await write(`${key}, few`, numbered(16));
   expect(await items().getMany([key, `${key}, few`])).toEqual([undefined, "v"]);
