@@ -11,7 +11,13 @@ const seed = 3;
 it("survives a kill, a pause and a partition of real processes", async () => {
   const lines: string[] = [];
   const receive = (line: string): number => lines.push(line);
-  const report = await runLive({ scenario: "smoke", seconds, seed, log: receive });
+  const report = await runLive({
+    scenario: "smoke",
+    seconds,
+    completesRound: true,
+    seed,
+    log: receive,
+  });
   const { failures, faults, operations, availability, coverage } = report;
   console.info(
     `seed ${seed}\n${lines.join("\n")}\n${JSON.stringify({ operations, availability })}`,

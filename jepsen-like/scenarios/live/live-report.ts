@@ -33,6 +33,8 @@ export type LiveReport = {
 };
 
 export type LiveOptions = {
+  /** Whether the run continues past its duration until each nemesis has had its turn. */
+  readonly completesRound?: boolean;
   readonly scenario: string;
   /** How long nemeses run; boot, final reads and checking take extra time. */
   readonly seconds: number;

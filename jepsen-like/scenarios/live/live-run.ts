@@ -220,7 +220,8 @@ export class LiveRun {
     const endsAt = this.now() + this.#options.seconds * 1000;
     let left: NemesisName[] = [];
     await delay(warmUpMs);
-    while (this.now() < endsAt && !this.#aborted) {
+    const turnsMin = this.#options.completesRound ? this.#scenario.nemeses.length : 0;
+    for (let turn = 0; (this.now() < endsAt || turn < turnsMin) && !this.#aborted; turn++) {
       if (left.length === 0) left = shuffled(this.#random, this.#scenario.nemeses);
       const name = left.pop();
       if (name !== undefined) await this.#nemesis(name);
