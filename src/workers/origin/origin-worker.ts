@@ -7,6 +7,7 @@ import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../../core/changes/change-feed.js";
 import { Targets } from "../../core/changes/targets.js";
+import { isUnevictable } from "../../model/namespace-config.js";
 import type { Logger } from "../../ports/logger.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../../sdk/node-links.js";
@@ -385,10 +386,32 @@ export class OriginWorker implements AsyncDisposable {
   /** The server that this worker has left may have returned old rows. */
   async #invalidateLoaded(): Promise<void> {
     if (this.#tasks.counts.loads === 0) return;
-    const loaded = new Targets();
-    for (const namespace of this.#tasks.writesFor) loaded.addNamespace(namespace);
-    // The invalidation is retried until the worker closes.
-    await this.#invalidateMissed(loaded, this.#abort.signal).catch(() => undefined);
+    const followed = followedTables(this.#settings).flatMap(({ mappings }) => mappings);
+    const invalidate = async (name: string): Promise<void> => {
+      const isFollowed = followed.some(({ namespace }) => namespace === name);
+      if (!isFollowed && (await this.#mayHaveOnlyCopies(name))) return;
+      const loaded = new Targets();
+      loaded.addNamespace(name);
+      await this.#invalidateMissed(loaded, this.#abort.signal);
+    };
+    // Each step is retried until the worker closes.
+    await Promise.allSettled(this.#tasks.writesFor.map(invalidate));
+  }
+
+  /** Whether a namespace keeps unevictable items that are never written to the database. */
+  async #mayHaveOnlyCopies(namespace: string): Promise<boolean> {
+    const { signal } = this.#abort;
+    for (;;) {
+      try {
+        const all = await this.#cache.admin.namespaces({ signal });
+        const config = all.find(({ name }) => name === namespace)?.config;
+        return config?.writePolicy === "cache" && isUnevictable(config);
+      } catch (error) {
+        signal.throwIfAborted();
+        this.#recordError(error);
+        await delay(retryMsMax, undefined, { signal });
+      }
+    }
   }
 
   /** The worker that follows the WAL also checks for stale items. */

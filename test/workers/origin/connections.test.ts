@@ -176,11 +176,19 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
   it("take the WAL stream along when the former primary keeps running", async () => {
     using address = await Forwarder.start(`127.0.0.1:${postgres.port}`);
     const table = await createTable("fenced", `postgres://holdfast@${address.address}/postgres`);
+    const [pinned, copied] = [await createTable("pinned", ""), await createTable("copied", "")];
+    await cache.admin.setNamespace("pinned", { eviction: "none", write_policy: "cache" });
+    for (const { name } of [pinned, copied]) {
+      const mapping = { namespace: name, key: "{id}", follow: false };
+      table.options.tables[name] = mapping;
+    }
     await using next = await postgres.standby();
     await using worker = await OriginWorker.start(table.options);
     await untilFollowing(worker);
     await next.sql("SELECT pg_promote()");
-    await next.sql("UPDATE fenced SET n = 1");
+    await next.sql("UPDATE fenced SET n = 1; UPDATE copied SET n = 1");
+    await pinned.rows.set("9", { n: 9 });
+    expect(await copied.rows.get("1")).toMatchObject({ n: 0 });
     // Another worker takes the new slot, and so clears the namespace before the old row is loaded.
     const tables = table.options.tables;
     await using other = await OriginWorker.start({
@@ -196,6 +204,8 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     address.repoint(`127.0.0.1:${next.port}`);
     await eventually(async () => expect(await table.rows.get("1")).toMatchObject({ n: 1 }));
     await expectToUse(next, table);
+    await eventually(async () => expect(await copied.rows.get("1")).toMatchObject({ n: 1 }));
+    expect(await pinned.rows.get("9")).toEqual({ n: 9 });
   });
 
   it("find the new primary although the address first leads to the demoted one", async () => {
