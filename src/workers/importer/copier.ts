@@ -263,6 +263,7 @@ export class Copier {
         await work();
         await delay(pauseMs, undefined, { signal });
       } catch (error) {
+        if (signal.aborted) return;
         this.#recordFailure(messageOf(error));
         await delay(checkMs, undefined, { signal }).catch(() => undefined);
       }

@@ -9,6 +9,7 @@ import { ServerError } from "../../protocol/resp/reply-parser.js";
 import { type Command, type Connection, messageOf, textOf, Unreachable } from "./connection.js";
 import { type ProtocolVersion, type RedisServer, sendAll } from "./redis-server.js";
 import { RelayedItems } from "./relayed-items.js";
+import { StallWatch } from "./stall-watch.js";
 
 export type RelayDeps = {
   readonly sourceServer: RedisServer;
@@ -48,6 +49,7 @@ export class Relay {
   readonly #running = new Set<Promise<unknown>>();
   readonly #idleConnections: { readonly name: string; readonly connection: Connection }[] = [];
   readonly #cursors = new LRUCache<number, bigint>({ max: 10_000 });
+  readonly #stalls = new StallWatch();
   /** Undefined means requests are held. */
   #route: Route | undefined;
   #held: (() => void)[] = [];
@@ -72,11 +74,15 @@ export class Relay {
 
   close(reason: string): void {
     this.open({ kind: "again", reason });
+    this.#stalls.close();
     for (const { connection } of this.#idleConnections.splice(0)) connection.close();
   }
 
   /** Never rejects. @param waitMs the node's timeout */
   async execute(request: RelayRequest, waitMs: number): Promise<RelayResponse> {
+    // A request that has timed out would overwrite a newer value, or pop a job for nobody. The node
+    // resends those that it still waits for.
+    if (this.#stalls.hasBacklog()) return { kind: "again", reason: "the importer has stalled" };
     const deadline = performance.now() + waitMs - deadlineMarginMs;
     while (this.#route === undefined && performance.now() < deadline) {
       await new Promise<void>((release) => {
@@ -89,6 +95,8 @@ export class Relay {
     }
     if (this.#route === undefined) return { kind: "again", reason: "the importer is not ready" };
     if (this.#route !== "old") return this.#route;
+    if (performance.now() >= deadline + deadlineMarginMs)
+      return { kind: "again", reason: "the importer held the request for too long" };
     const running = this.#perform(request).catch((error: unknown) => errorResponse(error, request));
     this.#running.add(running);
     this.relayed++;
