@@ -6,8 +6,9 @@ import { CacheError } from "../../model/cache-error.js";
 import { type Operation, writeGenerated } from "../call/operation.js";
 import { OperationRun } from "../call/operation-run.js";
 import { backoffDelay, slowBackoff } from "../call/retry-policy.js";
-import { isProbe } from "../call-options.js";
+import { isProbe, neverReplayed } from "../call-options.js";
 import { bytes } from "../codec.js";
+import { unconditionalStamp } from "../failover/cluster-marks.js";
 import { keyBytes } from "../item-fields.js";
 import { NamespaceClient } from "../namespace-client.js";
 import type { NamespaceDeps } from "../namespace-deps.js";
@@ -15,11 +16,18 @@ import type { Outages, OutagesDeps } from "./outages.js";
 import { everyNamespace } from "./replayer.js";
 
 const probeOptions = { timeoutMs: 2000, [isProbe]: true };
+/** No item has this version, and a stamped set reaches neither an origin nor a linked cluster. */
+const fenceOptions = {
+  ifVersion: Number.MAX_SAFE_INTEGER,
+  loadStamp: unconditionalStamp,
+  timeoutMs: 2000,
+  [neverReplayed]: true,
+};
 const warningsMax = 5;
 
 export function backgroundRequests(
   deps: () => NamespaceDeps,
-): Pick<OutagesDeps, "probe" | "send" | "dropLocal"> {
+): Pick<OutagesDeps, "probe" | "send" | "fence" | "dropLocal"> {
   return {
     dropLocal(target, tags, confirmed) {
       const { router, near, hot, fallback, own } = deps();
@@ -44,6 +52,17 @@ export function backgroundRequests(
       return new Promise((resolve, reject) => {
         new OperationRun(deps(), operation, probeOptions, resolve, reject).begin();
       });
+    },
+    async fence(namespace, key, requestSeq) {
+      // An earlier write that is still running holds the acknowledgement back.
+      if (deps().identities.ackedUpTo < requestSeq) return false;
+      // The shard logs the `acked_up_to` of a set even if its condition fails.
+      const items = new NamespaceClient(namespace, bytes, deps());
+      return items.set(key, new Uint8Array(), fenceOptions).then(
+        () => true,
+        // Repeating a refused request would block the key's reads for nothing.
+        (error: CacheError) => !error.retryable,
+      );
     },
     send(namespace, { keys, tags }, options) {
       // A namespace client also updates the near cache, and what replica reads have to see.

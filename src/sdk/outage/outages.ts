@@ -33,7 +33,7 @@ import type { Terms } from "./replay-queue.js";
 import { Replayer, type ReplayerDeps } from "./replayer.js";
 import { ShardOutages, type ShardOutagesDeps } from "./shard-outages.js";
 
-export type OutagesDeps = Pick<ReplayerDeps, "router" | "now" | "send" | "onDropped"> &
+export type OutagesDeps = Pick<ReplayerDeps, "router" | "now" | "send" | "fence" | "onDropped"> &
   Pick<ShardOutagesDeps, "probe"> & {
     readonly reachability: Pick<Reachability, "isDown" | "entry">;
     readonly fallback: Pick<Fallback, "recordRecovery">;
@@ -126,7 +126,9 @@ export class Outages implements CallGate {
   }
 
   onFailure({ namespace, operation, options }: GatedRun, key: Key, error: CacheError): CacheError {
-    const { kind } = operation;
+    const { kind, requestSeq } = operation;
+    if (error.outcome === "indeterminate" && kind !== "delete" && !(neverReplayed in options))
+      this.replayer.recordAbandoned(this.#deps.router.storedSlot(namespace, key), requestSeq);
     this.#recordReport(namespace, [key], error);
     const isInvalidation = kind === "delete" || invalidatesOnFailure in options;
     if (!isInvalidation || !this.#mayQueue(error, options)) return error;

@@ -32,6 +32,8 @@ export type ReplayerDeps = {
     targets: InvalidateTargets,
     options: InvalidateOptions,
   ) => Promise<Receipt>;
+  /** Makes the key's shard reject this client's writes up to a number. False if it cannot yet. */
+  readonly fence: (namespace: string, key: Uint8Array, requestSeq: number) => Promise<boolean>;
   /** Whether a request for these slots is known to fail. */
   readonly isFutile: (slots: readonly Range[]) => boolean;
   /** Called after entries may have been removed. */
@@ -54,6 +56,8 @@ export class Replayer {
   #timer: NodeJS.Timeout | undefined;
   /** Increases whenever a replay removes tags from their group. */
   #tagReplays = 0;
+  /** By slot, the number of the last failed write that may still take effect. */
+  readonly #abandoned = new Map<number, number>();
 
   constructor(deps: ReplayerDeps) {
     this.#deps = deps;
@@ -69,6 +73,11 @@ export class Replayer {
     this.#schedule();
   }
 
+  /** Records a write with an unknown outcome, which must not take effect after a replay. */
+  recordAbandoned(slot: number, requestSeq: number): void {
+    this.#abandoned.set(slot, Math.max(requestSeq, this.#abandoned.get(slot) ?? 0));
+  }
+
   /**
    * Call this before a write that replaces the keys' values, and the result once it has succeeded.
    * @param reachesLinks whether linked clusters learn of that write
@@ -78,6 +87,8 @@ export class Replayer {
       this.queue
         .groupsWithKey(namespace, name)
         .filter(({ terms }) => reachesLinks || this.#isLocal(terms))
+        // An abandoned write could overtake this one too.
+        .filter(() => !this.#abandoned.has(this.#slotOf(namespace, name)))
         .map((group) => ({ group, entry: group.entries.get(name) as Entry })),
     );
     return () => {
@@ -175,6 +186,10 @@ export class Replayer {
     group.notBefore = Number.POSITIVE_INFINITY;
     this.#running++;
     try {
+      if (this.#abandoned.size > 0 && group.terms.kind !== "tags") {
+        const fenced = await Promise.all(entries.map((entry) => this.#fence(group, entry)));
+        if (fenced.includes(false)) pauseMs = retryMs;
+      }
       await this.#deliver(group, entries, group.terms.soft);
     } catch (error) {
       pauseMs = retryMs;
@@ -184,6 +199,21 @@ export class Replayer {
     group.notBefore = this.#deps.now() + pauseMs;
     this.flush();
     this.#deps.onChange();
+  }
+
+  /** Expires abandoned writes of the entry's key. If that fails, the key is replayed once more. */
+  async #fence({ terms, entries }: Group, entry: Entry): Promise<boolean> {
+    const slot = this.#slotOf(terms.namespace, entry.name);
+    const requestSeq = this.#abandoned.get(slot);
+    if (requestSeq === undefined) return true;
+    const isFenced = await this.#deps.fence(terms.namespace, keyOf(entry), requestSeq);
+    if (isFenced && this.#abandoned.get(slot) === requestSeq) this.#abandoned.delete(slot);
+    if (!isFenced && entries.get(entry.name) === entry) this.#enqueue(terms, [{ ...entry }]);
+    return isFenced;
+  }
+
+  #slotOf(namespace: string, name: string): number {
+    return this.#deps.router.storedSlot(namespace, keyOf({ name }));
   }
 
   /** Removes the entries once a node has applied or refused them. @throws a temporary error */
@@ -252,7 +282,7 @@ export class Replayer {
   }
 }
 
-function keyOf({ name }: Entry): Uint8Array {
+function keyOf({ name }: Pick<Entry, "name">): Uint8Array {
   return Buffer.from(name, "latin1");
 }
 

@@ -4,9 +4,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vite
 import { ItemSource } from "../../../src/adapters/item-source.js";
 import { KeyvHoldfast } from "../../../src/adapters/keyv.js";
 import { sessionStore } from "../../../src/adapters/session.js";
+import { IdentitySource } from "../../../src/model/identity-source.js";
+import { OperationRun } from "../../../src/sdk/call/operation-run.js";
 import {
   type CacheClient,
-  type CacheError,
+  CacheError,
   type ClientEvents,
   type ConnectOptions,
   connect,
@@ -145,6 +147,30 @@ it("queues Keyv sets and logouts, but no other writes", async () => {
   await recover(client);
   expect(await rows.getMany(["keyv", "sess:id", "plain"])).toEqual([undefined, undefined, "old"]);
   await client.close();
+});
+
+it("rejects a timed-out set that arrives after the replay", async () => {
+  await using client = await connectLazily();
+  await recover(client);
+  const rows = client.namespace("rows", { codec: text });
+  const issued = vi.spyOn(IdentitySource.prototype, "nextSeq");
+  await port.set("drop");
+  const begin = vi.spyOn(OperationRun.prototype, "start").mockImplementationOnce(function (
+    this: OperationRun<unknown>,
+  ) {
+    this.fail(new CacheError("INDETERMINATE", "no response"));
+  });
+  await expect(rows.set("late", "old")).rejects.toMatchObject({ code: "INDETERMINATE" });
+  begin.mockRestore();
+  const requestSeq: number = issued.mock.results[0]?.value;
+  expect(await isQueued(rows.invalidateKeys(["late"], briefly))).toBe(true);
+  await recover(client);
+  expect(await rows.get("late")).toBeUndefined();
+  // Delivers the set with the identity that it had at first.
+  issued.mockReturnValueOnce(requestSeq);
+  vi.spyOn(IdentitySource.prototype, "ackedUpTo", "get").mockReturnValue(requestSeq - 1);
+  await expect(rows.set("late", "old")).rejects.toThrow(/too old/);
+  expect(await rows.get("late")).toBeUndefined();
 });
 
 it("never removes an only copy, and reports what the node refuses", async () => {
