@@ -175,6 +175,7 @@ const nameMax = limits.clientIdMax - 2 * uniqueBytes - 1;
 /** Freshness probes run five times a second. A shorter bound would leave gaps. */
 const nearStalenessMsMin = 250;
 const defaultAttemptsMax = 100;
+const attemptsLimit = 1_000_000;
 /** The longest delay that a Node.js timer supports. */
 const timerMsMax = 2 ** 31 - 1;
 
@@ -218,9 +219,9 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
       timerMsMax,
     ),
     attemptsMax: checkedPositive(
-      options.attemptsMax === undefined ? "maxAttempts" : "attemptsMax",
-      options.attemptsMax ?? options.maxAttempts ?? defaultAttemptsMax,
-      1_000_000,
+      "attemptsMax",
+      options.attemptsMax ?? clampedAttempts(options.maxAttempts),
+      attemptsLimit,
     ),
     clientId: clientId(id === "" ? unique : `${id}.${unique}`),
     name: id || unique,
@@ -354,4 +355,9 @@ function checkedPositive(name: string, value: number, max: number): number {
 
 function invalid(message: string): CacheError {
   return new CacheError("INVALID_ARGUMENT", message);
+}
+
+/** Release 0.6.0 ignored `maxAttempts`, so values such as 0 and Infinity must still connect. */
+function clampedAttempts(given = 0): number {
+  return given > 0 ? Math.min(given, attemptsLimit) : defaultAttemptsMax;
 }

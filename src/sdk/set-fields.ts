@@ -6,6 +6,7 @@ import { noNumericOptions, numericOptionsOf } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
 import { type Encoded, encodedOf, noFields } from "../protocol/wire/request-frames.js";
 import { type CallOptions, callOptionNames } from "./call-options.js";
+import { graceAlias } from "./grace-alias.js";
 import { checkedInteger, clampedDuration, type Ttl, tagList } from "./item-fields.js";
 import type { OptionNames } from "./unknown-options.js";
 
@@ -97,7 +98,7 @@ export function encodeExtraFields(options: SetOptions): Encoded {
 }
 
 function withGraceMs(options: SetOptions): SetOptions {
-  const grace = options.grace ?? undefined;
+  const grace = graceAlias(options.grace);
   if (grace === undefined || options.graceMs !== undefined) return options;
   return { graceMs: clampedDuration("grace", grace, 0), ttlJitterPct: options.ttlJitterPct };
 }

@@ -2,6 +2,7 @@
 // across all processes loads a value, and it is not stored if it was invalidated in the meantime.
 
 import type { Codec } from "../codec.js";
+import { graceAlias } from "../grace-alias.js";
 import type { Key, Ttl } from "../item-fields.js";
 import { tagsFor, ttlFor } from "../load/computed-options.js";
 import type { Loader, LoadOptions, LoadStatus } from "../load/load-options.js";
@@ -91,7 +92,7 @@ export class FetchLoad<Value> {
     options: LoadOptions<Value>,
   ) {
     const { ttl, tags = [], hardTimeout = defaultHardMs, onStatus } = options;
-    const { grace = options.graceMs ?? undefined } = options;
+    const { grace = graceAlias(options.graceMs) } = options;
     if (typeof loader !== "function") throw invalid("loader must be a function");
     if (onStatus !== undefined && typeof onStatus !== "function")
       throw invalid("onStatus must be a function");

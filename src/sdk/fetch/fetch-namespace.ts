@@ -3,6 +3,7 @@
 import type { SetResult } from "../call/operation.js";
 import type { CallOptions } from "../call-options.js";
 import type { Codec, TextFor } from "../codec.js";
+import { graceAlias } from "../grace-alias.js";
 import type { InvalidateOptions } from "../invalidator.js";
 import type { Key } from "../item-fields.js";
 import type { Loader, LoadOptions } from "../load/load-options.js";
@@ -86,7 +87,7 @@ export class FetchNamespace<Value> {
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   async set(key: Key, value: Value, options: SetOptions = {}): Promise<SetResult> {
     const { tags = [], ttlJitterPct, loadStamp } = options;
-    const grace = options.graceMs ?? options.grace ?? undefined;
+    const grace = options.graceMs ?? graceAlias(options.grace);
     const item = checkKey(key);
     const condition = conditionOf(options);
     const fields: ProtoField[] = [

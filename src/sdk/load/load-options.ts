@@ -4,6 +4,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 import { checkCallOptions, noOptions } from "../call-options.js";
+import { graceAlias } from "../grace-alias.js";
 import {
   checkedInteger,
   clampedDuration,
@@ -163,7 +164,7 @@ const defaults = settingsOf<unknown>({});
 function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
   checkCallOptions(options);
   const { ttl, tags = [], softTimeout, hardTimeout, ttlJitterPct, onStatus } = options;
-  const { grace = options.graceMs ?? undefined } = options;
+  const { grace = graceAlias(options.graceMs) } = options;
   if (typeof ttl !== "function") ttlOf(ttl);
   if (onStatus !== undefined) checkFunction("onStatus", onStatus);
   if (ttlJitterPct !== undefined) checkedInteger("ttlJitterPct", ttlJitterPct, 0, 100);
