@@ -1,4 +1,5 @@
 // The operations of the SDK, the fetch client and the adapters.
+
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import session from "express-session";
@@ -8,6 +9,7 @@ import { createCacheHandler, createUseCacheHandler } from "../../src/adapters/ne
 import { sessionStore } from "../../src/adapters/session.js";
 import { type Codec, text } from "../../src/sdk/index.js";
 import { copyOnly } from "../../src/sdk/invalidator.js";
+import { fenceOptions } from "../../src/sdk/outage/background-requests.js";
 import {
   type Clients,
   loaded,
@@ -82,6 +84,7 @@ const sdk = [
       mustFail(sdkOf(c, unencodable).set(key, "5", { orDelete: true })),
     "sdk setMany: orDelete": (c, key) =>
       sdkOf(c, unencodable).setMany([[key, "5"]], { orDelete: true }),
+    "sdk set: before a replay": ({ items }, key) => items.set(key, "", fenceOptions),
     "sdk invalidateKeys: replay": ({ items }, key) => items.invalidateKeys([key], replay(false)),
     "sdk invalidateKeys: soft replay": ({ items }, key) =>
       items.invalidateKeys([key], replay(true)),

@@ -17,7 +17,7 @@ import { everyNamespace } from "./replayer.js";
 
 const probeOptions = { timeoutMs: 2000, [isProbe]: true };
 /** No item has this version, and a stamped set reaches neither an origin nor a linked cluster. */
-const fenceOptions = {
+export const fenceOptions = {
   ifVersion: Number.MAX_SAFE_INTEGER,
   loadStamp: unconditionalStamp,
   timeoutMs: 2000,
