@@ -68,7 +68,12 @@ export class ServerRole {
   admitStream(reached: Reached, onMoved: () => void, signal: AbortSignal): void {
     this.admit(reached);
     this.#stream = { since: performance.now(), ...reached };
-    this.#events.addEventListener("moved", onMoved, { signal });
+    const leave = (): void => {
+      // A restart would have ended the stream, so this is another server, even if it just started.
+      this.#hasSwitched ||= !reached.isStandby;
+      onMoved();
+    };
+    this.#events.addEventListener("moved", leave, { signal });
     // Only now are the connections to the former primary superseded.
     if (this.#hasSwitched) this.#events.dispatchEvent(new Event("primary"));
     this.#hasSwitched = false;

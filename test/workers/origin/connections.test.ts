@@ -37,14 +37,17 @@ it("accepts a standby in place of the primary once the change has lasted", () =>
 });
 
 it.each([
-  ["a restart", "21", 0],
-  ["a switchover", "15", 1],
-])("tells from start times whether %s has replaced the primary", (_event, server, calls) => {
+  ["a restart", "21", false, 0],
+  ["a switchover", "15", false, 1],
+  ["a switchover to a server that has just started", "21", true, 1],
+])("tells whether %s has replaced the primary", (_event, server, isStreamOpen, calls) => {
   const role = new ServerRole();
   const { signal } = new AbortController();
   const listener = vi.fn();
   role.onPrimary(listener, signal);
-  role.admitStream({ ...writable, server: "10", time: 20 }, () => undefined, signal);
+  const stream = new AbortController();
+  role.admitStream({ ...writable, server: "10", time: 20 }, () => stream.abort(), stream.signal);
+  if (!isStreamOpen) stream.abort();
   role.admit({ ...writable, server, time: 30 });
   expect(listener).not.toHaveBeenCalled();
   for (const time of [31, 32])
