@@ -94,7 +94,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     await postgres.sql(`CREATE DOMAIN public.amount AS numeric(6, 2);
       CREATE TABLE public.lines (id int PRIMARY KEY, price numeric(6, 2),
       tax amount, weight real, day date, paid boolean, taxes amount[], days date[], note text,
-      naive timestamp, code uuid, span interval, prices numeric(30, 10)[],
+      naive timestamp, code uuid, span interval, prices numeric(30, 10)[], fee money,
       at timestamptz(1), doc jsonb, n bigint, next bigint GENERATED ALWAYS AS (n + 1) STORED)`);
     const pg = await loadPg();
     await using database = new Database(pg, postgres.url, 2);
@@ -125,7 +125,10 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     expect(await alteredOf([...equal, ...others])).toEqual(others);
     expect(await alteredOf(["5", "-1.5", "1.239"], "price")).toEqual(["1.239"]);
     expect(await alteredOf(['{"b":1,"a":2}'], "doc")).toEqual([]);
-    expect(await alteredOf([new Date(100).toISOString(), "now"], "at")).toEqual(["now"]);
+    const exact = [new Date(100).toISOString(), JSON.stringify(new Date(100))];
+    const inexact = ["now", JSON.stringify(new Date(123))];
+    expect(await alteredOf([...exact, ...inexact], "at")).toEqual(inexact);
+    expect(await alteredOf(["5"], "fee")).toEqual([]);
   });
 });
 

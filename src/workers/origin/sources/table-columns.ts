@@ -11,7 +11,7 @@ export type Column = {
   readonly isNumbered: boolean;
   /** Its type in SQL, without a length or scale. */
   readonly type: string;
-  /** The category of its type, or of a domain's base type. */
+  /** The category of its type, or of a domain's base type. `money` does not load as a number. */
   readonly kind: "number" | "time" | "text" | "other";
   /** Whether the type is a domain, which may have its own constraints. */
   readonly isDomain: boolean;
@@ -28,7 +28,8 @@ export async function columnsOf(
        COALESCE(NULLIF(t.typbasetype, 0), t.oid) IN ('json'::regtype, 'jsonb'::regtype) AS "isJson",
        attgenerated <> '' OR attidentity = 'a' AS "isComputed", attidentity = 'a' AS "isNumbered",
        format_type(atttypid, -1) AS type, t.typtype = 'd' AS "isDomain",
-       CASE t.typcategory WHEN 'N' THEN 'number' WHEN 'D' THEN 'time' WHEN 'S' THEN 'text'
+       CASE WHEN t.typcategory = 'N' AND t.typoutput <> 'cash_out'::regproc THEN 'number'
+         WHEN t.typcategory = 'D' THEN 'time' WHEN t.typcategory = 'S' THEN 'text'
          ELSE 'other' END AS kind,
        c.relkind IN ('r', 'p') AS "isStored"
      FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid

@@ -300,7 +300,10 @@ export class TableRows {
     if (isJson) return !isStoredAsGiven(given, row.value, kind);
     // These load in a form that the writer's codec may not read, such as t for true.
     if (kind === "other") return false;
-    return !isStoredAsGiven(JSON.stringify(given), JSON.stringify(row.value), kind);
+    // The JSON codec quotes a Date, and PostgreSQL ignores the quotes.
+    const isQuoted = kind === "time" && given.startsWith('"');
+    const json = isQuoted ? given : JSON.stringify(given);
+    return !isStoredAsGiven(json, JSON.stringify(row.value), kind);
   }
 
   /** The cache key that a row maps to. */
