@@ -44,6 +44,8 @@ async function stateIn(
   return machine.state;
 }
 
+const atLeast = (min: number) => expect.toSatisfy((value: number) => value >= min);
+
 for (const release of releases) {
   describe(`stores of release ${release.commit.slice(0, 7)}`, () => {
     const facts: RecordedState = JSON.parse(readFixture(release, "known.json"));
@@ -82,7 +84,12 @@ for (const release of releases) {
       await cluster.untilHealthy();
       const { admin } = cluster.client;
       const namespaces = await admin.namespaces();
-      const policies = facts.namespaces.map(({ effectiveVersion: _, ...policy }) => policy);
+      const policies = facts.namespaces.map(({ effectiveVersion: _, ...policy }) => {
+        if (!policy.config.maxBytesPct) return policy;
+        // An automatic size grows as soon as the cluster has raised its version.
+        const config = { ...policy.config, maxBytes: atLeast(policy.config.maxBytes) };
+        return { ...policy, configVersion: atLeast(policy.configVersion), config };
+      });
       expect(namespaces).toMatchObject(policies);
       expect((await admin.shards()).map(({ record }) => record.slots.lo)).toEqual(facts.slots);
       // Copy progress is reported by live nodes, and is not persisted.
