@@ -2,8 +2,8 @@
 // timers and processes. Files share their worker's process, and must restore any global state.
 // Timeouts are generous, since a test may take twenty times as long on a busy machine.
 //
-// `npm test` leaves out the long files, `npm run test:long` runs only those, and without a mode
-// (`npx vitest run FILE`) every file can be named.
+// `npm test` leaves out the long files, which the modes "long" and "nightly" divide between them.
+// Without a mode (`npx vitest run FILE`), every file can be named.
 import { availableParallelism } from "node:os";
 import { configDefaults, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
@@ -33,14 +33,19 @@ const longFiles = {
     "test/server/{local-cluster,memory,reload}.test.ts",
     "test/server/processes/processes.test.ts",
     "test/redis/parity/parity.test.ts",
-    "test/redis/{forwarded-runs,large-steps}.test.ts",
-    "test/api/resp/{forwarded-pipelines,rejected-requests,request-paths}.test.ts",
+    "test/redis/{forwarded-runs,large-steps,long-steps}.test.ts",
+    "test/api/resp/{forwarded-pipelines,rejected-requests,request-paths,two-nodes}.test.ts",
+    "test/api/resp/batch/command-batch.test.ts",
+    "test/api/grpc/session/request-stream.test.ts",
+    "test/protocol/stream/read-buffer.test.ts",
+    "test/platform/peer/tcp-peer-transport.test.ts",
     "test/api/{accepted-writes,internal-errors}.test.ts",
-    "test/security/{permissions,url-passwords}.test.ts",
+    "test/security/{grpc-access,listeners,permissions,url-passwords}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
     "test/simulation/live-{smoke,protocols}.test.ts",
-    "test/compat/stores.test.ts",
+    "test/compat/{stores,surfaces}.test.ts",
+    "test/cli/{load,output}.test.ts",
     "test/console/{keys,page}.test.ts",
     "test/docs/{examples,guides}.test.ts",
     "test/workers/origin/{write-behind,check,connections,follow,regions,restart,edge-cases,tables}.test.ts",
@@ -75,6 +80,32 @@ const longFiles = {
   ],
 };
 
+/** Long files that would take the CI of every change beyond 25 minutes. */
+const nightlyFiles = {
+  waiting: [
+    // Launchers, runbooks and the manual's examples, which start many clusters.
+    "test/integration/{launcher,launchers,region-runbooks}.test.ts",
+    "test/server/local-cluster.test.ts",
+    "test/server/config/documented-fields.test.ts",
+    "test/docs/{examples,guides}.test.ts",
+    "test/deployment/releases.test.ts",
+    // Real processes in situations that the simulator or shorter tests also cover.
+    "test/integration/minority.test.ts",
+    "test/simulation/live-protocols.test.ts",
+    "test/workers/link/region-failover.test.ts",
+    "test/adapters/query/query-processes.test.ts",
+    "test/redis/large-steps.test.ts",
+    "test/queues/crashes.test.ts",
+  ],
+  computing: [
+    // The fault suite's own tools, and third-party bundlers.
+    "test/simulation/{command,pool,shrink}.test.ts",
+    "test/house/bundlers.test.ts",
+    // Hit ratios on traces.
+    "test/core/cache/{hit-ratio,order-hit-ratio}.test.ts",
+  ],
+};
+
 const shared = {
   pool: "forks",
   isolate: false,
@@ -101,10 +132,12 @@ class LongestFirst extends BaseSequencer {
 }
 
 export default defineConfig(({ mode }) => {
+  const included = { long: longFiles, nightly: nightlyFiles }[mode];
+  const excluded = { short: longFiles, long: nightlyFiles }[mode];
   const filesOf = (name: keyof typeof longFiles, all: string[], others: string[]) => ({
     name,
-    include: mode === "long" ? longFiles[name] : all,
-    exclude: [...configDefaults.exclude, ...others, ...(mode === "short" ? longFiles[name] : [])],
+    include: included?.[name] ?? all,
+    exclude: [...configDefaults.exclude, ...others, ...(excluded?.[name] ?? [])],
   });
   const waiting = {
     ...shared,
@@ -123,7 +156,7 @@ export default defineConfig(({ mode }) => {
     test: {
       projects: [{ test: waiting }, { test: computing }],
       // A long file's cluster fills a core by itself, and starved nodes fail over.
-      maxWorkers: (mode === "long" ? 1 : 2) * availableParallelism(),
+      maxWorkers: (included === undefined ? 2 : 1) * availableParallelism(),
       sequence: { sequencer: LongestFirst },
       teardownTimeout: 60_000,
       // On Node.js 20, Vitest fails its own record of an import that ends together with a file.
