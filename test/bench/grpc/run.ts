@@ -17,7 +17,7 @@ type Target = Readonly<Record<"name" | "address" | "method" | "request", string>
 
 const key = "greeting";
 const value = "v".repeat(100);
-const fullRun = { warmUpCalls: 20_000, turns: 20, callsPerTurn: 250 };
+const fullRun = { warmUpCalls: 10_000, turns: 10, callsPerTurn: 250 };
 const quickRun = { warmUpCalls: 100, turns: 2, callsPerTurn: 50 };
 
 async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {

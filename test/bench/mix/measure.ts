@@ -102,7 +102,9 @@ export async function cpuPerOperation(
       sides.push({ runner, isSettled: await runner.warmUp(), samples: [] as number[] });
     }
     for (let turn = 0; turn < effort.turns; turn++) {
-      for (const { runner, samples } of sides) samples.push((await runner.turn()).us);
+      // Otherwise each server would always follow the same other one.
+      const order = turn % 2 === 0 ? sides : sides.toReversed();
+      for (const { runner, samples } of order) samples.push((await runner.turn()).us);
     }
     const us = sides.map(({ samples }) => rounded(median(samples)));
     return { us, isSettled: sides.every(({ isSettled }) => isSettled) };
