@@ -1,11 +1,11 @@
 // Any node accepts any key: a write through one node is readable through all others, over gRPC and
 // with cachectl on a single endpoint.
+import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Metadata } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cacheServiceDefinition } from "../../src/gen/services.js";
-import { slotOf } from "../../src/model/slot.js";
 import { text } from "../../src/sdk/index.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
@@ -42,20 +42,26 @@ function traceLinesOf(node: string, trace: string): readonly object[] {
   return log.filter((line) => line.includes(trace)).map((line) => JSON.parse(line));
 }
 
+/** Sends a failing request through each node, again if its shard changed owners meanwhile. */
+async function tracedRequests() {
+  const [first] = rotate(0);
+  const trace = randomBytes(16).toString("hex");
+  const headers = new Metadata();
+  headers.set("traceparent", `00-${trace}-b7ad6b7169203331-01`);
+  const request = { ...item("a"), namespace: "nowhere" };
+  const before = await first.call(get, item("a"));
+  for (const raw of clients) {
+    const refusal = await raw.expectError(get, request, undefined, headers);
+    expect(refusal.code).toBe("UNKNOWN_NAMESPACE");
+  }
+  const after = await first.call(get, item("a"));
+  if (after.fence?.epoch !== before.fence?.epoch) return tracedRequests();
+  return { trace, owner: after.servedBy?.node };
+}
+
 describe("any node", () => {
   it("logs the caller's trace id, as does the owner", async () => {
-    const trace = "0af7651916cd43dd8448eb211c80319c";
-    const headers = new Metadata();
-    headers.set("traceparent", `00-${trace}-b7ad6b7169203331-01`);
-    const request = { ...item("a"), namespace: "nowhere" };
-    for (const raw of clients) {
-      const refusal = await raw.expectError(get, request, undefined, headers);
-      expect(refusal.code).toBe("UNKNOWN_NAMESPACE");
-    }
-    const owner = cluster.client.map.shards.find(({ slots }) => {
-      const slot = slotOf(Buffer.from("a"));
-      return slots.lo <= slot && slot <= slots.hi;
-    })?.primary?.node;
+    const { trace, owner } = await tracedRequests();
     const line = { trace_id: trace, span_id: "b7ad6b7169203331", namespace: "nowhere" };
     await eventually(() => {
       for (const id of ids) {
