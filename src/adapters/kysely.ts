@@ -13,7 +13,7 @@ import {
   watchCompiler,
 } from "./query/kysely-connection.js";
 import { ReserveHooks } from "./query/kysely-hooks.js";
-import { watchPinning, watchPools, withCache } from "./query/kysely-pools.js";
+import { watchPinning, watchPools, withCache, withDialectCache } from "./query/kysely-pools.js";
 import type { QueryCache } from "./query/query-cache.js";
 import type { QueryCacheOptions, QueryOptions } from "./query/query-types.js";
 
@@ -78,7 +78,7 @@ export function cached<Result>(
   options?: QueryOptions,
 ): Promise<Awaited<Result>>;
 export function cached(...args: unknown[]): Promise<unknown> {
-  if (startsWithQuery(args)) return runQuery(args);
+  if (startsWithQuery(args)) return withDialectCache(() => runQuery(args));
   return withCache(args[0] as CacheSource, () => runQuery(args.slice(1)));
 }
 

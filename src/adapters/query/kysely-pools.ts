@@ -21,13 +21,21 @@ import { changesSettings, classify } from "./sql-lexer.js";
 
 type Provider = { provideConnection: WithConnection };
 
-const currentCache = new AsyncLocalStorage<CacheSource>();
+/** The cache that the caller has asked for: a client, or that of the query's dialect. */
+type RequestedCache = CacheSource | "dialect";
+
+const currentCache = new AsyncLocalStorage<RequestedCache>();
 const pools = new WeakMap<Provider, Pool>();
 const watched = new WeakSet<object>();
 
 /** Runs queries against this cache. */
 export function withCache<Result>(cache: CacheSource, run: () => Result): Result {
   return currentCache.run(cache, run);
+}
+
+/** Runs queries that expect a caching dialect, unless an enclosing call has named a cache. */
+export function withDialectCache<Result>(run: () => Result): Result {
+  return currentCache.run(currentCache.getStore() ?? "dialect", run);
 }
 
 /** @param provider Kysely's class DefaultConnectionProvider; a bundle without Kysely has none */
@@ -66,6 +74,7 @@ class Pool implements StatementListener {
   readonly #provide: WithConnection;
   /** Undefined means that no connection was seen yet. */
   #hasCachedDialect: boolean | undefined;
+  #hasWarned = false;
   /** Created for the first cached query. */
   #queries: QueryCache | undefined;
   /** Activity before the first cached query. */
@@ -79,11 +88,15 @@ class Pool implements StatementListener {
 
   async provide<Result>(
     work: (connection: Connection) => Promise<Result>,
-    cache: CacheSource | undefined,
+    cache: RequestedCache | undefined,
   ): Promise<Result> {
     if (cache !== undefined && this.#hasCachedDialect === undefined)
       await this.#withConnection(async () => {});
     if (cache === undefined || this.#hasCachedDialect) return this.#withConnection(work);
+    if (cache === "dialect") {
+      this.#warnOfPlainDialect();
+      return this.#withConnection(work);
+    }
     const connection = new CachedConnection(
       this.#queries ?? this.#createCache(cache),
       this.#withConnection,
@@ -114,6 +127,13 @@ class Pool implements StatementListener {
     if (this.#queries !== undefined) this.#queries.observe(statement, isInTransaction);
     else if (changesSettings(statement, isInTransaction)) this.#settingStatement = statement;
     else for (const name of classify(statement).unknownCalls) this.#called.add(name);
+  }
+
+  #warnOfPlainDialect(): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const advice = "wrap its dialect with holdfastCache, or call cached(cache, query)";
+    process.emitWarning(`a query is not cached: ${advice}`, "HoldfastWarning");
   }
 
   #createCache(cache: CacheSource): QueryCache {

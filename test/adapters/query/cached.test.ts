@@ -1,6 +1,7 @@
 // The argument forms of `cached`.
-import { describe, expect, it } from "vitest";
-import { cached as kysely } from "../../../src/adapters/kysely.js";
+import { DummyDriver, Kysely, PostgresDialect } from "kysely";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { holdfastCache, cached as kysely } from "../../../src/adapters/kysely.js";
 import { cached as others } from "../../../src/adapters/query/cached.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 
@@ -23,4 +24,24 @@ describe.each(Object.entries({ kysely, others }))("cached for %s", (_name, cache
     await expect(cached(cache as never)).rejects.toThrow("query must be");
     await expect(cached(connect, "SELECT 1" as never)).rejects.toThrow("query must be");
   });
+});
+
+it("warns once if a Kysely query has neither a client nor a caching dialect", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const dialect = new PostgresDialect({ pool: {} as never });
+  dialect.createDriver = () => new DummyDriver();
+  const queryOf = (dialect: PostgresDialect) =>
+    new Kysely<{ users: { id: number } }>({ dialect }).selectFrom("users").select("id");
+  const warnings = () => warn.mock.calls.filter(([text]) => `${text}`.includes("wrap its dialect"));
+  const cache = new FakeCache();
+  const query = queryOf(dialect);
+
+  await query.execute();
+  await kysely(queryOf(holdfastCache(cache, dialect)), { fresh: true });
+  await kysely(cache, () => kysely(query, { fresh: true }));
+  expect(warnings()).toHaveLength(0);
+
+  expect([await kysely(query), await kysely(query)]).toEqual([[], []]);
+  expect(warnings()).toHaveLength(1);
 });
