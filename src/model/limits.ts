@@ -217,7 +217,7 @@ export const limits = {
   failoverWaitMs: 30_000,
   /** Milliseconds for a request without a deadline. */
   defaultDeadlineMs: 5000,
-  /** Milliseconds for a Redis request that is a long operation, or waits for one. */
+  /** Milliseconds for a Redis request that takes long, blocks, or runs on an import's source. */
   longDeadlineMs: 30_000,
   /** Admin requests whose results are remembered for retries. */
   adminRequestsMax: 10_000,

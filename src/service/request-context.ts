@@ -170,6 +170,16 @@ export function requestContextOf(
   };
 }
 
+/**
+ * The timeout of a Redis client's request. A blocking command outlasts stalls, since giving up
+ * would lose an element that the primary has already popped.
+ */
+export function redisTimeoutMs(request: DataRequest): number {
+  const waitMs = waitMsOf(request);
+  const isBlocking = request.kind === "step" && waitMs > 0;
+  return waitMs + (isBlocking ? limits.longDeadlineMs : limits.defaultDeadlineMs);
+}
+
 /** How long this node waits for a primary. */
 function ownerWaitMs(request: DataRequest, options: ExecuteOptions, now: Instant): number {
   const { deadline, mayForward, epoch, waitsForFailover } = options;

@@ -8,7 +8,7 @@ import type { DataRequest } from "../../../src/model/data-request.js";
 import { clientId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { slotOf } from "../../../src/model/slot.js";
-import { ConnectionQueue } from "../../../src/service/request-context.js";
+import { ConnectionQueue, redisTimeoutMs } from "../../../src/service/request-context.js";
 import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { simSlice } from "../../world/sim/sim-step-runner.js";
@@ -27,17 +27,10 @@ export function start(
   const replies: string[] = [];
   const { process, clock, cache } = stage.running(node);
   process.run("client", () => {
-    const deadline = after(clock.now(), 5000);
-    const options = {
-      deadline,
-      mayForward: true,
-      epoch: 0,
-      mayTakeLong: true,
-      ownerWaitMs: 3000,
-      queue,
-    };
+    const options = { mayForward: true, epoch: 0, mayTakeLong: true, ownerWaitMs: 3000, queue };
     for (const request of requests) {
-      cache.execute(request, options, (executed) => {
+      const deadline = after(clock.now(), redisTimeoutMs(request));
+      cache.execute(request, { deadline, ...options }, (executed) => {
         if (!executed.ok) replies.push(executed.error.code);
         else if (executed.reply.kind === "step") replies.push(repliesText(executed.reply.result));
       });

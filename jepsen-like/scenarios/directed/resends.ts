@@ -215,7 +215,33 @@ const silentNode: Directed = {
   },
 };
 
+const stalledNode: Directed = {
+  name: "blocked-on-stalled-node",
+  rule: "§16 a blocked pop gets its element or times out normally after a stall of its node",
+  script(stage) {
+    stage.runFor(15_000);
+    const { shard, primary } = pickRoles(stage);
+    const [key, idleKey] = pairIn(stage, shard);
+    const [proxy = primary] = stage.others(primary, stage.leader());
+    const job = "x".repeat(large);
+    const popped = start(stage, proxy, [blockingPop(key)]);
+    const idle = start(stage, proxy, [blockingPop(idleKey)]);
+    const timedOut = run(stage, primary, `BLPOP ${idleKey} 0`);
+    stage.runFor(100);
+    stage.pause(proxy);
+    const lostReplies = stage.drop({ from: primary, to: proxy, kind: "answer" });
+    start(stage, primary, [step(`RPUSH ${key} ${job} last`)]);
+    stage.runFor(20_000);
+    lostReplies.release();
+    stage.resume(proxy);
+    const seen = `${popped().includes(job)} ${run(stage, primary, `LLEN ${key}`)}`;
+    stage.demand(seen === "true 1", "I16", `job received, and jobs left: ${seen}`);
+    stage.demand(idle() === timedOut, "I22", `the idle worker received ${idle()}`);
+  },
+};
+
 export const resendScenarios: readonly Directed[] = [
+  stalledNode,
   silentNode,
   slow,
   slowOlderPeer,

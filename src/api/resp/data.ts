@@ -9,13 +9,12 @@ import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
-import {
-  type DataReply,
-  type DataRequest,
-  type ReplyFence,
-  type RequestIdentity,
-  type StepRequest,
-  waitMsOf,
+import type {
+  DataReply,
+  DataRequest,
+  ReplyFence,
+  RequestIdentity,
+  StepRequest,
 } from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, Slot } from "../../model/ids.js";
@@ -44,10 +43,11 @@ import type { CacheService } from "../../service/cache-service.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
-import type {
-  ConnectionQueue,
-  DisconnectSignal,
-  ExecuteOptions,
+import {
+  type ConnectionQueue,
+  type DisconnectSignal,
+  type ExecuteOptions,
+  redisTimeoutMs,
 } from "../../service/request-context.js";
 import type { Completion, SentRequest, Writer } from "./completion.js";
 import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
@@ -287,10 +287,9 @@ export class Data {
     const onResponse =
       tracker && isCached ? tracking.beginRequest(tracker, namespace, read) : undefined;
     const written = keysWrittenBy(work);
-    const deadline = after(clock.now(), limits.defaultDeadlineMs);
-    const step = { version, namespace, key, work, watched, written, isRead, deadline };
+    const step = { version, namespace, key, work, watched, written, isRead, turn };
     const isOneSlot = this.options.slots.homeOf(namespace) !== undefined;
-    const response = await relayStep(imports, { ...step, isOneSlot, waitMs: turn?.waitMs });
+    const response = await relayStep(imports, { isOneSlot, ...step }, clock.now());
     if (response === undefined || response instanceof CacheError) {
       onResponse?.();
       return response === undefined ? this.#stepInCluster(client, key, options) : errorOf(response);
@@ -419,7 +418,7 @@ export class Data {
   execute(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
     const { cache, clock } = this.options;
     const options = {
-      deadline: after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request)),
+      deadline: after(clock.now(), redisTimeoutMs(request)),
       mayForward: true,
       epoch: 0,
       // Most Redis clients do not retry errors, so their requests wait out a failover here.

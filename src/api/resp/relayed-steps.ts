@@ -3,13 +3,15 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";
-import type { Instant } from "../../base/time.js";
+import { after, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
 import type { RelayRequest } from "../../model/relay.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
 import { crossSlot, unsupported } from "../../redis/types/args.js";
 import type { ImportGate, RelayedReply } from "../../service/import/import-gate.js";
+import type { DisconnectSignal } from "../../service/request-context.js";
 import { incompatibilityOf, instrumentScript, parseTrace } from "./relayed-script.js";
 
 export type RelayedStep = Pick<StepCall, "version" | "watched" | "work"> & {
@@ -19,9 +21,8 @@ export type RelayedStep = Pick<StepCall, "version" | "watched" | "work"> & {
   readonly written: readonly Uint8Array[];
   readonly isRead: boolean;
   readonly isOneSlot: boolean;
-  /** How long the client blocks; undefined if the command does not block. */
-  readonly waitMs: number | undefined;
-  readonly deadline: Instant;
+  /** Undefined if the command does not block. */
+  readonly turn: { readonly waitMs: number; readonly caller: DisconnectSignal } | undefined;
 };
 
 type Replies = {
@@ -38,23 +39,32 @@ const pollMs = 50;
 export async function relayStep(
   gate: ImportGate,
   step: RelayedStep,
+  now: Instant,
 ): Promise<Replies | CacheError | undefined> {
+  const { namespace, isRead, turn } = step;
+  const deadline = after(now, limits.defaultDeadlineMs);
+  // A slow source still runs the command, and its reply may hold the only copy of a job.
+  const resultDeadline = after(now, limits.longDeadlineMs);
+  const isAwaited = (): boolean => turn?.caller.isDisconnected !== true;
+  const options = { namespace, isRead, deadline, resultDeadline, isAwaited };
   const response = await new Promise<RelayedReply | CacheError | undefined>((resolve) => {
-    gate.relay(requestOf(step), step, resolve);
+    gate.relay(requestOf(step), options, resolve);
   });
   if (response === undefined || response instanceof CacheError) return response;
   if (response.kind !== "replies")
     return new CacheError("INTERNAL", "unexpected response from the importer");
   const [reply] = response.replies;
   const isNull = reply?.[0] === 0x5f || reply?.[1] === 0x2d;
-  if (step.waitMs !== undefined && isNull) await delay(Math.min(pollMs, step.waitMs));
+  if (turn !== undefined && isNull) await delay(Math.min(pollMs, turn.waitMs));
   const { work, version, isOneSlot } = step;
   if (work.kind !== "script" || reply === undefined) return { messages: [], ...response };
   const trace = parseTrace(work, reply, version);
   // Rejecting the script halfway would leave its earlier writes, so the cutover is refused instead.
   const problem = incompatibilityOf(work, trace.calls, isOneSlot);
-  if (problem !== undefined)
-    await new Promise<void>((done) => gate.storeMarker("script", problem, step, done));
+  if (problem !== undefined) {
+    const scope = { namespace, deadline: resultDeadline };
+    await new Promise<void>((done) => gate.storeMarker("script", problem, scope, done));
+  }
   return { isAborted: false, replies: [trace.reply], messages: trace.messages };
 }
 

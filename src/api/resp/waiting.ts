@@ -4,7 +4,6 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { type ClientId, clientId } from "../../model/ids.js";
-import { limits } from "../../model/limits.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
@@ -102,12 +101,9 @@ export class BlockingState {
         if (left <= 0) return timedOut;
         if (current.reply !== undefined) return current.reply;
         const turn = { ...this.#nextAttempt(), waitMs: left, waitedMs, caller };
-        // The source server of an import does not deduplicate requests.
-        const mayRepeat = !data.options.meta.of(client.namespace).isRelayed;
         const reply = await new Promise<Reply>((resolve, reject) => {
           abort = resolve;
-          const send: Send = async (one) => data.run(client, command, args, { turn: one });
-          (mayRepeat ? repeatIfOverdue(send, turn) : send(turn)).then(resolve, reject);
+          Promise.resolve(data.run(client, command, args, { turn })).then(resolve, reject);
         });
         // An element popped at the same moment must still be delivered to the client.
         if (current.reply !== undefined) return hasResult(reply) ? reply : current.reply;
@@ -124,24 +120,6 @@ export class BlockingState {
     const requestSeq = ++this.#lastSeq;
     return { identity: { clientId: this.#id, requestSeq, ackedUpTo: requestSeq - 1 } };
   }
-}
-
-type Send = (turn: BlockingAttempt) => Promise<Reply>;
-
-/**
- * If this node stalls, an attempt expires although the primary may have popped an element for it.
- * Repeating it with the same identity returns that element.
- */
-async function repeatIfOverdue(send: Send, turn: BlockingAttempt): Promise<Reply> {
-  const sentAt = performance.now();
-  const reply = await send(turn);
-  const elapsedMs = Math.ceil(performance.now() - sentAt);
-  const isOverdue = elapsedMs >= turn.waitMs + limits.defaultDeadlineMs;
-  if (!isError(reply) || !isOverdue || turn.caller.isDisconnected) return reply;
-  const repeated = await send({ ...turn, waitMs: 1, waitedMs: turn.waitedMs + elapsedMs });
-  // A refusal says nothing about the first attempt, which may have taken effect.
-  const isUnknown = reply.text.startsWith("INDETERMINATE");
-  return isError(repeated) && isUnknown ? reply : repeated;
 }
 
 /** XREAD waits for entries added after it starts, so `$` must be resolved to an id up front. */

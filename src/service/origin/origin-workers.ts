@@ -78,6 +78,8 @@ export type AssignedTask = {
 export type TaskScope = {
   readonly namespace: string;
   readonly deadline: Instant;
+  /** Replaces `deadline` for the result of a task that a worker has received. */
+  readonly resultDeadline?: Instant | undefined;
   /** Whether the caller still waits; otherwise the task is not sent to a worker. */
   readonly isAwaited?: (() => boolean) | undefined;
   /** Called if the task has timed out at a worker, once that responds or disconnects. */
@@ -87,6 +89,7 @@ export type TaskScope = {
 type PendingTask = TaskScope & {
   readonly id: number;
   readonly task: OriginTask;
+  readonly resultDeadline: Instant;
   /** The deadline for finding a worker. */
   readonly assignDeadline: Instant;
   readonly done: (outcome: TaskOutcome) => void;
@@ -222,7 +225,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   /** Assigns a task to a worker. Calls `done` once, by the deadline at the latest. */
   submit(
     task: OriginTask,
-    { namespace, deadline, isAwaited, onLateResult }: TaskScope,
+    { namespace, deadline, resultDeadline = deadline, isAwaited, onLateResult }: TaskScope,
     done: (outcome: TaskOutcome) => void,
   ): void {
     const assignDeadline = earlier(deadline, after(this.#clock.now(), limits.ownerWaitMs));
@@ -231,6 +234,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
       namespace,
       task,
       deadline,
+      resultDeadline,
       assignDeadline,
       isAwaited,
       onLateResult,
@@ -296,12 +300,12 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     }
     for (const { tasks } of this.#workers) {
       for (const [id, pending] of tasks) {
-        const { task, deadline, done, onLateResult } = pending;
-        if (deadline > now) continue;
+        const { task, resultDeadline, done, onLateResult } = pending;
+        if (resultDeadline > now) continue;
         // A retained task counts against the worker's limit, and diverts others from it.
         // ⚑ late-result-invalidates
         if (onLateResult === undefined) tasks.delete(id);
-        else tasks.set(id, { ...pending, deadline: distantFuture, done: onLateResult });
+        else tasks.set(id, { ...pending, resultDeadline: distantFuture, done: onLateResult });
         const text = "timed out waiting for the origin";
         if (mayHaveWritten(task)) done(indeterminate(text));
         else done({ kind: "failed", error: new CacheError("ORIGIN_FAILED", text) });
