@@ -128,7 +128,7 @@ function storeHandler(kind: Kind): ItemCommand["run"] {
     const { inputs, rest } = inputsOf(items, args, 2);
     const options = optionsOf(rest, kind, { count: inputs.length, isStored: true });
     const result = combine(inputs, kind, options);
-    items.remove(to);
+    items.clearDestination(to);
     items.putScores(to, result);
     return result.size;
   };

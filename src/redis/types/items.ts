@@ -500,6 +500,11 @@ export class Items {
     if (this.#items.forwardsWrites() && this.item(key) === undefined) this.invalidate(key);
   }
 
+  /** Removes the key that a result replaces. With `link=writes`, an empty result is a write too. */
+  clearDestination(key: Uint8Array): void {
+    if (!this.remove(key)) this.forwardRemoval(key);
+  }
+
   /** Milliseconds until it expires; infinite means never, undefined means that there is no item. */
   ttlOf(key: Uint8Array): number | undefined {
     const item = this.#items.get(key);

@@ -109,7 +109,25 @@ const refills: Record<string, Action> = {
     redis.eval("redis.call('del', KEYS[1]) redis.call('set', KEYS[1], 1)", 1, "k"),
 };
 
+function commands(...lines: string[]): Record<string, Action> {
+  const entries = lines.map((line): [string, Action] => {
+    const [name = "", ...args] = line.split(" ");
+    return [line, ({ redis }) => redis.call(name, ...args)];
+  });
+  return Object.fromEntries(entries);
+}
+
 const writes: Record<string, Action> = {
+  ...commands(
+    "SINTERSTORE k {k}absent",
+    "ZUNIONSTORE k 1 {k}absent",
+    "ZRANGESTORE k {k}absent 0 -1",
+    "GEOSEARCHSTORE k {k}absent FROMLONLAT 0 0 BYRADIUS 1 km",
+    "SORT {k}absent STORE k",
+    "BITOP OR k {k}absent",
+    "HEXPIRE k 0 FIELDS 1 field",
+    "HGETEX k PXAT 1 FIELDS 1 field",
+  ),
   set: ({ items }) => items.set("k", "v"),
   increment: ({ items }) => items.increment("k"),
   SET: ({ redis }) => redis.set("k", "v"),
@@ -128,6 +146,7 @@ const writes: Record<string, Action> = {
 };
 
 const local: Record<string, Action> = {
+  ...commands("HEXPIRE k 60 FIELDS 1 field", "HGETEX k EX 60 FIELDS 1 field"),
   getOrLoad: ({ items }) => items.getOrLoad("k", () => "v"),
   "polling an empty list": ({ redis }) => redis.lpop("k"),
   "a rate limit": ({ items }) => items.limit("k", { max: 5, per: "1m" }),
