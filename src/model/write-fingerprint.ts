@@ -4,6 +4,7 @@
 import { emptyBytes, utf8 } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";
 import type { DataRequest, RequestIdentity } from "./data-request.js";
+import { payloadBytes } from "./step.js";
 
 /**
  * A nonzero 32-bit hash of a client's write. It omits what a retry may change, such as the TTL.
@@ -27,6 +28,8 @@ function contentOf(request: DataRequest): { terms: (string | number)[]; value?: 
       return { terms: [request.loaded.kind, request.lease], ...request.loaded };
     case "increment":
       return { terms: [request.delta, request.initial] };
+    case "step":
+      return { terms: [], value: payloadBytes(request.call) };
     default:
       return { terms: [] };
   }

@@ -105,6 +105,8 @@ describe("data", () => {
       ["Increment", item],
       ["Increment", { ...item, delta: 2 }],
       ["Touch", item],
+      ["Limit", { ...key("{reused}c"), max: 5, period_ms: 60_000 }],
+      ["Limit", { ...key("{reused}c"), max: 5, period_ms: 60_000, cost: 2 }],
     ];
     for (const [first, [method, fields]] of writes.entries()) {
       const identity = { client_id: "forked", request_seq: first + 1 };
