@@ -244,6 +244,7 @@ export class QueryCache {
     const refreshing = this.#worker.refresh(state.database);
     if (refreshing !== undefined) await refreshing;
     if (this.#worker.board === undefined) {
+      if (this.#worker.isUnknown) return this.warn("the cache cannot be read");
       return this.warn("no origin worker tracks this database for query caching");
     }
     this.#items ??= await this.#source.copies().catch(() => undefined);

@@ -69,6 +69,11 @@ export class WorkerStatus {
     return performance.now() < this.#liveUntil;
   }
 
+  /** Whether the last read of the status failed, which says nothing about the worker. */
+  get isUnknown(): boolean {
+    return this.#lastRead.heartbeat === "unknown";
+  }
+
   /** The last known heartbeat covers all commits before this `performance.now()` time. */
   get heartbeatAt(): number {
     return this.#liveUntil - this.maxStalenessMs;

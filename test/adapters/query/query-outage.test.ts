@@ -32,6 +32,12 @@ it.skipIf(postgresBinDir() === undefined)(
     await eventually(async () => {
       expect(new Set(await fixture.outcomes(readAll))).toEqual(new Set(["hit"]));
     });
+    const unreachable = () => Promise.reject(new Error("no cache"));
+    const other = new Kysely<object>({
+      dialect: holdfastCache(unreachable, new PostgresDialect({ pool }), fixture.options),
+    });
+    const reasons = await fixture.outcomes(() => run("SELECT id FROM bypassed", other));
+    expect(reasons.join()).toContain("the cache cannot be read");
     await fixture.stopWorker();
     await eventually(async () => {
       expect((await fixture.outcomes(() => read("bypassed"))).join()).toContain("has stopped");
