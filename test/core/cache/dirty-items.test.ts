@@ -224,6 +224,20 @@ describe("a dirty item", () => {
 });
 
 describe("a read-modify-write", () => {
+  it("increments an integer in the notation of any numeric column", () => {
+    const shard = new WriteBehindShard();
+    shard.log({ kind: "fence", namespace: id });
+    const incremented = (value: string) => {
+      shard.load(value, value);
+      return outcomeOf(shard.send(add(value)));
+    };
+    const integers = ["12.00", "0.0", `-3.${"0".repeat(30)}`, "1e+06", "1.234567e+06"];
+    expect(integers.map(incremented)).toEqual([13, 1, -2, 1_000_001, 1_234_568]);
+    const tiny = `1.${"0".repeat(20)}1`;
+    for (const value of ["12.50", tiny, `${tiny}e+06`, "1.2345675e+06", "1e+16", "NaN", "007"])
+      expect(incremented(value), value).toBe("NOT_AN_INTEGER");
+  });
+
   it("waits until the origin's value is loaded", () => {
     const shard = new WriteBehindShard();
     expect(outcomeOf(shard.send(add("a")))).toBe("UNREAD");

@@ -27,6 +27,7 @@ import {
   checkIncrement,
   checkTtl,
   checkValue,
+  parseColumnInteger,
   type RequestRefusal,
   refuse,
 } from "./request-check.js";
@@ -60,7 +61,10 @@ export function decideWriteBehind(
   if (change.kind === "set" && !decision.meetsCondition(change.condition, target)) {
     return decision.withOutcomeRecord(decision.conditionFailed(target, true));
   }
-  const sum = change.kind === "increment" ? incrementedValue(decision, target, change) : undefined;
+  const sum =
+    change.kind === "increment"
+      ? incrementedValue(decision, target, change, parseColumnInteger)
+      : undefined;
   if (typeof sum === "object") return sum;
   const expiresAt = decision.expiry(target, ttl);
   const status = sum === undefined ? "STORED" : "INCREMENTED";

@@ -111,6 +111,18 @@ export function parseDecimal(value: Uint8Array): number | undefined {
   return Number.isSafeInteger(number) ? number : undefined;
 }
 
+/** Also accepts an integer as it loads from `numeric` (12.00) or `real` (1.234567e+06). */
+export function parseColumnInteger(value: Uint8Array): number | undefined {
+  const plain = parseDecimal(value);
+  if (plain !== undefined) return plain;
+  const match = /^-?(?:\d+\.0+|\d(?:\.(\d+))?e\+(\d\d))$/.exec(fromUtf8(value));
+  if (match === null) return undefined;
+  const [text, fraction = "", exponent = "0"] = match;
+  const number = Number(text);
+  // The conversion may round a small fraction away.
+  return fraction.length <= Number(exponent) && Number.isSafeInteger(number) ? number : undefined;
+}
+
 function ttlProblem(ttl: TtlChoice): Problem | undefined {
   return typeof ttl === "number" ? numberProblem("ttl_ms", ttl, 1, limits.ttlMsMax) : undefined;
 }

@@ -163,8 +163,9 @@ export function incrementedValue(
   { state }: Decision,
   { live }: Target,
   { initial, delta }: Pick<IncrementRequest, "initial" | "delta">,
+  parse: typeof parseDecimal = parseDecimal,
 ): number | RequestRefusal {
-  const before = live === none ? initial : parseDecimal(state.items.value(live));
+  const before = live === none ? initial : parse(state.items.value(live));
   if (before === undefined) return refuse("NOT_AN_INTEGER", "the value is not a decimal integer");
   if (Number.isSafeInteger(before + delta)) return before + delta;
   return refuse("NOT_AN_INTEGER", `${before} + ${delta} is not a safe integer`);
