@@ -99,14 +99,16 @@ export class TableSource implements Source {
         signal.throwIfAborted();
         if (row === undefined && fields) throw new RangeError(skippedRowMessage);
         // A key such as 007 would write the row of key 7.
-        const loaded = this.#itemOf(row, key);
-        if (row !== undefined && loaded === undefined) {
+        if (row !== undefined && this.#rows.keyOf(row) !== key) {
           throw new RangeError(
             "the key is not in canonical form; the row's key is " +
               `${JSON.stringify(this.#rows.keyOf(row))}`,
           );
         }
-        return { row, loaded };
+        if (row?.value === null && fields) {
+          throw new RangeError("the value would be stored as NULL, which reads as a missing item");
+        }
+        return { row, loaded: this.#itemOf(row, key) };
       },
       commitError,
       signal,
