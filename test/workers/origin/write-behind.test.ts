@@ -113,6 +113,8 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
       '{"at":"2030-01-01T05:30:00+05:30","n":"9007199254740993","price":"100"}',
       '{"tax":"1.5","weight":0.1,"paid":true,"prices":[1234567.05, 10, 0]}',
       JSON.stringify({ doc: { b: 0.1 + 0.2, a: [1e-7, 1e21, '"1.0\\'] } }),
+      JSON.stringify({ taxes: ["1.5", null], prices: [["1"], [2]], days: [new Date(0)] }),
+      '{"code":"ABCDEF01-0000-4000-8000-00000000000A","doc":null}',
     ];
     const others = [
       ...['{"price":1.555}', '{"tax":1.239}', '{"weight":1.23456789012}', '{"taxes":[1.239]}'],
@@ -121,14 +123,28 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
       ...['{"naive":"now"}', '{"day":"2030-01-01T23:30:00Z"}', '{"days":["today"]}'],
       ...['{"paid":"no"}', '{"note":{"a":1}}', '{"note":1}', '{"prices":"{1}"}', '{"span":"1h"}'],
       JSON.stringify({ code: "A".repeat(32) }),
+      ...['{"taxes":["1.239"]}', '{"days":["2030-01-01T23:30:00Z"]}', '{"fee":5}'],
     ];
     expect(await alteredOf([...equal, ...others])).toEqual(others);
-    expect(await alteredOf(["5", "-1.5", "1.239"], "price")).toEqual(["1.239"]);
-    expect(await alteredOf(['{"b":1,"a":2}'], "doc")).toEqual([]);
-    const exact = [new Date(100).toISOString(), JSON.stringify(new Date(100))];
-    const inexact = ["now", JSON.stringify(new Date(123))];
-    expect(await alteredOf([...exact, ...inexact], "at")).toEqual(inexact);
-    expect(await alteredOf(["5"], "fee")).toEqual([]);
+    const values = { price: "1.239", doc: "null", at: JSON.stringify(new Date(123)), paid: "true" };
+    for (const [column, value] of Object.entries(values))
+      expect(await alteredOf([value], column), column).toEqual([]);
+  });
+
+  it("lets write-through delete a row whose value is NULL, but not write one", async () => {
+    await postgres.sql(`CREATE TABLE public.nulls (id int PRIMARY KEY, doc jsonb);
+      INSERT INTO public.nulls VALUES (1, NULL)`);
+    const pg = await loadPg();
+    await using database = new Database(pg, postgres.url, 2);
+    const mapped = { schema: "public", table: "nulls", mappings: [] };
+    const fence = new Fence(database, () => "first cache");
+    const key = new Template("{id}");
+    const source = new TableSource({ database, fence, pg, mapped, key, value: "doc" });
+    const { signal } = new AbortController();
+    await expect(source.write("2", Buffer.from("null"), signal)).rejects.toThrow("stored as NULL");
+    await expect(source.write("01", undefined, signal)).rejects.toThrow("canonical form");
+    await source.write("1", undefined, signal);
+    expect(await postgres.sql("TABLE public.nulls")).toEqual([]);
   });
 });
 

@@ -11,9 +11,8 @@ const isoTime = /^"(\d{4}-\d\d-\d\d)(?:[T ]([\d:]{8})(?:\.(\d+))?(?:Z|([+-]\d\d)
 /** Both values are JSON text. */
 export function isStoredAsGiven(given: string, stored: string, kind: Column["kind"]): boolean {
   if (given === stored) return true;
-  const exact = kind === "number" ? exactNumber : kind === "time" ? exactTime : exactJson;
   try {
-    return isDeepStrictEqual(exact(given), exact(stored));
+    return isDeepStrictEqual(exactJson(given, kind), exactJson(stored, kind));
   } catch {
     // Very deep nesting overflows the stack.
     return false;
@@ -30,16 +29,25 @@ function exactNumber(json: string): string {
 }
 
 /** An instant with all its digits. Without a zone it is in UTC, as in the worker's sessions. */
-function exactTime(json: string): unknown {
+function exactTime(json: string): string {
   const [, day, time = "00:00:00", fraction = "0", hours = "+00", minutes = ":00"] =
     isoTime.exec(json) ?? [];
   const ms = day === undefined ? Number.NaN : Date.parse(`${day}T${time}${hours}${minutes}`);
-  return Number.isNaN(ms) ? json : [ms, exactNumber(`0.${fraction}`)];
+  return Number.isNaN(ms) ? json : `${ms}+${exactNumber(`0.${fraction}`)}`;
 }
 
-/** Parses numbers into strings to keep their precision. A prefix tells them from real strings. */
-function exactJson(json: string): unknown {
-  const prefixed = (token: string) =>
-    token.startsWith('"') ? `"s${token.slice(1)}` : `"n${exactNumber(token)}"`;
+/** The canonical form of a JSON string or number. Only text keeps its quotes. */
+function exactScalar(json: string, kind: Column["kind"]): string {
+  if (kind === "number" || !json.startsWith('"')) return exactNumber(json);
+  if (kind === "time") return exactTime(json);
+  return kind === "uuid" ? json.toLowerCase() : json;
+}
+
+/** Parses numbers and times into strings to keep their precision. A prefix tells them from text. */
+function exactJson(json: string, kind: Column["kind"]): unknown {
+  const prefixed = (token: string): string => {
+    const exact = exactScalar(token, kind);
+    return exact.startsWith('"') ? `"s${exact.slice(1)}` : `"n${exact}"`;
+  };
   return JSON.parse(json.replace(jsonToken, prefixed));
 }

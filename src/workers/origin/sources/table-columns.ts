@@ -11,8 +11,8 @@ export type Column = {
   readonly isNumbered: boolean;
   /** Its type in SQL, without a length or scale. */
   readonly type: string;
-  /** The category of its type, or of a domain's base type. `money` does not load as a number. */
-  readonly kind: "number" | "time" | "text" | "other";
+  /** The category of its type, of a domain's base type, or of an array's elements. */
+  readonly kind: "number" | "time" | "uuid" | "other";
   /** Whether the type is a domain, which may have its own constraints. */
   readonly isDomain: boolean;
   /** Whether rows record the transaction that wrote them. False for views. */
@@ -28,12 +28,12 @@ export async function columnsOf(
        COALESCE(NULLIF(t.typbasetype, 0), t.oid) IN ('json'::regtype, 'jsonb'::regtype) AS "isJson",
        attgenerated <> '' OR attidentity = 'a' AS "isComputed", attidentity = 'a' AS "isNumbered",
        format_type(atttypid, -1) AS type, t.typtype = 'd' AS "isDomain",
-       CASE WHEN t.typcategory = 'N' AND t.typoutput <> 'cash_out'::regproc THEN 'number'
-         WHEN t.typcategory = 'D' THEN 'time' WHEN t.typcategory = 'S' THEN 'text'
-         ELSE 'other' END AS kind,
+       CASE WHEN e.typcategory = 'N' THEN 'number' WHEN e.typcategory = 'D' THEN 'time'
+         WHEN e.typoutput = 'uuid_out'::regproc THEN 'uuid' ELSE 'other' END AS kind,
        c.relkind IN ('r', 'p') AS "isStored"
      FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid
        JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_type t ON t.oid = atttypid
+       LEFT JOIN pg_type e ON e.oid = CASE t.typcategory WHEN 'A' THEN t.typelem ELSE t.oid END
      WHERE nspname = $1 AND relname = $2 AND attnum > 0 AND NOT attisdropped`,
     [schema, table],
   );

@@ -283,27 +283,19 @@ export class TableRows {
     await client.query(text, [jsonOf([row])]);
   }
 
-  /** Whether the table may have stored something other than this value of an item. */
+  /**
+   * Whether the table may have stored something other than this item. A `value` mapping is never
+   * compared, because the writer's codec may not read its loaded form, such as t for true.
+   */
   isAltered(item: Uint8Array, row: LoadedRow | undefined): boolean {
+    if (this.#options.value !== undefined) return false;
     if (row?.value == null) return true;
-    const given = fromUtf8(item);
-    const { value } = this.#options;
-    if (value === undefined) {
-      const stored = jsonParts(row.value);
-      return [...(jsonParts(given) ?? [])].some(([name, json]) => {
-        const other = stored?.get(name);
-        const kind = this.#columns.get(name)?.kind ?? "other";
-        return other === undefined || !isStoredAsGiven(json, other, kind);
-      });
-    }
-    const { kind = "text", isJson = false } = this.#columns.get(value) ?? {};
-    if (isJson) return !isStoredAsGiven(given, row.value, kind);
-    // These load in a form that the writer's codec may not read, such as t for true.
-    if (kind === "other") return false;
-    // The JSON codec quotes a Date, and PostgreSQL ignores the quotes.
-    const isQuoted = kind === "time" && given.startsWith('"');
-    const json = isQuoted ? given : JSON.stringify(given);
-    return !isStoredAsGiven(json, JSON.stringify(row.value), kind);
+    const stored = jsonParts(row.value);
+    return [...(jsonParts(fromUtf8(item)) ?? [])].some(([name, json]) => {
+      const other = stored?.get(name);
+      const kind = this.#columns.get(name)?.kind ?? "other";
+      return other === undefined || !isStoredAsGiven(json, other, kind);
+    });
   }
 
   /** The cache key that a row maps to. */
