@@ -4,7 +4,7 @@
 // With `--last`, only the latest release is upgraded.
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
@@ -191,8 +191,12 @@ async function main(): Promise<void> {
   try {
     // A build blocks this process, so none may begin while clients run.
     for (const { commit } of chosen) buildOf(commit);
-    // The steps mostly wait for leases and pauses, so the clusters run concurrently.
-    const results = await Promise.allSettled(chosen.map((release) => run(release, report)));
+    // The steps mostly wait, but with more than one cluster per core, clients would time out.
+    const pending = [...chosen];
+    const work = async (): Promise<void> => {
+      for (let next = pending.shift(); next; next = pending.shift()) await run(next, report);
+    };
+    const results = await Promise.allSettled(Array.from({ length: availableParallelism() }, work));
     for (const result of results) if (result.status === "rejected") throw result.reason;
     if (!values.last) await runWithInvalidItem(report);
   } catch (error) {
