@@ -115,7 +115,7 @@ function statusRecord(status: ClusterStatus) {
 }
 
 /** What the loss of the home region means now, and what the operator can do. */
-function lostHomeText({ leader, nodes, shards }: ClusterStatus): string {
+function lostHomeText({ leader, nodes, shards, shardWaits }: ClusterStatus): string {
   if (leader === null) return "no failover is possible without a Raft quorum";
   // A witness has no memory, so its region cannot become home.
   const live = nodes.filter(
@@ -125,8 +125,9 @@ function lostHomeText({ leader, nodes, shards }: ClusterStatus): string {
   const target = others.size === 1 ? [...others].join() : `<${[...others].join("|")}>`;
   const command = `\`cachectl region home ${target} --lost\``;
   if (shards.serving < shards.total) {
-    const impact = "its shards are unavailable until the region_patience timeout";
-    return `${impact}; run ${command} to fail over now`;
+    // The health line reports the wait for unevictable items, which can be longer.
+    const until = shardWaits ? "" : " until the region_patience timeout";
+    return `its shards are unavailable${until}; run ${command} to fail over now`;
   }
   const wait = shards.refusing
     ? `; in-sync writes wait for region_patience, or for ${command}`

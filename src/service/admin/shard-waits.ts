@@ -2,9 +2,10 @@
 // (PROTOCOL §6.7), so that an operator can decide whether their items are worth the wait.
 
 import type { ControlState } from "../../core/control/state/control-state.js";
-import { isCurrent, isEligible } from "../../core/control/state/registry.js";
+import { holdsItems, isCurrent, isEligible } from "../../core/control/state/registry.js";
 import { unevictableNamespacesIn } from "../../core/control/state/unevictable-wait.js";
 import { rangesText } from "../../model/id-ranges.js";
+import type { NodeId } from "../../model/ids.js";
 import type { NodeReport } from "./node-report.js";
 
 const listedMax = 5;
@@ -29,15 +30,33 @@ export function shardWaits(state: ControlState, coldStarts: NodeReport["coldStar
   const subject = ids.length === 1 ? `shard ${ids[0]} waits` : `shards ${rangesText(ids)} wait`;
   const time = Number.isNaN(seconds) ? "" : ` up to ${seconds} s more`;
   const owners = `namespace${namespaces.length === 1 ? "" : "s"} ${listText(namespaces)}`;
-  const fix =
+  const removal =
     nodes.length === 1 ? `\`cachectl node remove ${nodes[0]}\`` : "`cachectl node remove` for each";
+  const failover = coldStarts === undefined ? undefined : failoverCommand(state, nodes);
+  const others = failover === undefined ? " and all other non-durable items there" : "";
   return [
     `${subject}${time} for ${listText(nodes)} to return with the unevictable items of ${owners}: ` +
-      `${fix} ends the wait, which discards them and all other non-durable items there`,
+      `${failover ?? removal} ends the wait, which discards them${others}`,
   ];
 }
 
-function distinct(names: readonly string[]): string[] {
+/**
+ * The remedy if the awaited nodes were lost with the whole home region. Unlike their removal, it
+ * promotes the read replicas, and lets the nodes return.
+ */
+function failoverCommand(
+  { nodes, settings: { home } }: ControlState,
+  awaited: readonly NodeId[],
+): string | undefined {
+  if (home === "" || awaited.some((id) => nodes.get(id)?.region !== home)) return undefined;
+  const live = [...nodes.values()].filter(({ state }) => state !== "GONE" && state !== "FENCED");
+  const regions = distinct(live.filter(holdsItems).map(({ region }) => region));
+  if (regions.length === 0 || regions.includes(home)) return undefined;
+  const target = regions.length === 1 ? regions[0] : `<${regions.join("|")}>`;
+  return `\`cachectl region home ${target} --lost\``;
+}
+
+function distinct<Name extends string>(names: readonly Name[]): Name[] {
   return [...new Set(names)].sort();
 }
 
