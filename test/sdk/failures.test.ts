@@ -1,6 +1,7 @@
 // The client while nodes die, hang and refuse requests: retry targets, request identities and
 // deadlines, against fake nodes over the real protocol.
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { workerLostText } from "../../src/model/duplicate-write.js";
 import { type CacheClient, CacheError, connect, text } from "../../src/sdk/index.js";
 import { until } from "../eventually.js";
 import { onVirtualTime } from "../virtual-time.js";
@@ -95,6 +96,23 @@ describe("a node that died", () => {
     const pending = items.get("k");
     await node.start();
     expect(await pending).toBe("v");
+  });
+});
+
+describe("a write that was relayed to an importer", () => {
+  it.each([
+    ["increment", workerLostText, "INDETERMINATE", 1],
+    ["increment", "this node stopped during the write", "done", 2],
+    ["delete", workerLostText, "done", 2],
+  ] as const)("%s after '%s' ends as %s", async (method, message, expected, expectedAttempts) => {
+    const failure = new Refusal("INDETERMINATE", message);
+    await using singleNode = await FakeCluster.start({ nodes: 1 });
+    await using one = await connect({ endpoints: singleNode.endpoints });
+    let attempts = 0;
+    singleNode.node("n1").intercept = () => (++attempts === 1 ? failure : undefined);
+    const writing = one.namespace("default")[method]("k");
+    const result = await writing.then(() => "done").catch(({ code }: CacheError) => code);
+    expect([result, attempts]).toEqual([expected, expectedAttempts]);
   });
 });
 

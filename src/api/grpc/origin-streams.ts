@@ -38,6 +38,7 @@ export class OriginStreams {
   readonly #backend: OriginBackend;
   /** Each stream, with a function that ends it if its caller has lost a permission. */
   readonly #calls = new Map<Call, () => void>();
+  #closeReason: string | undefined;
 
   constructor(context: CallContext, backend: OriginBackend) {
     this.#context = context;
@@ -102,6 +103,8 @@ export class OriginStreams {
 
   /** Closes all streams. Their workers reconnect later or to other nodes. */
   closeAll(): void {
+    // The workers keep their results, so clients may retry through another node.
+    this.#closeReason = "this node stopped during the write";
     for (const call of this.#calls.keys()) call.end();
   }
 
@@ -125,7 +128,7 @@ export class OriginStreams {
     const link = this.#backend.workers.join((task) => void call.write(taskMessage(task)));
     const onClose = (): void => {
       this.#calls.delete(call);
-      link.close();
+      link.close(this.#closeReason);
     };
     const fail = (error: unknown): void => {
       onClose();

@@ -3,7 +3,7 @@
 // writes by request id.
 
 import type { CacheError } from "../../model/cache-error.js";
-import { isDuplicateWrite } from "../../model/duplicate-write.js";
+import { isDuplicateWrite, workerLostText } from "../../model/duplicate-write.js";
 import { type Epoch, epoch } from "../../model/ids.js";
 import { isProbe, notifyRetry, stopsRetrying } from "../call-options.js";
 import type { FailedAttempt, Route } from "../map/router.js";
@@ -155,6 +155,8 @@ export class Retries implements RouteHistory {
   #endsRetries(failure: CacheError): boolean {
     if (this.#run.options[stopsRetrying]?.() === true) return true;
     if (!isMutation(this.#operation.kind)) return false;
+    // Only the lost importer could recognize a retry. Its successor would count it again.
+    if (this.#operation.kind === "increment" && failure.message === workerLostText) return true;
     // ⚑ client-awaits-owner
     return isDuplicateWrite(failure) || failure.code === "ORIGIN_FAILED";
   }

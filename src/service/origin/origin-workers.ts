@@ -3,6 +3,7 @@
 
 import { after, distantFuture, earlier, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
+import { workerLostText } from "../../model/duplicate-write.js";
 import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
@@ -113,8 +114,8 @@ export type WorkerLink<View extends WorkerView> = {
   /** Updates the worker's self-reported status. */
   readonly updateView: (view: View) => void;
   readonly complete: (id: number, outcome: TaskOutcome) => void;
-  /** The connection has ended. */
-  readonly close: () => void;
+  /** The connection has ended. Running writes fail with `reason`, by default a lost worker. */
+  readonly close: (reason?: string) => void;
 };
 
 /**
@@ -189,12 +190,12 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
         worker.tasks.delete(id);
         pending?.done(outcome);
       },
-      close: () => {
+      close: (reason = workerLostText) => {
         if (!this.#workers.delete(worker)) return;
         for (const pending of worker.tasks.values()) {
           // Another worker can repeat anything but a write.
           if (!mayHaveWritten(pending.task)) this.#assign(pending);
-          else pending.done(indeterminate("the origin worker disconnected during the write"));
+          else pending.done(indeterminate(reason));
         }
       },
     };
