@@ -150,7 +150,7 @@ function bitop(items: Items, [, name, to = none, ...keys]: Args): Reply {
     operation(words, other);
   }
   const result = new Uint8Array(words.buffer, 0, length);
-  if (result.length === 0) items.clearDestination(to);
+  if (result.length === 0) items.remove(to);
   else items.put(to, result, "none");
   return result.length;
 }

@@ -132,9 +132,7 @@ export function removalCommand(run: ItemCommand["run"]): CommandSpec {
     run: (items, args) => {
       // ⚑ removal-awaits-replicas
       items.awaitReplicas();
-      const reply = run(items, args);
-      if (args[1] !== undefined) items.forwardRemoval(args[1]);
-      return reply;
+      return run(items, args);
     },
   };
 }

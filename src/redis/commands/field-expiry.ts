@@ -40,7 +40,6 @@ function expire(unitMs: 1 | 1000, isAbsolute: boolean): ItemCommand["run"] {
     const exists = items.hash(key).size > 0;
     const wall = parseExpiry(args, 2, { unitMs, isAbsolute }, items.wall);
     const { fields, condition } = expireOptions(args);
-    if (wall <= items.wall) items.forwardRemoval(key);
     if (!exists) return fields.map(() => outcomes.absent);
     const hash = items.expiringHash(key);
     const replies = fields.map((field) => {
@@ -71,7 +70,6 @@ function getAndExpire(items: Items, args: Args): Reply {
   const [, key = none] = args;
   const current = items.hash(key);
   const { fields, expiry } = accessOptions(args, "HGETEX", items.wall);
-  if (typeof expiry === "number" && expiry <= items.wall) items.forwardRemoval(key);
   const hash = typeof expiry === "number" && current.size > 0 ? items.expiringHash(key) : current;
   let event: string | undefined;
   const values = fields.map(textOf).map((field) => {

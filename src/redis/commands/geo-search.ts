@@ -194,7 +194,7 @@ function searchHandler(syntax: Syntax): ItemCommand["run"] {
     const hits = all.slice(0, count);
     if (target === undefined) return hits.map((hit) => hitReply(hit, flags));
     const value = flags.has("STOREDIST") ? "distance" : "score";
-    items.clearDestination(target);
+    items.remove(target);
     items.putScores(target, new SmallScores(hits.map((hit) => [hit.member, hit[value]])));
     return hits.length;
   };

@@ -1,9 +1,10 @@
 // The only place that calls the handler of a Redis data command. Hot path: bench:mix.
 
-import { errorReply, type Reply } from "../../protocol/resp/reply.js";
+import { errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
 import { type Args, CommandError } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import type { ItemCommand } from "./command.js";
+import { forwardNoOpWrite } from "./linked-writes.js";
 
 /**
  * Runs a well-formed command. If its reply is an error, it has changed nothing.
@@ -13,7 +14,12 @@ export function invoke(items: Items, command: ItemCommand, args: Args): Reply {
   items.work.charge(args.length / 2);
   items.countLookups(command.reads);
   try {
-    return command.run(items, args);
+    const { changeCount } = items;
+    const reply = command.run(items, args);
+    if (command.writes === true && items.changeCount === changeCount && !isError(reply)) {
+      forwardNoOpWrite(items, command, args);
+    }
+    return reply;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     return errorReply(error.message);

@@ -38,7 +38,7 @@ function replyHandler(operation: SetOperation): ItemCommand["run"] {
 function storeHandler(operation: SetOperation): ItemCommand["run"] {
   return (items, [, to = none, ...keys]) => {
     const members = combine(items, keys, operation);
-    items.clearDestination(to);
+    items.remove(to);
     items.putMembers(to, members);
     return members.size;
   };

@@ -128,7 +128,7 @@ function storeHandler(kind: Kind): ItemCommand["run"] {
     const { inputs, rest } = inputsOf(items, args, 2);
     const options = optionsOf(rest, kind, { count: inputs.length, isStored: true });
     const result = combine(inputs, kind, options);
-    items.clearDestination(to);
+    items.remove(to);
     items.putScores(to, result);
     return result.size;
   };

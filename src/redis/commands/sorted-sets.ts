@@ -354,7 +354,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
         const part = find(scores);
         items.work.spend(part.count, "store a smaller range");
         const entries = membersOf(scores, part, false);
-        items.clearDestination(to);
+        items.remove(to);
         items.putScores(to, new SmallScores(entries));
         return entries.length;
       },

@@ -150,7 +150,7 @@ const sort =
     const values = elements.flatMap((_, at) => columns.map((column) => column[at] ?? null));
     if (store === undefined) return values;
     items.requireSameSlot(key, store);
-    items.clearDestination(store);
+    items.remove(store);
     const list = values.map((one) => one ?? none);
     items.putList(store, new SmallList(list));
     return list.length;

@@ -87,8 +87,8 @@ export class Items {
   /** Unix time in milliseconds. */
   readonly wall: number;
   readonly #items: StepItems;
-  /** Whether anything was changed. */
-  isChanged = false;
+  /** How often keys were changed. */
+  changeCount = 0;
   /**
    * For a long reply read in parts: this part's start and element limit, and the element counts of
    * the whole reply and of this part.
@@ -122,6 +122,10 @@ export class Items {
     this.#read = isTracking ? new Map() : undefined;
     this.#changed = isTracking ? new Map() : undefined;
     this.#changedByCommand = hasEvents ? new Map() : undefined;
+  }
+
+  get isChanged(): boolean {
+    return this.changeCount > 0;
   }
 
   /** Shard time. */
@@ -192,6 +196,11 @@ export class Items {
   /** See {@link StepItems.awaitReplicas}. */
   awaitReplicas(): void {
     this.#items.awaitReplicas();
+  }
+
+  /** See {@link StepItems.forwardsWrites}. */
+  forwardsWrites(): boolean {
+    return this.#items.forwardsWrites();
   }
 
   /** See {@link StepItems.countLookups}. */
@@ -492,19 +501,6 @@ export class Items {
     return this.#items.delete(key);
   }
 
-  /**
-   * Call this after a removal of elements. A key that is absent here may exist in a linked region,
-   * so with `link=writes` it is deleted, which the link forwards.
-   */
-  forwardRemoval(key: Uint8Array): void {
-    if (this.#items.forwardsWrites() && this.item(key) === undefined) this.invalidate(key);
-  }
-
-  /** Removes the key that a result replaces. With `link=writes`, an empty result is a write too. */
-  clearDestination(key: Uint8Array): void {
-    if (!this.remove(key)) this.forwardRemoval(key);
-  }
-
   /** Milliseconds until it expires; infinite means never, undefined means that there is no item. */
   ttlOf(key: Uint8Array): number | undefined {
     const item = this.#items.get(key);
@@ -531,7 +527,7 @@ export class Items {
 
   /** Call this before a key is changed. */
   #recordChange(key: Uint8Array): void {
-    this.isChanged = true;
+    this.changeCount++;
     this.#changed?.set(textOf(key), this.#commandNumber);
     if (this.#changedByCommand?.has(textOf(key)) !== false) return;
     this.#changedByCommand.set(textOf(key), {

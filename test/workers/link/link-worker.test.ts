@@ -120,11 +120,11 @@ function commands(...lines: string[]): Record<string, Action> {
 const writes: Record<string, Action> = {
   ...commands(
     "SINTERSTORE k {k}absent",
-    "ZUNIONSTORE k 1 {k}absent",
-    "ZRANGESTORE k {k}absent 0 -1",
-    "GEOSEARCHSTORE k {k}absent FROMLONLAT 0 0 BYRADIUS 1 km",
-    "SORT {k}absent STORE k",
-    "BITOP OR k {k}absent",
+    "ZREMRANGEBYSCORE k 0 1",
+    "LTRIM k 0 1",
+    "LPUSHX k v",
+    "SMOVE {k}absent k member",
+    "GETEX k PXAT 1",
     "HEXPIRE k 0 FIELDS 1 field",
     "HGETEX k PXAT 1 FIELDS 1 field",
   ),
@@ -146,6 +146,7 @@ const writes: Record<string, Action> = {
 };
 
 const local: Record<string, Action> = {
+  ...commands("EXPIRE k 60", "GETEX k EX 60", "SET k v XX", "BLPOP k 0.01"),
   ...commands("HEXPIRE k 60 FIELDS 1 field", "HGETEX k EX 60 FIELDS 1 field"),
   getOrLoad: ({ items }) => items.getOrLoad("k", () => "v"),
   "polling an empty list": ({ redis }) => redis.lpop("k"),
