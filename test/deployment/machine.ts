@@ -2,7 +2,15 @@
 // Creating them requires root.
 import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { removeOnExit } from "../support/command-line.js";
@@ -96,8 +104,7 @@ export class Machine {
     const [etc, bin] = [join(directory, "etc"), join(directory, "bin")];
     for (const folder of [etc, bin]) mkdirSync(folder, { recursive: true });
     for (const file of etcFiles) {
-      if (existsSync(`/etc/${file}`))
-        cpSync(`/etc/${file}`, join(etc, file), { dereference: true });
+      if (existsSync(`/etc/${file}`)) copyFileSync(`/etc/${file}`, join(etc, file));
     }
     for (const [program, path] of [
       ["holdfast", "src/server/main.js"],
