@@ -50,8 +50,8 @@ export type MutantsReport = {
   readonly remaining: number;
 };
 
-/** The timeout for one mutant. */
-const wallLimitMs = 300_000;
+/** The timeout for one mutant. The data safety matrix takes minutes on a busy machine. */
+const wallLimitMs = 900_000;
 /** Kills are confirmed in batches, which share one process. An interruption loses only a batch. */
 const batchSize = 16;
 
