@@ -112,8 +112,13 @@ it("recommends a memory move that reduces misses, and prints its command", async
   };
   await pages.set("home", value);
   const before = await missRatio();
-  const [{ curve } = { curve: [] }] = (await client.admin.memory.report({ namespace: "users" }))
-    .namespaces;
+  // The reads can finish before the first periodic update of the curve.
+  const curve = await eventually(async () => {
+    const { namespaces } = await client.admin.memory.report({ namespace: "users" });
+    const points = namespaces[0]?.curve ?? [];
+    expect(points).not.toEqual([]);
+    return points;
+  });
   expect(Math.abs(1 - before - (curve[1]?.hitRatio ?? 0))).toBeLessThan(0.05);
   const { out } = await memory("-n", "users");
   const command = /Move \d+kb from \w+ to users: \d+ % fewer misses.*\n +cachectl memory (.*)/.exec(
