@@ -82,6 +82,7 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
     ? footprintOf({ key: keyLength, value: valueLength, tags, rare: false })
     : plainFootprint(keyLength + valueLength);
   if (namespace.budget.wanted !== zeroAmount || !namespace.admits(bytes)) return undefined;
+  if (config.maxItems > 0 && namespace.budget.itemsMax < 1) return undefined;
   if (awaitsDeferred(state, namespace, bytes)) return undefined;
   const evictions =
     namespace.hasSpare(bytes) && hasNodeRoom(state, namespace, bytes)

@@ -12,3 +12,7 @@ it.each(seeds)("every replica matches the model after random operations, seed %i
 it("a replica with dead items stays within a reduced budget (seed 930005)", () => {
   expect(new Episode(930_005).run(29_900, 29_900)?.error?.stack).toBeUndefined();
 });
+
+it("the fast path stores nothing in a shard without a share of max_items (seed 208181000)", () => {
+  expect(new Episode(208_181_000).run(151_898, 151_898)?.error?.stack).toBeUndefined();
+});
