@@ -98,7 +98,10 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   let sequence = last + 1;
   for (let i = 0; i < evictions.length; i++) if (evictions[i]?.shard === state.shard) sequence++;
   item.sequence = sequence as Sequence;
-  const isSameSize = existing !== none && !isTagged && state.items.isSameSize(existing, item);
+  const isSameSize =
+    existing !== none &&
+    !isTagged &&
+    state.items.isSameSize(existing, valueLength, last, item.sequence);
   // Making room may move items, so only this handle stays valid.
   item.replacedHandle = isSameSize ? existing : none;
   const hasRoom = isSameSize || state.memory.reserve(keyLength, item, item.sequence);
@@ -160,7 +163,9 @@ export function applyInPlace(state: ShardState, item: PlainItem): boolean {
   item.replacedHandle = none;
   if (existing === none) {
     existing = findPlain(state, namespace, item);
-    if (existing === none || !state.items.isSameSize(existing, item)) return false;
+    if (existing === none) return false;
+    const valueLength = item.valueEnd - item.valueAt;
+    if (!state.items.isSameSize(existing, valueLength, item.stamp, item.sequence)) return false;
   }
   if (item.clientId !== noClient) state.dedupe.record(item, item.sequence, item.insync);
   state.overwrite(namespace, existing, item);

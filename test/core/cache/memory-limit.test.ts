@@ -195,3 +195,18 @@ describe("a reduced shard budget with allowances (below cluster version 4)", () 
     expect(before - itemCount()).toBeLessThan(300);
   });
 });
+
+it.each([2, 40, 200])("overwrites a value of %i bytes when nothing can be allocated", (bytes) => {
+  let isExhausted = false;
+  const allocate = (size: number) => (isExhausted ? undefined : new ArrayBuffer(size));
+  const shard = new SingleShard({ memory: { pageBytes: 16_384, allocate } });
+  shard.recordsPerCheck = 1000;
+  const set = (key: number, fill: string) => setRequest(String(key), fill.repeat(bytes));
+  shard.send(set(100_000, "a"));
+  isExhausted = true;
+  let key = 100_001;
+  while (key < 200_000 && shard.send(set(key, "a")).kind === "apply") key++;
+  expect(shard.refusal(set(key, "a"))).toContain("out of memory");
+  expect(shard.send(set(100_000, "b")).kind).toBe("apply");
+  expect(shard.read("100000")?.value).toBe("b".repeat(bytes));
+});

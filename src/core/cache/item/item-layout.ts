@@ -345,15 +345,14 @@ export class ItemLayout implements SharedItems {
     return true;
   }
 
-  /** Whether a record changes only the item's value and header words, and no length. */
-  isSameSize(item: Handle, plain: PlainItem): boolean {
+  /** Whether a set without tags or optional fields changes none of the item's lengths. */
+  isSameSize(item: Handle, valueLength: number, stamp: Sequence, sequence: Sequence): boolean {
     const at = (item & slotMask) << 1;
     const words = this.#words[item >>> regionShift]!;
     const word = words[at + 5]!;
     if (((words[at + 4]! >>> keyShift) & keyMask) === 0 || (word & extrasBit) !== 0) return false;
-    if (word >>> valueShift !== plain.valueEnd - plain.valueAt) return false;
-    const { sequence } = plain;
-    return sequence - plain.stamp < deltaMax && this.#codeOf(sequence) !== noEpochCode;
+    if (word >>> valueShift !== valueLength) return false;
+    return sequence - stamp < deltaMax && this.#codeOf(sequence) !== noEpochCode;
   }
 
   /** Like {@link overwrite}, for a record that satisfies {@link isSameSize}. */

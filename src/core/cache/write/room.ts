@@ -19,7 +19,11 @@ import { refuse } from "./request-check.js";
 const writePending = "an earlier large write is pending; retry";
 
 /** An item that a write stores, and the item that it replaces, or `none`. */
-export type ItemWrite = NewItem & { readonly replaced: Handle };
+export type ItemWrite = NewItem & {
+  readonly replaced: Handle;
+  /** Whether it is a record of its own. A group always reserves memory for all of its items. */
+  readonly isSingle?: boolean;
+};
 
 const nodeFull =
   "a node that hosts this shard is full and has nothing to evict; add memory or nodes";
@@ -100,14 +104,23 @@ export function planEvictions(
   }
   // Never log a record that this node cannot apply. Replicas that cannot apply it fall out of sync.
   const version = (last + evictions.length + 1) as Sequence;
-  if (!state.memory.reserveAll(pages.length === 0 ? items : [...items, ...pages], version)) {
-    return outOfMemory(decision, written);
-  }
+  const hasMemory =
+    isOverwrite(state, items[0] as ItemWrite, version) ||
+    state.memory.reserveAll(pages.length === 0 ? items : [...items, ...pages], version);
+  if (!hasMemory) return outOfMemory(decision, written);
   const { wanted } = namespace.budget;
   if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
     namespace.budget.wanted = zeroAmount;
   decision.elsewhere = elsewhere;
   return evictions;
+}
+
+/** Whether a write reuses the memory of the item that it replaces, as on the fast path. */
+function isOverwrite(state: ShardState, write: ItemWrite, version: Sequence): boolean {
+  const { item, replaced, isSingle } = write;
+  if (!isSingle || replaced === none) return false;
+  if (item.tags.length > 0 || hasOptionalFields(item)) return false;
+  return state.items.isSameSize(replaced, item.value.length, item.stamp, version);
 }
 
 function isDiskFull({ state, namespace, mayExceedLimit }: Decision): boolean {

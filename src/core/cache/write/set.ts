@@ -226,7 +226,8 @@ function planWrite(
   outcome: MutationOutcome,
   record: SetRecord,
 ): Evaluation {
-  const evictions = planEvictions(decision, [{ key: record.key, item: record, replaced: present }]);
+  const write = { key: record.key, item: record, replaced: present, isSingle: true };
+  const evictions = planEvictions(decision, [write]);
   if ("kind" in evictions) return evictions;
   const records = [...evictions, record];
   return { kind: "apply", records, insync: record.insync, outcome, existed: live !== none };
