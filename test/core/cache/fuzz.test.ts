@@ -16,3 +16,7 @@ it("a replica with dead items stays within a reduced budget (seed 930005)", () =
 it("the fast path stores nothing in a shard without a share of max_items (seed 208181000)", () => {
   expect(new Episode(208_181_000).run(151_898, 151_898)?.error?.stack).toBeUndefined();
 });
+
+it("a backup's surplus is bounded while its sweep catches up (seed 208181013)", () => {
+  expect(new Episode(208_181_013).run(20_000, 20_000)?.error?.stack).toBeUndefined();
+});

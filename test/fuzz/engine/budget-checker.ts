@@ -11,12 +11,22 @@ import type { Replicas } from "./replicas.js";
 
 type Put = Omit<NaiveItem, "version">;
 
+/**
+ * The writes that a full backup may apply before it finds the dead items that its primary has freed.
+ * Each checks only 256 items, to keep pauses short, and the current pass may have to end first.
+ */
+function sweepLag(store: ShardStore): number {
+  return Math.floor((2 * store.stats().reduce((sum, { items }) => sum + items, 0)) / 256);
+}
+
 /** Checks the effect of a set on a namespace's budget. */
 export class BudgetChecker {
   readonly #model: FuzzModel;
   readonly #replicas: Replicas;
   /** Each replica's namespace statistics before the last set. */
   readonly #before = new Map<ShardStore, NamespaceStats>();
+  /** The largest footprint of any set so far. */
+  #largest = 0;
 
   constructor(model: FuzzModel, replicas: Replicas) {
     this.#model = model;
@@ -75,20 +85,20 @@ export class BudgetChecker {
   }
 
   /** A set leaves the namespace within its share, or no further above it than it was. */
-  checkWithinBudget(id: number): void {
-    const namespace = this.#model.byId(id);
-    const stores = this.#replicas.acksImmediately
-      ? [this.#replicas.primary, this.#replicas.backup]
-      : [];
-    for (const store of [this.#replicas.primary, ...stores]) {
-      const stats = store.stats().find((one) => one.namespace === id);
+  checkWithinBudget(put: Put): void {
+    const { primary, backup, acksImmediately } = this.#replicas;
+    const namespace = this.#model.byId(put.namespace);
+    this.#largest = Math.max(this.#largest, naiveFootprint(put));
+    for (const store of acksImmediately ? [primary, backup] : [primary]) {
+      const stats = store.stats().find((one) => one.namespace === put.namespace);
       if (stats === undefined) throw new Error("a namespace that takes items has stats");
       // After a budget shrinks, one write need not evict the whole surplus.
       const before = this.#before.get(store);
-      const bytesMax = Math.max(namespace.shareBytes, before?.bytes ?? 0);
+      const lag = store === primary ? 0 : sweepLag(store);
+      const bytesMax = Math.max(namespace.shareBytes + lag * this.#largest, before?.bytes ?? 0);
       check(`${stats.bytes} B fit ${bytesMax} B`, stats.bytes <= bytesMax);
-      const limit = Math.max(itemsMax(namespace), before?.items ?? 0);
-      check("the item count is within the limit", stats.items <= limit);
+      const limit = Math.max(itemsMax(namespace) + lag, before?.items ?? 0);
+      check(`${stats.items} items fit ${limit}`, stats.items <= limit);
     }
   }
 

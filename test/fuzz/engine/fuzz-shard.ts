@@ -165,7 +165,7 @@ export class FuzzShard {
     const put = expected.kind === "apply" ? expected.put : undefined;
     if (put !== undefined) this.#budget.checkVictims(put, evaluation.records.slice(0, -1));
     for (const record of evaluation.records) this.#apply(record);
-    if (put !== undefined) this.#budget.checkWithinBudget(put.namespace);
+    if (put !== undefined) this.#budget.checkWithinBudget(put);
   }
 
   /** Logs a record and applies it to the model. */

@@ -24,7 +24,7 @@ const epochLength = 2 ** 32;
 export class Replicas {
   readonly #shard: ShardId;
   readonly #random: Random;
-  /** Whether the backup sees acknowledgements immediately, and so never exceeds a budget. */
+  /** Whether the backup sees acknowledgements immediately, and so can free all dead items. */
   readonly acksImmediately: boolean;
   #primary: Replica;
   #backup: Replica;
