@@ -12,11 +12,12 @@ import type { Replicas } from "./replicas.js";
 type Put = Omit<NaiveItem, "version">;
 
 /**
- * The writes that a full backup may apply before it finds the dead items that its primary has freed.
- * Each checks only 256 items, to keep pauses short, and the current pass may have to end first.
+ * A write checks only 256 items, to keep pauses short. It may take two passes, and every third
+ * record takes the fast path, which does not sweep.
  */
-function sweepLag(store: ShardStore): number {
-  return Math.floor((2 * store.stats().reduce((sum, { items }) => sum + items, 0)) / 256);
+function writesToSweep(store: ShardStore): number {
+  const items = store.stats().reduce((sum, stats) => sum + stats.items, 0);
+  return Math.ceil(1.5 * Math.floor((2 * items) / 256));
 }
 
 /** Checks the effect of a set on a namespace's budget. */
@@ -25,8 +26,6 @@ export class BudgetChecker {
   readonly #replicas: Replicas;
   /** Each replica's namespace statistics before the last set. */
   readonly #before = new Map<ShardStore, NamespaceStats>();
-  /** The largest footprint of any set so far. */
-  #largest = 0;
 
   constructor(model: FuzzModel, replicas: Replicas) {
     this.#model = model;
@@ -84,22 +83,29 @@ export class BudgetChecker {
     }
   }
 
-  /** A set leaves the namespace within its share, or no further above it than it was. */
-  checkWithinBudget(put: Put): void {
+  /**
+   * A set leaves the namespace within its share, or no further above it than it was. A backup may
+   * need further writes to find the dead items that its primary has freed, but no background sweep.
+   * @param rewrite logs the same item again
+   */
+  checkWithinBudget(id: number, rewrite: () => void): void {
     const { primary, backup, acksImmediately } = this.#replicas;
-    const namespace = this.#model.byId(put.namespace);
-    this.#largest = Math.max(this.#largest, naiveFootprint(put));
-    for (const store of acksImmediately ? [primary, backup] : [primary]) {
-      const stats = store.stats().find((one) => one.namespace === put.namespace);
-      if (stats === undefined) throw new Error("a namespace that takes items has stats");
-      // After a budget shrinks, one write need not evict the whole surplus.
-      const before = this.#before.get(store);
-      const lag = store === primary ? 0 : sweepLag(store);
-      const bytesMax = Math.max(namespace.shareBytes + lag * this.#largest, before?.bytes ?? 0);
-      check(`${stats.bytes} B fit ${bytesMax} B`, stats.bytes <= bytesMax);
-      const limit = Math.max(itemsMax(namespace) + lag, before?.items ?? 0);
-      check(`${stats.items} items fit ${limit}`, stats.items <= limit);
-    }
+    checkEqual("the primary's excess", this.#excess(primary, id), undefined);
+    if (!acksImmediately || this.#excess(backup, id) === undefined) return;
+    for (let left = writesToSweep(backup); left > 0; left--) rewrite();
+    checkEqual("the backup's excess", this.#excess(backup, id), undefined);
+  }
+
+  #excess(store: ShardStore, id: number): string | undefined {
+    const namespace = this.#model.byId(id);
+    const stats = store.stats().find((one) => one.namespace === id);
+    if (stats === undefined) throw new Error("a namespace that takes items has stats");
+    // After a budget shrinks, one write need not evict the whole surplus.
+    const before = this.#before.get(store);
+    const bytes = stats.bytes - Math.max(namespace.shareBytes, before?.bytes ?? 0);
+    const items = stats.items - Math.max(itemsMax(namespace), before?.items ?? 0);
+    if (bytes > 0) return `${bytes} bytes`;
+    return items > 0 ? `${items} items` : undefined;
   }
 
   #statsOf(id: number): NamespaceStats {

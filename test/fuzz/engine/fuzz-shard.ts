@@ -3,7 +3,7 @@
 
 import { recordHash } from "../../../jepsen-like/world/sim/record-tap.js";
 import type { Random } from "../../../src/base/random.js";
-import type { DataRecord } from "../../../src/model/data-record.js";
+import type { DataRecord, SetRecord } from "../../../src/model/data-record.js";
 import {
   type NamespaceId,
   namespaceId,
@@ -165,7 +165,9 @@ export class FuzzShard {
     const put = expected.kind === "apply" ? expected.put : undefined;
     if (put !== undefined) this.#budget.checkVictims(put, evaluation.records.slice(0, -1));
     for (const record of evaluation.records) this.#apply(record);
-    if (put !== undefined) this.#budget.checkWithinBudget(put);
+    if (put === undefined) return;
+    const set = evaluation.records.at(-1) as SetRecord;
+    this.#budget.checkWithinBudget(put.namespace, () => this.#apply({ ...set, dedupe: undefined }));
   }
 
   /** Logs a record and applies it to the model. */
