@@ -24,8 +24,15 @@ function socketProgram(name: string, isSubscriber: boolean, adapterOf: AdapterOf
     isSubscriber,
     async start(address, reports) {
       const clients: Redis[] = [];
+      let appended: Promise<unknown> | undefined;
       const client = (): Redis => {
         const redis = new Redis({ ...address, maxRetriesPerRequest: null });
+        const xadd = redis.xadd.bind(redis);
+        redis.xadd = (...args: Parameters<typeof xadd>) => {
+          const reply = xadd(...args);
+          appended = reply;
+          return reply;
+        };
         redis.on("error", (error: Error) => reports.error(error.message));
         clients.push(redis);
         return redis;
@@ -51,6 +58,8 @@ function socketProgram(name: string, isSubscriber: boolean, adapterOf: AdapterOf
       return {
         async add(job) {
           sender.server.to("room").emit("job", job);
+          // The streams adapter hides errors, but only an acknowledged message must arrive.
+          await appended;
         },
         async verify() {
           // The adapter queries Redis for the number of servers to wait for.
