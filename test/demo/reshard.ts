@@ -144,6 +144,8 @@ async function demo(basePort: number, isQuick: boolean) {
   const { client } = cluster;
   // Otherwise all five nodes would get votes, and none would be left to replace a voter.
   await client.admin.setCluster({ auto_voters: "off" });
+  // If the second join is slow, an automatic rebalance would conflict with the demo's own.
+  await client.admin.setCluster({ auto_balance: "off" });
   const meter = new HitMeter(client);
   await meter.fill();
   const hottest = await hottestShard(client);
