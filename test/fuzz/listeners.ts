@@ -3,6 +3,7 @@
 // memory, or if a request causes an internal error.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
 import { internalErrorMessage } from "../../src/driver/internal-errors.js";
@@ -22,6 +23,8 @@ const perRound = 2000;
 /** The permitted memory growth after the warm-up rounds. */
 const growthMax = 96 * 1024 * 1024;
 const warmRounds = 5;
+/** Script threads exit after a minute without work. */
+const restMs = 75_000;
 
 /** Offsets from the base port of the first node's Redis listeners. */
 const redisOffsets = [50, 150];
@@ -35,6 +38,16 @@ async function newRestrictedUser({ client }: BenchCluster): Promise<string> {
   await admin.waitEffective("strangers", index, { timeoutMs: 20_000 });
   await admin.users.create("stranger", [{ role: "writer", namespaces: "strangers" }]);
   return (await admin.users.newToken("stranger")).token;
+}
+
+const inMb = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MB`;
+
+/** Under load, the garbage of runaway scripts varies by far more than the permitted growth. */
+async function bytesAtRest(pid: number): Promise<number> {
+  await delay(restMs);
+  const bytes = residentBytes(pid);
+  process.stdout.write(`at rest: ${inMb(bytes)}\n`);
+  return bytes;
 }
 
 async function main(): Promise<void> {
@@ -62,14 +75,11 @@ async function main(): Promise<void> {
     const log = readFileSync(join(folder, "node.log"), "utf8").split("\n");
     const failure = log.find((line) => line.includes(internalErrorMessage));
     if (failure !== undefined) throw new Error(`seed ${seed}: ${failure}`);
-    const now = residentBytes(pid);
-    // The garbage of runaway scripts varies by more than the permitted growth.
-    if (round <= warmRounds) before = Math.max(before, now);
-    process.stdout.write(`seed ${seed}: ${perRound} strangers, ${Math.round(now / 2 ** 20)} MB\n`);
-    if (round > warmRounds && now - before > growthMax) {
-      throw new Error(`seed ${seed}: it takes ${now - before} bytes more than at first`);
-    }
+    process.stdout.write(`seed ${seed}: ${perRound} strangers, ${inMb(residentBytes(pid))}\n`);
+    if (round === warmRounds) before = await bytesAtRest(pid);
   }
+  const growth = (await bytesAtRest(pid)) - before;
+  if (growth > growthMax) throw new Error(`the node has grown by ${inMb(growth)}`);
   redis.disconnect();
 }
 
