@@ -1,5 +1,6 @@
 // The errors of routed requests: which ones allow a retry, and what the caller receives.
 
+import { ReplacedAttemptError } from "../driver/shard/refusals.js";
 import type { ShardResult } from "../driver/shard/shard-call.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import { type DataRequest, isRead } from "../model/data-request.js";
@@ -19,6 +20,8 @@ const retryMsMin = 200;
 export function mayRetry(context: RequestContext, error: CacheError, clock: Clock): boolean {
   const remainingMs = context.options.deadline - clock.now();
   if (remainingMs <= 0 || context.options.caller?.isDisconnected === true) return false;
+  // On the primary's own node, two attempts would replace each other in a busy loop.
+  if (error instanceof ReplacedAttemptError) return false;
   switch (error.code) {
     case "NO_PRIMARY":
       // With so little time left, the primary would time out again.

@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { addCoverage, noCoverage } from "../../jepsen-like/scenarios/coverage.js";
 import { type Plan, planOf } from "../../jepsen-like/scenarios/plan.js";
+import { runPlan } from "../../jepsen-like/scenarios/run-seed.js";
 import { repetitions } from "../support/repetitions.js";
 import { firstFailure } from "./seeds.js";
 
@@ -54,4 +55,8 @@ it("keeps every invariant under all faults, which take effect", async () => {
 
 it("drops a checkpoint being loaded when a merge reassigns its shard id", () => {
   expect(firstFailure(2_612_271_547, 1)).toBeUndefined();
+});
+
+it("does not let two attempts of a blocking pop replace each other without end", () => {
+  expect(runPlan(planOf(208_182_054)).failure).toBeUndefined();
 });

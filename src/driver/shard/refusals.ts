@@ -54,6 +54,13 @@ export function primaryChangedError(): CacheError {
   return new CacheError("STALE_EPOCH", "the primary changed during the read");
 }
 
+/** Ends a blocked request's earlier attempt. Only the sender knows whether it still needs it. */
+export class ReplacedAttemptError extends CacheError {
+  constructor() {
+    super("STALE_EPOCH", "another attempt of this request is waiting in its place");
+  }
+}
+
 export function unknownNamespace(name: string): CacheError {
   return new CacheError("UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
 }

@@ -8,7 +8,7 @@ import type { RequestIdentity, StepRequest } from "../../model/data-request.js";
 import type { NamespaceId } from "../../model/ids.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import type { StepWait } from "../../model/step.js";
-import { overloaded, primaryChangedError } from "./refusals.js";
+import { overloaded, primaryChangedError, ReplacedAttemptError } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 import type { LoadWaiters } from "./shard-loads.js";
 
@@ -108,7 +108,7 @@ export class ShardWaits {
       ?.find((waiter) => hasIdentity(waiter, identity));
     if (original === undefined) return undefined;
     this.#remove(original);
-    original.call.respond({ ok: false, error: primaryChangedError() });
+    original.call.respond({ ok: false, error: new ReplacedAttemptError() });
     return original;
   }
 
