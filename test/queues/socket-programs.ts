@@ -28,8 +28,8 @@ function socketProgram(name: string, isSubscriber: boolean, adapterOf: AdapterOf
       const client = (): Redis => {
         const redis = new Redis({ ...address, maxRetriesPerRequest: null });
         const xadd = redis.xadd.bind(redis);
-        redis.xadd = (...args: Parameters<typeof xadd>) => {
-          const reply = xadd(...args);
+        redis.xadd = (...args: unknown[]) => {
+          const reply = xadd(...(args as Parameters<typeof xadd>));
           appended = reply;
           return reply;
         };
