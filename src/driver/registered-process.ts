@@ -135,7 +135,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const probe = new IndirectProbeDriver({ self: member, calls, send });
   const upkeep = [
     new EpochRenewals(shards, (command) => submit(command, false)),
-    new OutcomeExpiry(shards, options.dedupeBytesMax),
+    new OutcomeExpiry(shards, () => state().clusterVersion, options.dedupeBytesMax),
   ];
   const interruptions = new Interruptions({ ...own, clock, state, shards, trustsOutages });
   return {

@@ -144,4 +144,6 @@ export const introducedIn = {
   lostRegions: 7,
   /** The pool's evictable items may use more of a node's memory. */
   largerPool: 7,
+  /** A primary can discard the outcomes that a merge has left below their client's floor. */
+  mergedOutcomeCuts: 7,
 } as const;

@@ -107,6 +107,9 @@ export class DedupeTable implements StoredOutcomes {
       // ⚑ acked-leaves-floor
       session.floor = ackedUpTo;
       session.rows.dropUpTo(ackedUpTo);
+    } else if (requestSeq === 0) {
+      // The primary's own cut, of rows that a merge has left below the floor.
+      session.rows.dropUpTo(ackedUpTo);
     }
     this.#addRow(session, requestSeq, { outcome, version, insync, result });
     this.#bytes += session.rows.bytes - bytesBefore;
@@ -134,7 +137,8 @@ export class DedupeTable implements StoredOutcomes {
     for (const { client, floor, rows } of this.#sessions.values()) {
       const clientBytes = rows.bytes;
       const upTo = clientBytes === 0 ? 0 : rows.highestOfFirst(countOf(rows));
-      if (upTo > floor) cuts.push({ clientId: client as ClientId, upTo, clientBytes });
+      const raisesFloor = upTo > floor;
+      if (upTo > 0) cuts.push({ clientId: client as ClientId, upTo, raisesFloor, clientBytes });
     }
     return cuts;
   }

@@ -1,10 +1,11 @@
 // Bounds the outcomes that primaries store for retries, by age and by memory (PROTOCOL §5). A
 // client that never sends `acked_up_to` would otherwise keep thousands in every shard.
 //
-// Invariant: an outcome is discarded only by a record that raises its client's floor, so replicas
-// stay equal (I21) and a late retry is rejected instead of running again (I16).
+// Invariant: an outcome is discarded only by a record, and only up to its client's floor, so
+// replicas stay equal (I21) and a late retry is rejected instead of running again (I16).
 
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { noSequence } from "../../model/sequence.js";
@@ -29,6 +30,7 @@ type ShardCut = { readonly driver: ShardDriver; readonly cut: OutcomeCut };
 
 export class OutcomeExpiry {
   readonly #shards: Pick<ShardTable, "all">;
+  readonly #clusterVersion: () => number;
   readonly #bytesMax: number;
   /** Oldest first. Backups keep marks too, so that a failover does not reset the ages. */
   readonly #marks = new WeakMap<ShardDriver, Mark[]>();
@@ -36,7 +38,12 @@ export class OutcomeExpiry {
   #markAt: Instant = distantPast;
   #cutsLeft = 0;
 
-  constructor(shards: Pick<ShardTable, "all">, bytesMax: number = limits.dedupeBytesMax) {
+  constructor(
+    shards: Pick<ShardTable, "all">,
+    clusterVersion: () => number,
+    bytesMax: number = limits.dedupeBytesMax,
+  ) {
+    this.#clusterVersion = clusterVersion;
     this.#shards = shards;
     this.#bytesMax = bytesMax;
   }
@@ -87,7 +94,9 @@ export class OutcomeExpiry {
       driver.store.outcomes.cutsThrough(this.#lastOlderThan(driver, limits.retryWindowMs, now));
     if (this.#cutToTarget(primaries, cutsIn(primaries, oldCuts), now) <= this.#bytesMax) return;
     // A client with few outcomes keeps them while others have many, even if that takes more passes.
-    const halves = cutsIn(primaries, ({ store }) => store.outcomes.halvingCuts());
+    const halves = cutsIn(primaries, ({ store }) =>
+      store.outcomes.halvingCuts().filter((cut) => this.#isSupported(cut)),
+    );
     const bytesMin = (halves[0]?.cut.clientBytes ?? 0) / 8;
     const large = halves.filter(({ cut }) => cut.clientBytes >= bytesMin);
     this.#cutToTarget(primaries, large, now);
@@ -109,7 +118,13 @@ export class OutcomeExpiry {
     return this.#marks.get(driver)?.findLast(({ at }) => now - at >= ageMs)?.last ?? noSequence;
   }
 
+  /** Older replicas ignore a cut that does not raise the floor. */
+  #isSupported({ raisesFloor }: OutcomeCut): boolean {
+    return raisesFloor || this.#clusterVersion() >= introducedIn.mergedOutcomeCuts;
+  }
+
   #log(driver: ShardDriver, cut: OutcomeCut, now: Instant): void {
+    if (!this.#isSupported(cut)) return;
     this.#cutsLeft--;
     driver.logOutcomeCut(cut, now);
   }

@@ -5,6 +5,7 @@ import { Writer } from "../../../src/base/binary.js";
 import { DedupeTable } from "../../../src/core/cache/dedupe.js";
 import { clientId, sequence, shardTime } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
+import { recordOfCut } from "../../../src/model/stored-outcomes.js";
 import {
   deleteRequest,
   identityOf,
@@ -237,4 +238,27 @@ describe("at most once", () => {
       }),
     );
   });
+});
+
+it("cuts free all outcomes of merged shards, and reject exactly the earlier requests", () => {
+  const bounds = { clientsMax: 10, rowsPerClientMax: 1000, sessionMs };
+  const outcome = { status: "MISS", value: 0, expiresAt: shardTime(0) } as const;
+  const cutHalf = (table: DedupeTable) => {
+    for (const record of table.halvingCuts().map(recordOfCut))
+      if (record.kind === "outcome") table.record(record.dedupe, sequence(1), false);
+  };
+  const writes = fc.array(fc.boolean(), { minLength: 20, maxLength: 100 });
+  const property = fc.property(writes, fc.nat(6), (sides, earlierCuts) => {
+    const [left, right] = [new DedupeTable(bounds), new DedupeTable(bounds)];
+    for (const [at, isLeft] of sides.entries())
+      (isLeft ? left : right).record({ ...identityOf("c", at + 1), outcome }, sequence(1), false);
+    for (let i = 0; i < earlierCuts; i++) cutHalf(left);
+    const parts = [left, right].map((table) => ({ table, behindMs: 0 }));
+    const merged = DedupeTable.union(parts, bounds);
+    for (let i = 0; i < 12; i++) cutHalf(merged);
+    expect(merged.bytes).toBe(0);
+    for (let number = 1; number <= sides.length + 1; number++)
+      expect(merged.isNew(identityOf("c", number))).toBe(number > sides.length);
+  });
+  fc.assert(property, { seed: 1 });
 });
