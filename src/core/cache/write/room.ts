@@ -104,10 +104,9 @@ export function planEvictions(
   }
   // Never log a record that this node cannot apply. Replicas that cannot apply it fall out of sync.
   const version = (last + evictions.length + 1) as Sequence;
-  const hasMemory =
-    isOverwrite(state, items[0] as ItemWrite, version) ||
-    state.memory.reserveAll(pages.length === 0 ? items : [...items, ...pages], version);
-  if (!hasMemory) return outOfMemory(decision, written);
+  const isInPlace = isOverwrite(state, items[0] as ItemWrite, version);
+  const all = pages.length === 0 ? items : [...items, ...pages];
+  if (!isInPlace && !state.memory.reserveAll(all, version)) return outOfMemory(decision, written);
   const { wanted } = namespace.budget;
   if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
     namespace.budget.wanted = zeroAmount;
