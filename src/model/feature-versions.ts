@@ -146,4 +146,6 @@ export const introducedIn = {
   largerPool: 7,
   /** A primary can discard the outcomes that a merge has left below their client's floor. */
   mergedOutcomeCuts: 7,
+
+  // Release 1.0.0
 } as const;
