@@ -7,6 +7,7 @@ import { raftSamples } from "./samples/raft.js";
 import { recordSamples } from "./samples/records.js";
 import { secondSamples } from "./samples/second.js";
 import { serviceSamples } from "./samples/service.js";
+import { seventhSamples } from "./samples/seventh.js";
 import { sixthSamples } from "./samples/sixth.js";
 import { streamSamples } from "./samples/streams.js";
 import { thirdSamples } from "./samples/third.js";
@@ -21,6 +22,7 @@ export const samplesByVersion: readonly Samples[] = [
   fourthSamples,
   fifthSamples,
   sixthSamples,
+  seventhSamples,
 ];
 
 /** Looks up a sample by format and name, with the cluster version that introduced it. */
