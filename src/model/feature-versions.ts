@@ -148,4 +148,6 @@ export const introducedIn = {
   mergedOutcomeCuts: 7,
 
   // Release 1.0.0
+  /** Steps carry CLIENT NO-TOUCH. */
+  noTouchSteps: 8,
 } as const;

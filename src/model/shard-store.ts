@@ -350,8 +350,9 @@ export type StoreFastPath = {
   /**
    * Like `read` for a key in a frame, at the item's `time`, but omits `writtenAt`. Returns
    * false, without effect, if the general path is needed.
+   * @param isUse whether the read counts for eviction. Default: true
    */
-  readPlain(item: PlainItem, out: ReadResult): boolean;
+  readPlain(item: PlainItem, out: ReadResult, isUse?: boolean): boolean;
   /** The pages of the item that was read, if it has any. They are valid until the next write. */
   pagesOfPlain(item: PlainItem): StepPages | undefined;
   /** Returns the write time of the item that was read. */

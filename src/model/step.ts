@@ -159,8 +159,11 @@ export type StepItems = PlainItems & {
    * before it.
    */
   awaitReplicas(): void;
-  /** While it is on, the first `get` of each key counts as a hit or miss. */
-  countLookups(isOn: boolean): void;
+  /**
+   * While it is on, the first `get` of each key counts as a hit or miss.
+   * @param areUses whether lookups count as uses for eviction
+   */
+  countLookups(isOn: boolean, areUses: boolean): void;
   /** Reverts the counts since counting was last enabled, for a read that will be retried. */
   uncountCommand?(): void;
   /** Whether the step is being retried after blocking. */

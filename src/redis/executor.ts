@@ -104,7 +104,7 @@ class Step implements ScriptHost {
     this.hasShardedMessages = prepared.isOrdered;
     const { tag = emptyBytes } = call;
     if (tag.length > 0) view.allowManyKeys();
-    view.countLookups(false);
+    view.countLookups(false, false);
     this.slice =
       view.mayDefer && environment.thread !== "background" ? environment.thread?.slice : undefined;
     this.#environment = environment;
@@ -193,7 +193,7 @@ class Step implements ScriptHost {
       this.#needsMemory ||= !allowedWhenFull.has(command.name);
       if (this.#script === "unwritten") this.#script = "written";
     }
-    const reply = invoke(items, command, args);
+    const reply = invoke(items, command, args, this.#call.isNoTouch);
     this.#predictor?.observe(reply);
     const isTracked = this.#call.isKept && command.writes !== true;
     const changed = items.endCommand(isTracked ? keysOf(command, args) : undefined);

@@ -99,8 +99,8 @@ export class PrefixedItems implements StepItems {
     this.#items.awaitReplicas();
   }
 
-  countLookups(isOn: boolean): void {
-    this.#items.countLookups(isOn);
+  countLookups(isOn: boolean, areUses: boolean): void {
+    this.#items.countLookups(isOn, areUses);
   }
 
   uncountCommand(): void {

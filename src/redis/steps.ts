@@ -94,6 +94,8 @@ const stepCall = struct({
   isAnnounced: omittable(since(3, flag, false), false),
   /** The time limit for long-running scripts, in milliseconds; see lua/budget.ts. */
   longMs: omittable(since(3, counter(), 0), 0),
+  /** Whether its reads do not count as uses for eviction. */
+  isNoTouch: omittable(since(8, flag, false), false),
 });
 export type StepCall = ValueOf<typeof stepCall>;
 const call = message(stepCall);
@@ -103,6 +105,8 @@ const v3Call = message(stepCall, { what: "a step", format: v3Format }, 3);
 /** A call format whose result also identifies the script that published each message. */
 const orderedFormat = 17;
 const orderedCall = message(stepCall, { what: "a step", format: orderedFormat }, 4);
+const v8Format = 19;
+const v8Call = message(stepCall, { what: "a step", format: v8Format }, 8);
 
 /** A call before it is encoded, or after it was decoded. */
 export class PreparedCall {
@@ -117,6 +121,7 @@ export class PreparedCall {
 
   /** @throws {DecodeError} when the bytes are malformed */
   static decode(payload: Uint8Array): PreparedCall {
+    if (payload[0] === v8Format) return new PreparedCall(v8Call.decode(payload), 8);
     if (payload[0] === orderedFormat) return new PreparedCall(orderedCall.decode(payload), 4);
     if (payload[0] === v3Format) return new PreparedCall(v3Call.decode(payload), 3);
     return new PreparedCall(call.decode(payload), 2);
@@ -130,12 +135,13 @@ export class PreparedCall {
   }
 
   encode(): Uint8Array {
-    const format = this.isOrdered
-      ? orderedCall
-      : this.#clusterVersion < introducedIn.thirdStepFormat
-        ? call
-        : v3Call;
-    return format.encodePooled(this.step, this.length + fixedBytes);
+    return this.#format().encodePooled(this.step, this.length + fixedBytes);
+  }
+
+  #format(): typeof call {
+    if (this.step.isNoTouch === true) return v8Call;
+    if (this.isOrdered) return orderedCall;
+    return this.#clusterVersion < introducedIn.thirdStepFormat ? call : v3Call;
   }
 
   /** Encodes the result in the format that the sender of the call expects. */

@@ -14,6 +14,7 @@ export class ClientState {
   name = "";
   version: RespVersion = 2;
   readsReplicas = false;
+  isNoTouch = false;
   transaction: Transaction | undefined;
   isExecuting = false;
   queue: ConnectionQueue | undefined;

@@ -95,6 +95,8 @@ export type Client = Subscriber & {
   caller: Caller | undefined;
   /** Whether this node's replicas may serve the client's reads. */
   readsReplicas: boolean;
+  /** Whether CLIENT NO-TOUCH is on, so that its reads are not uses for eviction. */
+  isNoTouch: boolean;
   /** The client's read mode. If undefined, the namespace's mode applies, which may use replicas. */
   readonly readMode: ReadMode | undefined;
   transaction: Transaction | undefined;

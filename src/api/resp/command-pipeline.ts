@@ -312,7 +312,7 @@ export class CommandPipeline {
     const client = this.#client;
     if (!mayJoin(command, meta) || !this.#client.isOrdered) return false;
     if (this.blocks(slot)) return false;
-    if (client.tracker !== undefined || client.isImporter) return false;
+    if (client.tracker !== undefined || client.isImporter || client.isNoTouch) return false;
     if (this.#joined?.slot === slot) return this.#isLocal(slot);
     const isShared = key !== undefined && this.#deps.joins.isContended(slot, key, client);
     if (!isShared && !(this.#sameSlotCount > 1 && this.#replies.hasMore())) return false;

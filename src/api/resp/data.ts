@@ -77,6 +77,7 @@ export type DataClient = Writer & {
   readonly isExecuting?: boolean;
   /** Whether the client has enabled replica reads with READONLY. */
   readonly readsReplicas?: boolean;
+  readonly isNoTouch?: boolean;
   /**
    * Whether the client accesses the cluster's own items while an import's source is authoritative.
    */
@@ -134,6 +135,8 @@ export type StepOptions = {
   readonly isCached?: boolean;
   /** Whether replicas may serve the step, subject to the client's read mode. */
   readonly isForReplicas?: boolean;
+  /** Overrides the client's CLIENT NO-TOUCH. */
+  readonly isNoTouch?: boolean | undefined;
   readonly hold?: StepRequest["hold"];
   readonly onApplied?: ExecuteOptions["onApplied"];
   readonly defer?: SentRequest["defer"];
@@ -216,10 +219,20 @@ export class Data {
     // Only primaries know the blocked clients.
     const isForReplicas = isRead && client.readMode !== "linearizable" && turn === undefined;
     const isCached = isRead && isTracked;
-    const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
-      this.step(client, key, { work, isRead, isCached, isForReplicas, turn, repeats, onApplied });
+    const send = (work: StepCall["work"], isNoTouch?: boolean): MaybeAsync<StepResponse> =>
+      this.step(client, key, {
+        work,
+        isRead,
+        isCached,
+        isForReplicas,
+        isNoTouch,
+        turn,
+        repeats,
+        onApplied,
+      });
     if (meta.config.origin === "read_through" && mayNeedOrigin(client, command, meta)) {
       const { readMode = meta.config.readMode } = client;
+      const isUse = command.touches ?? client.isNoTouch !== true;
       return (
         this.checkRedirect(client, key, isForReplicas) ??
         readThrough({
@@ -227,9 +240,12 @@ export class Data {
           version: client.version,
           args,
           keys,
+          isUse,
           hasPartialRows: meta.hasPartialRows,
           step: (commands) =>
-            andThen(send(commandsOf(commands)), (sent) => ("kind" in sent ? [sent] : sent.replies)),
+            andThen(send(commandsOf(commands), !isUse), (sent) =>
+              "kind" in sent ? [sent] : sent.replies,
+            ),
           load: (one) => this.#load(client, one, readMode),
           // The client would not learn when a value that the cache has not stored expires.
           onUntracked: isCached ? () => client.tracker?.invalidate(keys) : undefined,
@@ -316,7 +332,7 @@ export class Data {
     options: StepOptions,
   ): MaybeAsync<StepResponse> {
     const { namespace, tracker } = client;
-    const { work, isRead, isCached = false, watched = noWatches, defer } = options;
+    const { work, isRead, isCached = false, defer } = options;
     const meta = this.options.meta.of(namespace);
     // A script without keys may run anywhere.
     const isKeyless = key.length === 0 && work.kind === "script" && work.keys.length === 0;
@@ -334,21 +350,7 @@ export class Data {
     const starting = tracker && isCached ? tracking.prepareRead(slot) : undefined;
     if (starting !== undefined) return starting.then(() => this.step(client, key, options));
     const isTracked = isCached || (!isRead && tracker !== undefined && filtersOwnWrites(tracker));
-    const { tag, longScriptMs: longMs, config } = meta;
-    const isAnnounced = !isRead && meta.emitsEvents();
-    const elementsMax = config.maxStepElements;
-    const { version } = client;
-    const step = {
-      version,
-      watched,
-      isKept: isTracked,
-      work,
-      tag,
-      elementsMax,
-      isAnnounced,
-      longMs,
-    };
-    const call = new LocalCall(step, present);
+    const call = new LocalCall(callOf(client, options, meta, isTracked), present);
     call.keepsResult = options.turn === undefined && options.repeats === undefined;
     const rejection = checkStepSize(call.length, present);
     if (rejection !== undefined) return rejection;
@@ -502,6 +504,25 @@ function isRelayed({ isImporter }: DataClient, meta: NamespaceMeta): boolean {
 
 function encodedReply(bytes: Uint8Array): Reply {
   return { kind: "encoded", bytes };
+}
+
+function callOf(
+  client: DataClient,
+  { work, isRead, watched = noWatches, isNoTouch = client.isNoTouch }: StepOptions,
+  meta: NamespaceMeta,
+  isTracked: boolean,
+): StepCall {
+  return {
+    version: client.version,
+    watched,
+    isKept: isTracked,
+    work,
+    tag: meta.tag,
+    elementsMax: meta.config.maxStepElements,
+    isAnnounced: !isRead && meta.emitsEvents(),
+    longMs: meta.longScriptMs,
+    isNoTouch: isNoTouch === true && meta.clusterVersion >= introducedIn.noTouchSteps,
+  };
 }
 
 function requestOf(

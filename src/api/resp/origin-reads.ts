@@ -52,6 +52,8 @@ export type OriginRead = {
   readonly args: Args;
   readonly version: RespVersion;
   readonly keys: readonly Uint8Array[];
+  /** If not, cached keys are read by `step`, since a load always counts as a use. */
+  readonly isUse: boolean;
   /** Whether a cached row may lack columns that only a load adds. */
   readonly hasPartialRows: boolean;
   /** Runs commands atomically on the cached items. A failure is a single error reply. */
@@ -78,7 +80,8 @@ export function readThrough(read: OriginRead): MaybeAsync<Reply> {
     return { kind: "encoded", bytes };
   };
   const acceptsPartial = read.hasPartialRows && !needsWholeRow(command);
-  if (keys.length === 1 && onUntracked === undefined && !acceptsPartial) return fromLoads(0);
+  const needsStep = keys.length !== 1 || onUntracked !== undefined || !read.isUse;
+  if (!needsStep && !acceptsPartial) return fromLoads(0);
   // Cached keys of one slot are still read atomically, and tracked.
   return andThen(read.step([[exists, ...keys], args]), ([found = null, reply]) => {
     if (reply === undefined) return found;

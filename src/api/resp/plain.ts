@@ -32,6 +32,7 @@ export function runNative(
   const { tracker, namespace, readYourWrites } = client;
   const isWrite = command.writes === true;
   if (command.operation === "step" || meta.isRelayed || client.isImporter) return undefined;
+  if (client.isNoTouch && !isWrite) return undefined;
   // A step reports more to client-side caches and subscribers, but cannot write to an origin.
   if (!isWrite || meta.config.writePolicy === "cache") {
     if (tracker !== undefined && (!isWrite || filtersOwnWrites(tracker))) return undefined;

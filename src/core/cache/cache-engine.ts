@@ -119,7 +119,7 @@ function memoryControls(memory: NodeMemory, stores: Stores) {
     setPool: (weights) => memory.budgets.setPool(weights),
     capacity(passedMs, memoryBytes) {
       const capacity = Math.floor(Math.min(memory.bytesMax(true), memoryBytes * itemsFraction));
-      memory.heat.setCapacity(capacity);
+      memory.setCapacity(capacity);
       memory.heat.advance(passedMs);
       return capacity;
     },

@@ -28,9 +28,9 @@ export function countResize(
   namespace.large.change(hash, before, after);
   const { budget, large } = namespace;
   if (large.bound > budget.largestBound) budget.largestBound = large.bound;
-  if (after > 0 && budget.isShared) budget.usedAt = state.memory.budgets.grow(bytes);
   state.memory.bytes += bytes;
   state.memory.heat.onResized(namespace, hash, before, after);
+  namespace.idle?.onResized(hash, before, after);
   const { accounts } = state;
   const pinned = budget.weight > 0 && !namespace.evicts ? bytes : 0;
   for (let at = 0; at < accounts.length; at++) {

@@ -20,14 +20,15 @@ export function fillResult(
   hash: number,
   now: ShardTime,
   out: ReadResult,
+  isUse = true,
 ): boolean {
   if (item === none || !state.isLive(namespace, item, now)) {
     // ⚑ miss-waits-for-replicas
     out.dependsOn = state.missDependency(namespace, hash >>> 0, item);
-    namespace.countMiss(hash >>> 0, now);
+    namespace.countLookup(none, hash >>> 0, now, isUse);
     return false;
   }
-  namespace.countHit(item, hash >>> 0, now);
+  namespace.countLookup(item, hash >>> 0, now, isUse);
   readItem(state, namespace, item, out);
   return true;
 }
@@ -40,7 +41,7 @@ export function recordReads(state: ShardState, hashes: readonly number[]): void 
     for (const item of found) {
       const namespace = state.ownerOf(item);
       if (state.isPage(namespace, item)) continue;
-      namespace.order.hit(item);
+      namespace.recordUse(item, hash, true);
       state.memory.heat.read(namespace, hash, state.items.bytes(item));
     }
   }
@@ -62,7 +63,7 @@ export function readStale(
   if (freshness === "miss" || (freshness === "stale" && !acceptsStale)) return "miss";
   namespace.counts.misses--;
   namespace.counts[freshness]++;
-  namespace.order.hit(item);
+  namespace.recordUse(item, state.items.keyHash(item), true);
   state.items.recordRead(item);
   // A stale value is loaded again, so it stays a miss for the miss ratio curve.
   if (freshness === "negative") {

@@ -21,6 +21,7 @@ import {
   type NamespaceStats,
   noCounts,
 } from "../../model/statistics/namespace-stats.js";
+import { IdleSample } from "./budget/idle-sample.js";
 import { type Amount, Budget, limitsOf, shareOf } from "./budget/shared-budget.js";
 import type { CurveSampler } from "./curve/curve-sampler.js";
 import type { DirtyItems } from "./dirty-items.js";
@@ -36,10 +37,14 @@ import type { TagStamps } from "./tags/tag-stamps.js";
 
 /**
  * An order with this many items records only one use in 32 while less than this fraction of its
- * budget is filled. Updating it costs more than the rest of a get, and no eviction is imminent.
+ * budget, and in the pool of its node, is filled. Updating it costs more than the rest of a get,
+ * and no eviction is imminent.
  */
 const sampledItemsMin = 128;
 const underusedFraction = 1 / 4;
+/** From this fill of its node on, every order records all uses. */
+const nearlyFullFraction = 3 / 4;
+const isFull = ({ grant }: MemoryAccount): boolean => grant.isFull;
 const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"]);
 
 /** Above the size of any lock, even with a full queue. Larger values are not inspected. */
@@ -106,6 +111,8 @@ export class Namespace {
   /** The size of items without a TTL, and the estimated size of recently read items. */
   persistentBytes = 0;
   hotBytes = 0;
+  /** Created for the first sampled item. */
+  idle: IdleSample | undefined = undefined;
   readonly large = new LargeSizes();
   /** Counters since the replica was opened. Current contents are counted separately. */
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
@@ -203,6 +210,7 @@ export class Namespace {
    * @param mayEvict whether it may log records, too
    */
   setPrimary(isPrimary: boolean, mayEvict: boolean): void {
+    if (isPrimary && !this.#isPrimary) this.idle?.onPromoted();
     this.#isPrimary = isPrimary;
     this.#mayEvict = mayEvict;
     this.#updateOrder();
@@ -322,35 +330,88 @@ export class Namespace {
     item.hash = hashIn(item.view, item.keyAt, item.keyEnd, this.seed);
   }
 
-  /** Notifies the policy that an item was read or replaced. */
-  recordUse(item: Handle): void {
-    const { held, share } = this.budget;
-    const maySample = this.#maySample && this.items >= sampledItemsMin;
-    const isUnderused = maySample && held.bytes < underusedFraction * share.bytes;
-    if (isUnderused && (share.items === 0 || held.items < underusedFraction * share.items)) {
-      // Sample randomly, so that a periodic access pattern cannot hide a key.
-      this.#randomState = (Math.imul(this.#randomState, 0x2c9277b5) + 0x2c564b05) | 0;
-      if (this.#randomState >>> 27 !== 0) return;
-    }
-    this.order.hit(item);
+  /** Ranks an item that was just written under a new key. */
+  recordInsert(item: Handle, hash: number, isRequested: boolean): void {
+    this.order.insert(item, isRequested, this.budget.held.bytes);
+    this.#markUsed(item, hash, false);
   }
 
-  /** Counts a read that has found a live item, and notifies the policy. */
-  countHit(item: Handle, hash: number, now: ShardTime): void {
-    this.recordUse(item);
-    this.counts.hits++;
-    this.#items.recordRead(item);
-    const bytes = this.#items.bytes(item);
-    this.#memory.reads.record(this.host.shard, hash, bytes);
-    this.#memory.heat.read(this, hash, bytes);
-    this.budget.usedAt = this.#memory.budgets.growthClock;
-    this.budget.hitAt = this.#memory.heat.now;
+  recordOverwrite(item: Handle, hash: number): void {
+    if (!this.#isUnderused()) this.order.overwrite(item);
+    else if (this.#isDrawn()) this.order.hit(item);
+    this.#markUsed(item, hash, false);
+  }
+
+  /** Records a use other than a local hit: a new TTL, a stale read or another replica's read. */
+  recordUse(item: Handle, hash: number, isRead: boolean): void {
+    this.order.hit(item);
+    this.#markUsed(item, hash, isRead);
+  }
+
+  /** Records an item from a checkpoint or from another replica or shard, once it is ranked. */
+  recordArrival(item: Handle, hash: number): void {
+    const { clock } = this.#memory.budgets;
+    if (!clock.isSampled(hash, this.#items.bytes(item))) return;
+    this.#sampleUse(item, hash, this.order.frequency(item) > 1, clock.neutralAge);
+  }
+
+  /** Counts a lookup that has found this live item, or `none`. */
+  countLookup(item: Handle, hash: number, now: ShardTime, isUse: boolean): void {
+    if (item === none) this.counts.misses++;
+    else this.counts.hits++;
+    if (isUse) this.recordRead(item, hash);
     this.sampler?.read(this, hash, item, now);
   }
 
-  countMiss(hash: number, now: ShardTime): void {
-    this.counts.misses++;
-    this.sampler?.read(this, hash, none, now);
+  /** Notifies the policy of a local read of this live item, or `none`. */
+  recordRead(item: Handle, hash: number): void {
+    if (item === none) {
+      this.order.miss(hash);
+      return;
+    }
+    const items = this.#items;
+    const isExact = !this.#isUnderused();
+    const isFirstUse = isExact && !items.wasRead(item) && this.order.isUnused(item);
+    if (isExact || this.#isDrawn()) this.order.hit(item);
+    items.recordRead(item);
+    const bytes = items.bytes(item);
+    this.#memory.reads.record(this.host.shard, hash, bytes, isFirstUse);
+    this.#memory.heat.read(this, hash, bytes);
+    this.#markUsed(item, hash, true);
+  }
+
+  #markUsed(item: Handle, hash: number, isRead: boolean): void {
+    const { clock } = this.#memory.budgets;
+    this.budget.usedAt = clock.now;
+    if (isRead) this.budget.hitAt = this.#memory.heat.now;
+    if (clock.isSampled(hash, this.#items.bytes(item))) this.#sampleUse(item, hash, isRead, 0);
+  }
+
+  #sampleUse(item: Handle, hash: number, isRead: boolean, age: number): void {
+    this.idle ??= new IdleSample(this.#memory.budgets.clock);
+    this.idle.record(hash, this.#items.bytes(item), this.#items.expiresAt(item) !== 0, isRead, age);
+  }
+
+  /** Whether eviction is so far off that a sample of the uses is enough. */
+  #isUnderused(): boolean {
+    if (!this.#maySample || this.items < sampledItemsMin) return false;
+    const { held, share } = this.budget;
+    if (held.bytes >= underusedFraction * share.bytes) return false;
+    if (share.items > 0 && held.items >= underusedFraction * share.items) return false;
+    // ⚑ full-node-counts-reads
+    return !this.evicts || !this.#isOnFillingNode();
+  }
+
+  #isOnFillingNode(): boolean {
+    const { bytes, capacity } = this.#memory;
+    const fraction = this.budget.weight > 0 ? underusedFraction : nearlyFullFraction;
+    return bytes >= fraction * capacity || this.host.accounts.some(isFull);
+  }
+
+  /** Samples randomly, so that a periodic access pattern cannot hide a key. */
+  #isDrawn(): boolean {
+    this.#randomState = (Math.imul(this.#randomState, 0x2c9277b5) + 0x2c564b05) | 0;
+    return this.#randomState >>> 27 === 0;
   }
 
   /** Removes the last lookup from the hit ratio. It still counts as a use for eviction. */

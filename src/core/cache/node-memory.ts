@@ -76,6 +76,8 @@ export class NodeMemory {
   readonly views = new InternedConfigs();
   /** The total footprint of the items in all open stores. */
   bytes = 0;
+  /** The memory that the node grants to primaries. */
+  capacity = Number.POSITIVE_INFINITY;
   /** The number of shards with a replica here. */
   replicaCount = 0;
   readonly tags = new TagNames();
@@ -112,6 +114,12 @@ export class NodeMemory {
     this.#bytesMax = this.#arenaBytesMax * itemsFraction;
     this.layout = new ItemLayout(this.#arena);
     this.samplers = new CurveSamplers(this.layout);
+  }
+
+  setCapacity(capacity: number): void {
+    this.capacity = capacity;
+    this.heat.setCapacity(capacity);
+    this.budgets.clock.setCapacity(capacity);
   }
 
   /** Whether the items exceed the limit that {@link bytesMax} returned last. */

@@ -282,18 +282,18 @@ export class ShardState {
     this.#timesOf(version, key).record(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const existing = this.find(namespace, key, hash);
-    if (existing === none) {
-      const item = this.#add(namespace, key, hash, fields, version, false);
-      if (this.isPage(namespace, item)) return;
-      namespace.order.insert(item, this.hasEvaluated);
-      namespace.sampler?.recordWrite(namespace, hash, item, writtenAt);
-    } else {
-      this.notifyRemoval(existing, undefined, writtenAt);
-      const item = this.#replace(namespace, existing, key, hash, fields, version);
-      if (this.isPage(namespace, item)) return;
-      namespace.recordUse(item);
-      namespace.sampler?.recordWrite(namespace, hash, item, writtenAt);
-    }
+    const isNew = existing === none;
+    const bytesBefore = namespace.bytes;
+    if (!isNew) this.notifyRemoval(existing, undefined, writtenAt);
+    const item = isNew
+      ? this.#add(namespace, key, hash, fields, version, false)
+      : this.#replace(namespace, existing, key, hash, fields, version);
+    if (this.isPage(namespace, item)) return;
+    const growth = namespace.bytes - bytesBefore;
+    if (this.isPrimary && growth > 0) this.memory.budgets.clock.advance(growth);
+    if (isNew) namespace.recordInsert(item, hash, this.hasEvaluated);
+    else namespace.recordOverwrite(item, hash);
+    namespace.sampler?.recordWrite(namespace, hash, item, writtenAt);
     this.hasEvaluated = false;
   }
 
@@ -308,7 +308,7 @@ export class ShardState {
     if (hasExpiry !== (expiresAt !== 0))
       countPersistent(this, namespace, (hasExpiry ? 1 : -1) * items.bytes(present));
     if (hasExpiry || expiresAt !== 0) this.index.setExpiry(plain.hash, present, expiresAt);
-    namespace.recordUse(present);
+    namespace.recordOverwrite(present, plain.hash);
     namespace.sampler?.recordWrite(namespace, plain.hash >>> 0, present, time);
     this.hasEvaluated = false;
   }
@@ -327,13 +327,15 @@ export class ShardState {
     const existing = this.find(namespace, key, hash);
     if (existing === none) {
       const item = this.#add(namespace, key, hash, fields, version, true);
-      if (!this.isPage(namespace, item)) namespace.order.seed(item, frequency);
+      if (this.isPage(namespace, item)) return;
+      namespace.order.restore(item, frequency);
+      namespace.recordArrival(item, hash);
     } else {
       const wasPersistent = this.items.expiresAt(existing) === 0;
       const item = this.#replace(namespace, existing, key, hash, fields, version);
       // A repeated item keeps its rank, but volatile orders must see an added or removed TTL.
       const hasChanged = wasPersistent !== (this.items.expiresAt(item) === 0);
-      if (hasChanged && !this.isPage(namespace, item)) namespace.order.hit(item);
+      if (hasChanged && !this.isPage(namespace, item)) namespace.recordUse(item, hash, false);
     }
   }
 
@@ -348,7 +350,8 @@ export class ShardState {
     const { sequence: version, hash } = cursor.item;
     this.#timesOf(version, item).record(version, cursor.writtenAt);
     this.#link(namespace, item, hash >>> 0, true);
-    namespace.order.seed(item, cursor.frequency);
+    namespace.order.restore(item, cursor.frequency);
+    namespace.recordArrival(item, hash);
     return true;
   }
 
@@ -358,7 +361,7 @@ export class ShardState {
     countPersistent(this, namespace, persistentBytes(this, item) - persistent);
     const hash = this.items.keyHash(item);
     this.index.setExpiry(hash, item, this.items.endsAt(item));
-    namespace.order.hit(item);
+    namespace.recordUse(item, hash, false);
     namespace.sampler?.recordTouch(hash, expiresAt);
   }
 
@@ -460,6 +463,7 @@ export class ShardState {
     if (retimed !== undefined) this.items.setExpiresAt(item, retimed.expiresAt);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
     to.#link(namespace, item, hash, true, removedAt);
+    if (!isPage) namespace.recordArrival(item, hash);
     this.accounts = accounts;
     to.accounts = targetAccounts;
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));

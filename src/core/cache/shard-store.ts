@@ -151,11 +151,11 @@ export class CacheShardStore implements ShardStore {
     return isHit;
   }
 
-  readPlain(plain: PlainItem, out: ReadResult): boolean {
+  readPlain(plain: PlainItem, out: ReadResult, isUse = true): boolean {
     const namespace = namespaceOfPlain(this.#state, plain);
     if (namespace === undefined) return false;
     const item = findPlain(this.#state, namespace, plain);
-    out.isHit = fillResult(this.#state, namespace, item, plain.hash, plain.time, out);
+    out.isHit = fillResult(this.#state, namespace, item, plain.hash, plain.time, out, isUse);
     return true;
   }
 

@@ -79,18 +79,24 @@ export class ShardFastPath {
    * @param mayLoad whether the caller could load the value; if so, only hits that need no load are
    * served
    */
-  read(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
-    if (!this.lookUp(item, out, now, mayLoad)) return false;
+  read(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean, isUse = true): boolean {
+    if (!this.lookUp(item, out, now, mayLoad, isUse)) return false;
     if (this.#sampler.shouldSample())
       this.uses.recordFastPath(item, "read", out.isHit ? out.length : 0);
     return true;
   }
 
   /** Reads without hot key sampling, for the read that precedes a write. */
-  lookUp(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
+  lookUp(
+    item: PlainItem,
+    out: ReadResult,
+    now: Instant,
+    mayLoad: boolean,
+    isUse: boolean,
+  ): boolean {
     const { store, replica } = this;
     item.time = replica.shardTime(now);
-    if (!store.readPlain(item, out)) return false;
+    if (!store.readPlain(item, out, isUse)) return false;
     const { isHit, dependsOn } = out;
     const isLoad =
       mayLoad &&

@@ -52,7 +52,9 @@ export class ReadSet {
   serve(requested: Uint8Array, items: StepItems): Uint8Array {
     const responses: FetchResult[] = [];
     let bytes = 0;
-    for (const request of fetchRequest.decode(requested)) {
+    const { requests, areUses } = fetchRequest.decode(requested);
+    items.countLookups(true, areUses);
+    for (const request of requests) {
       // Read-ahead must not fail the operation for a key that it may never use.
       const isReadAhead = responses.length > 0 && request.kind === "item";
       if (isReadAhead && slotOf(request.key) !== slotOf(items.key)) break;

@@ -47,7 +47,7 @@ export type Fetch = ValueOf<typeof fetch>;
  * The thread needs the first read. The others are read-ahead, and only some of them may get a
  * response.
  */
-export const fetchRequest = message(list(fetch));
+export const fetchRequest = message(struct({ requests: list(fetch), areUses: flag }));
 
 const error = struct({ code: errorCode, message: text() });
 

@@ -83,6 +83,8 @@ export type ItemCommand = CommandInfo & {
   readonly spread?: "list" | "sum" | "ok" | undefined;
   /** Whether its lookups count as hits or misses. Default: unless it writes. */
   readonly reads: boolean;
+  /** Whether its lookups are uses for eviction. Default: unless the client has set NO-TOUCH. */
+  readonly touches?: boolean | undefined;
   /** Default: `step`. */
   readonly operation: OperationLabel;
 };
@@ -117,6 +119,7 @@ export function itemCommands(
       waitMs,
       spread,
       reads: row.reads ?? writes !== true,
+      touches: row.touches,
       operation: row.operation ?? "step",
     };
   });

@@ -8,11 +8,12 @@ import { forwardNoOpWrite } from "./linked-writes.js";
 
 /**
  * Runs a well-formed command. If its reply is an error, it has changed nothing.
+ * @param isNoTouch whether the client has set CLIENT NO-TOUCH
  * @throws {CacheError} when the whole atomic operation must be rejected, or run elsewhere
  */
-export function invoke(items: Items, command: ItemCommand, args: Args): Reply {
+export function invoke(items: Items, command: ItemCommand, args: Args, isNoTouch = false): Reply {
   items.work.charge(args.length / 2);
-  items.countLookups(command.reads);
+  items.countLookups(command.reads, command.touches ?? !isNoTouch);
   try {
     const { changeCount } = items;
     const reply = command.run(items, args);
@@ -24,7 +25,7 @@ export function invoke(items: Items, command: ItemCommand, args: Args): Reply {
     if (!(error instanceof CommandError)) throw error;
     return errorReply(error.message);
   } finally {
-    items.countLookups(false);
+    items.countLookups(false, false);
     items.work.endCommand();
   }
 }

@@ -200,12 +200,12 @@ export const keyCommands = itemCommands("generic", {
   touch: [
     -2,
     "Marks keys as used, and counts those that exist.",
-    { keys: everyKey, spread: "sum", run: exists },
+    { touches: true, keys: everyKey, spread: "sum", run: exists },
   ],
   type: [
     2,
     "Returns the type of a value.",
-    { run: (items, [, key = none]) => ({ kind: "status", text: items.kind(key) }) },
+    { touches: false, run: (items, [, key = none]) => ({ kind: "status", text: items.kind(key) }) },
   ],
   expire: [-3, "Sets the TTL of a key in seconds.", { writes: true, run: expire(1000, false) }],
   pexpire: [-3, "Sets the TTL of a key in milliseconds.", { writes: true, run: expire(1, false) }],
@@ -233,22 +233,22 @@ export const keyCommands = itemCommands("generic", {
   ttl: [
     2,
     "Returns the TTL of a key in seconds.",
-    { run: ttlHandler((ms) => Math.round(ms / 1000)) },
+    { touches: false, run: ttlHandler((ms) => Math.round(ms / 1000)) },
   ],
   pttl: [
     2,
     "Returns the TTL of a key in milliseconds.",
-    { run: ttlHandler((ms) => Math.ceil(ms)) },
+    { touches: false, run: ttlHandler((ms) => Math.ceil(ms)) },
   ],
   expiretime: [
     2,
     "Returns the expiry of a key as Unix time in seconds.",
-    { run: ttlHandler((ms, wall) => Math.round((wall + ms) / 1000)) },
+    { touches: false, run: ttlHandler((ms, wall) => Math.round((wall + ms) / 1000)) },
   ],
   pexpiretime: [
     2,
     "Returns the expiry of a key as Unix time in milliseconds.",
-    { run: ttlHandler((ms, wall) => Math.round(wall + ms)) },
+    { touches: false, run: ttlHandler((ms, wall) => Math.round(wall + ms)) },
   ],
   rename: [
     3,
@@ -282,6 +282,7 @@ export const keyCommands = itemCommands("generic", {
     {
       keys: afterSubcommand,
       parts: { encoding: 3, freq: 3, idletime: 3, refcount: 3 },
+      touches: false,
       run: object,
     },
   ],
@@ -291,6 +292,7 @@ export const keyCommands = itemCommands("generic", {
     {
       keys: afterSubcommand,
       parts: { usage: -3 },
+      touches: false,
       run: memoryUsage,
     },
   ],

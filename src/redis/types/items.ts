@@ -204,8 +204,8 @@ export class Items {
   }
 
   /** See {@link StepItems.countLookups}. */
-  countLookups(isOn: boolean): void {
-    this.#items.countLookups(isOn);
+  countLookups(isOn: boolean, areUses: boolean): void {
+    this.#items.countLookups(isOn, areUses);
   }
 
   uncountCommand(): void {

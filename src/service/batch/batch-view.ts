@@ -70,6 +70,9 @@ export class BatchView implements StepItems, StepItem {
   /** The stored item's expiry: 0 if none or unknown, −1 if the item does not exist. */
   #storedExpiry = 0;
   #isCounting = false;
+  /** Whether lookups are uses for eviction, and whether that of the current key was one. */
+  #areUses = true;
+  #isUsed = false;
   /** Whether the current command's lookup of the current key is counted. */
   #isCounted = false;
   /** The lookups that shards have counted for this operation, newest first. */
@@ -146,6 +149,7 @@ export class BatchView implements StepItems, StepItem {
 
   get(key: Uint8Array): StepItem | undefined {
     if (key !== this.key) this.#switchToKey(key);
+    if (this.#areUses && !this.#isUsed && this.change === undefined) this.#exists = undefined;
     this.#exists ??= this.#lookUp();
     if (this.#isCounting && !this.#isCounted) {
       this.shard.store.countRepeatLookup(this.#route.id, this.#exists);
@@ -198,7 +202,8 @@ export class BatchView implements StepItems, StepItem {
     if (!this.shard.replica.acksAtOnce()) decline();
   }
 
-  countLookups(isOn: boolean): void {
+  countLookups(isOn: boolean, areUses: boolean): void {
+    this.#areUses = areUses;
     this.#isCounting = isOn;
     this.#isCounted = false;
   }
@@ -253,9 +258,10 @@ export class BatchView implements StepItems, StepItem {
     const { shard } = this;
     const { item, result, now } = this.#batch;
     const isServed = this.#isRead
-      ? shard.read(item, result, now, false)
-      : shard.lookUp(item, result, now, false);
+      ? shard.read(item, result, now, false, this.#areUses)
+      : shard.lookUp(item, result, now, false, this.#areUses);
     if (!isServed) decline();
+    this.#isUsed = this.#areUses;
     const { isHit } = result;
     if (this.#isCounting) this.#recordCounted(isHit);
     else shard.store.uncount(this.#route.id, isHit);

@@ -79,6 +79,7 @@ export class OrderCache {
       this.#order.hit(item);
       return true;
     }
+    this.#order.miss?.(this.#items.keyHash(item));
     const bytes = this.#items.bytes(item);
     if (bytes > this.#capacity) return false;
     if (this.#bytes + bytes > this.#capacity) this.#makeRoom(bytes);

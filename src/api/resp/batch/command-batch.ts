@@ -159,8 +159,8 @@ export class CommandBatch {
 
   /** Looks up the client's namespace. Returns false if its commands are never batched. */
   #select(client: Client): boolean {
-    // Only a step reports what client-side caches and the importer need.
-    if (client.tracker !== undefined || client.isImporter) return false;
+    // Only a step reports what client-side caches and the importer need, and carries NO-TOUCH.
+    if (client.tracker !== undefined || client.isImporter || client.isNoTouch) return false;
     this.#meta = client.services.data.options.meta.of(client.namespace);
     return true;
   }

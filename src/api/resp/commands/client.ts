@@ -26,7 +26,7 @@ export function parseClientName(arg: Uint8Array | undefined): string {
   throw new CommandError("ERR Client names cannot contain spaces, newlines or special characters.");
 }
 
-function flagsOf({ subscribed, transaction, tracker, waits }: Client): string {
+function flagsOf({ subscribed, transaction, tracker, waits, isNoTouch }: Client): string {
   const { channel, pattern, shard } = subscribed;
   const flags = [
     channel.size + pattern.size + shard.size > 0 ? "P" : "",
@@ -34,6 +34,7 @@ function flagsOf({ subscribed, transaction, tracker, waits }: Client): string {
     waits.isWaiting ? "b" : "",
     tracker === undefined ? "" : "t",
     tracker?.mode === "bcast" ? "B" : "",
+    isNoTouch ? "T" : "",
   ];
   return flags.join("") || "N";
 }
@@ -194,9 +195,9 @@ function reply(self: Client, args: Args): Reply | undefined {
   return mode === "ON" ? ok : undefined;
 }
 
-/** Accepted without effect: clients are never evicted, and Redis reads count like any others. */
-function onOrOff(args: Args): Reply {
-  return ["ON", "OFF"].includes(upper(args[2])) ? ok : errorReply(syntaxError);
+function isOn([, , mode]: Args): boolean {
+  if (!["ON", "OFF"].includes(upper(mode))) throw new CommandError(syntaxError);
+  return upper(mode) === "ON";
 }
 
 function client(self: Client, args: Args): Reply | undefined | Promise<Reply> {
@@ -227,8 +228,12 @@ function client(self: Client, args: Args): Reply | undefined | Promise<Reply> {
     case "TRACKINGINFO":
       return trackingInfo(self);
     case "NO-EVICT":
+      // Only validated, since clients are never evicted.
+      isOn(args);
+      return ok;
     case "NO-TOUCH":
-      return onOrOff(args);
+      self.isNoTouch = isOn(args);
+      return ok;
     // UNBLOCK
     default:
       return unblock(self, args);

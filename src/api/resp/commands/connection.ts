@@ -79,6 +79,7 @@ function reset(self: Client): Reply {
   self.version = 2;
   self.name = "";
   self.readsReplicas = false;
+  self.isNoTouch = false;
   self.signOut();
   self.database = 0;
   self.namespace = databases.namespaceOf(0) ?? self.namespace;

@@ -3,30 +3,21 @@
 
 import type { ShardTime } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
-import { evictionScore, type MemoryAccount, type ShardUsage } from "../../../model/memory/room.js";
+import type { MemoryAccount, ShardUsage } from "../../../model/memory/room.js";
 import type { Eviction } from "../../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { ItemHolder, ShardState } from "../shard-state.js";
 import type { Demand, Shortage } from "./demand.js";
-import type { Budget } from "./shared-budget.js";
+import { NamespaceRanking, rerankFraction, spareBytesOf } from "./namespace-ranking.js";
 import { type VictimSelection, Victims } from "./victims.js";
 
 /** The fraction of a node's memory by which writes that help drain it may exceed their grant. */
 const marginFraction = 1 / 32;
-/** The fraction of a node's memory for which one namespace ranking stays valid. */
-const rerankFraction = 1 / 256;
 /** A hot item of this fraction of the node's memory is not evicted while colder items exist. */
 const hugeFraction = 1 / 8;
 
-/** Namespaces in eviction order, each represented by one of its shards. */
-type Ranking = {
-  readonly donors: readonly ItemHolder[];
-  readonly evictsFixed: boolean;
-  left: number;
-};
-
-const rankings = new WeakMap<MemoryAccount, Ranking>();
+const rankings = new WeakMap<MemoryAccount, NamespaceRanking>();
 
 /** Whether an item of this many bytes is certain to fit on all nodes, whatever it replaces. */
 export function hasNodeRoom(
@@ -106,7 +97,9 @@ export function evictForGrants(state: ShardState, max: number): readonly Evictio
   const choice: VictimSelection = { evictions: [], items: [] };
   for (const account of state.accounts) {
     if (account.bytesToEvict === 0) continue;
-    const bytes = account.bytesToEvict - bytesFreedOn(account, state, choice);
+    const due = account.bytesToEvict - bytesFreedOn(account, state, choice);
+    // The ranking sees evictions only once they are applied, so the next call takes the rest.
+    const bytes = Math.min(due, Math.ceil(account.grant.capacity * rerankFraction));
     const before = choice.items.length;
     if (bytes <= 0 || before >= max) continue;
     const request = { account, bytes, max, replaced: [], now: 0 as ShardTime };
@@ -145,79 +138,41 @@ function selectVictims(
   choice: VictimSelection,
 ): { readonly left: number; readonly isTruncated: boolean } {
   const { account, max } = request;
-  const shortfall = { bytes: request.bytes, items: 0 };
+  const ranking = rankingOf(account);
   const hugeBytes = account.grant.capacity * hugeFraction;
+  let left = request.bytes;
+  // The first round spares what is in use, the second only huge hot items, and the third nothing.
   for (let round = 0; round < 3; round++) {
     if (round === 2 && account.grant.hasColderPeer) break;
-    const ranking = rankingFor(state, account, round > 0);
-    // The ranking is recomputed if it was insufficient. Huge hot items are evicted last.
-    const sparesFrom = round < 2 ? hugeBytes : Number.POSITIVE_INFINITY;
+    if (round === 0) ranking.update(state);
+    else ranking.rebuild(state);
+    const scope = { account, hugeBytes: round < 2 ? hugeBytes : Number.POSITIVE_INFINITY };
     for (const donor of ranking.donors) {
-      if (choice.items.length >= max) return { left: shortfall.bytes, isTruncated: true };
-      const isOwn = donor.namespace.budget === namespace?.budget;
-      const holder = isOwn ? { state, namespace } : donor;
-      const scope = { account, hugeBytes: sparesFrom };
+      if (choice.items.length >= max) return { left, isTruncated: true };
+      const wanted = round === 0 ? Math.min(left, spareBytesOf(donor)) : left;
+      if (wanted <= 0) continue;
+      const isOwn = donor.budget === namespace?.budget;
+      const holder = isOwn ? { state, namespace } : donor.holder;
+      const shortfall = { bytes: wanted, items: 0 };
       const victims = new Victims(holder, shortfall, request.replaced, max, choice, scope);
-      const before = shortfall.bytes;
       if (isOwn) victims.takeExpired(request.now);
       victims.takeColdest(isOwn ? request.now : (0 as ShardTime));
-      ranking.left -= before - shortfall.bytes;
-      if (shortfall.bytes <= 0 || victims.isTruncated) {
-        return { left: shortfall.bytes, isTruncated: victims.isTruncated };
-      }
+      const freed = Math.round(wanted - shortfall.bytes);
+      ranking.recordEviction(donor, freed);
+      left -= freed;
+      if (left <= 0 || victims.isTruncated) return { left, isTruncated: victims.isTruncated };
     }
   }
-  return { left: shortfall.bytes, isTruncated: false };
+  return { left, isTruncated: false };
 }
 
-function rankingFor(state: ShardState, account: MemoryAccount, forceRefresh: boolean): Ranking {
-  const { evictsFixed, capacity } = account.grant;
-  const cached = rankings.get(account);
-  const isValid =
-    cached !== undefined &&
-    cached.left > 0 &&
-    cached.evictsFixed === evictsFixed &&
-    cached.donors.every(({ namespace }) => namespace.budget.isShared && namespace.evicts);
-  if (isValid && !forceRefresh) return cached;
-  const scored = [...state.memory.budgets.all()].flatMap((budget) => {
-    // ⚑ pool-pays-first
-    const mayDonate = evictsFixed || budget.weight > 0;
-    return (mayDonate ? scoreOf(budget, account, state) : undefined) ?? [];
-  });
-  scored.sort((a, b) => Number(b.isFixed) - Number(a.isFixed) || b.score - a.score);
-  const donors = scored.map(({ donor }) => donor);
-  const ranking = { donors, evictsFixed, left: capacity * rerankFraction };
-  rankings.set(account, ranking);
-  return ranking;
-}
-
-/**
- * The pool's namespaces rank by cold bytes per unit of weight, the others by utilization. New items
- * are cold too, so an idle namespace also counts the bytes written since its last use: its items'
- * distance from the head of a global LRU list.
- */
-function scoreOf(budget: Budget, account: MemoryAccount, { holders, memory }: ShardState) {
-  const { members, weight, usedAt, hitAt } = budget;
-  const sum = { bytes: 0, hot: 0, share: 1 };
-  let donor: ItemHolder | undefined;
-  for (const { owner } of members) {
-    const holder = holders[owner];
-    if (holder === undefined) continue;
-    const member = holder.namespace;
-    const isOnNode = member.host.accounts.includes(account);
-    if (!isOnNode || !member.order.suppliesVictims || member.evictableBytes() === 0) continue;
-    donor = holder;
-    sum.bytes += member.evictableBytes();
-    sum.hot += member.hotBytes;
-    sum.share += member.settings.shareBytes;
+function rankingOf(account: MemoryAccount): NamespaceRanking {
+  let ranking = rankings.get(account);
+  if (ranking === undefined) {
+    ranking = new NamespaceRanking(account);
+    rankings.set(account, ranking);
   }
-  const isFixed = weight === 0;
-  const isRead = sum.hot > 0 || memory.heat.isRecent(hitAt);
-  // ⚑ idle-namespace-pays
-  const age = isRead ? 0 : memory.budgets.growthClock - usedAt;
-  // ⚑ cold-namespace-pays
-  const score = isFixed ? sum.bytes / sum.share : (evictionScore(sum) + age) / weight;
-  return donor && { donor, isFixed, score };
+  return ranking;
 }
 
 /** Returns a replica's memory usage by eviction class. */

@@ -7,6 +7,7 @@ import type { ResolvedNamespace } from "../../../model/shard-store.js";
 import { largeItemBytes } from "../../../model/statistics/item-sample.js";
 import type { CurveSampler } from "../curve/curve-sampler.js";
 import type { LargeSizes } from "../large-sizes.js";
+import { IdleClock } from "./idle-sample.js";
 
 /** Writes may double an overdraft, up to this fraction of the budget. */
 const headroomFraction = 1 / 8;
@@ -49,7 +50,7 @@ export class Budget {
   readonly members = new Set<Member>();
   /** The `max_bytes_pct` of a pooled namespace; 0 for a fixed size. */
   weight = 0;
-  /** {@link SharedBudgets.growthClock} at its last hit or write. */
+  /** The time of its last hit or write; see {@link IdleClock}. */
   usedAt = 0;
   /** The time of its last hit; see `Heat.now`. */
   hitAt = Number.NEGATIVE_INFINITY;
@@ -183,14 +184,7 @@ export class SharedBudgets {
 
   #weights: ReadonlyMap<NamespaceId, number> = new Map();
 
-  /** Cumulative bytes added by writes: a logical clock for ageing idle namespaces. */
-  growthClock = 0;
-
-  /** Advances and returns the growth clock. */
-  grow(bytes: number): number {
-    if (bytes > 0) this.growthClock += bytes;
-    return this.growthClock;
-  }
+  readonly clock = new IdleClock();
 
   all(): Iterable<Budget> {
     return this.#budgets.values();
@@ -241,7 +235,7 @@ export class SharedBudgets {
     if (budget === undefined) {
       budget = new Budget(namespace, true);
       budget.weight = this.weightOf(namespace);
-      budget.usedAt = this.growthClock;
+      budget.usedAt = this.clock.now;
       this.#budgets.set(namespace, budget);
     }
     return budget;

@@ -3,9 +3,9 @@
 
 import type { ShardTime } from "../../../model/ids.js";
 import type { EvictionPolicy } from "../../../model/namespace-config.js";
-import { AdaptiveOrder } from "../eviction/adaptive-order.js";
 import { createOrder } from "../eviction/create-order.js";
 import type { PolicyOrder } from "../eviction/eviction-order.js";
+import { FreshOrder } from "../eviction/fresh-order.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { ShadowCache } from "../eviction/shadow-cache.js";
 import { ShadowCaches } from "../eviction/shadow-caches.js";
@@ -43,8 +43,7 @@ export class MiniatureCache {
       this.#lifetimes[key] = undefined;
     };
     this.#keys = new ShadowCache(
-      (keys) =>
-        shadows === undefined ? createOrder(policy, keys) : new AdaptiveOrder(keys, shadows),
+      (keys) => (shadows === undefined ? createOrder(policy, keys) : new FreshOrder(keys, shadows)),
       onEvicted,
       keysMax,
     );

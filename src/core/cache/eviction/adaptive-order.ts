@@ -1,4 +1,4 @@
-// The default, adaptive eviction policy. It simulates several algorithms, such as LRU and ARC, on
+// The core of the default eviction policy. It simulates several algorithms, such as LRU and ARC, on
 // keys without values (shadow caches). A small cache simulates every key and combines the
 // algorithms in an ensemble, weighted by their hits; a larger one uses the algorithm that does best
 // on a sample.
@@ -38,6 +38,10 @@ export class AdaptiveOrder implements PolicyOrder {
 
   get size(): number {
     return this.#order.size;
+  }
+
+  get bytes(): number {
+    return this.#order.bytes;
   }
 
   get tableBytes(): number {
@@ -80,6 +84,21 @@ export class AdaptiveOrder implements PolicyOrder {
     for (let i = 0; i < count; i++) this.#simulateRequest(items[i]!, hashes[i]!);
     order.hitAll(accesses);
     this.#selectOrder();
+  }
+
+  miss(hash: number): void {
+    if (!this.#shadows.isSampled(hash)) return;
+    this.#shadows.recordMiss(hash);
+    this.#selectOrder();
+  }
+
+  /** Counts a use of an item outside this order towards {@link mostUsed}. */
+  trackUse(hash: number): void {
+    if (this.#order instanceof SegmentedOrder) this.#order.trackUse(hash);
+  }
+
+  uses(item: Handle): number {
+    return this.#order.uses(item);
   }
 
   promote(item: Handle): void {

@@ -16,8 +16,10 @@ export interface EvictionAlgorithm {
   /** Called when this algorithm replaces `from`. */
   takeOver?(from: EvictionAlgorithm): void;
   insert(item: Handle): void;
-  /** The list for an item copied from elsewhere, by its frequency there. Default: `main`. */
-  seedSegment?(frequency: number): SegmentId;
+  /** The list for an item copied from elsewhere, by its uses there; see `EvictionOrder.seed`. */
+  seedSegment(uses: number, isUnordered: boolean): SegmentId;
+  /** An item's uses, for an algorithm that resets the count when it promotes the item. */
+  totalUses?(item: Handle): number;
   hit(item: Handle): void;
   /** Moves an item away from the cold end, if `hit` does not. */
   promote?(item: Handle): void;

@@ -6,7 +6,7 @@ import type { EvictionAlgorithm, Visit } from "./algorithm.js";
 import type { GhostTable } from "./ghost-table.js";
 import { type Handle, none } from "./item-access.js";
 import { LruAlgorithm } from "./lru.js";
-import { main, type OrderSegments, retained, young } from "./segments.js";
+import { main, type OrderSegments, retained, type SegmentId, young } from "./segments.js";
 import { TinyLfuAlgorithm } from "./tinylfu.js";
 
 /** The list that exceeds its share evicts its least recently used item. */
@@ -62,6 +62,10 @@ export class ArcAlgorithm implements EvictionAlgorithm {
       return;
     }
     segments.place(item, main, 0);
+  }
+
+  seedSegment(uses: number): SegmentId {
+    return uses > 0 ? main : young;
   }
 
   hit(item: Handle): void {

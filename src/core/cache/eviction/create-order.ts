@@ -2,8 +2,8 @@
 
 import { unreachable } from "../../../base/assert.js";
 import type { EvictionPolicy } from "../../../model/namespace-config.js";
-import { AdaptiveOrder } from "./adaptive-order.js";
 import type { PolicyOrder } from "./eviction-order.js";
+import { FreshOrder } from "./fresh-order.js";
 import type { ItemAccess } from "./item-access.js";
 import { LfuOrder } from "./lfu-order.js";
 import { LruAlgorithm } from "./lru.js";
@@ -35,7 +35,7 @@ export function createOrder(policy: EvictionPolicy, items: ItemAccess): PolicyOr
         return new S3FifoAlgorithm(segments, ghosts);
       });
     case "adaptive":
-      return new AdaptiveOrder(items);
+      return new FreshOrder(items);
     case "volatile-lru":
       return new VolatileOrder(items, createOrder("lru", items));
     case "volatile-lfu":

@@ -11,7 +11,9 @@ import { evictionsRetained, type ShadowCaches, voterSets } from "./shadow-caches
 /** A mark has 5 bits for the set of voters, and 2 bits for uses since the item was placed. */
 const setMask = voterSets - 1;
 const usesUnit = voterSets;
-const usesMax = 3;
+const usesMax = 2;
+/** The number of marks in use. The higher ones are left to fresh-order.ts. */
+export const ensembleMarks = (usesMax + 1) * usesUnit;
 
 /** The approximate size of an entry in a `Map` of numbers. */
 const entryBytes = 32;
@@ -130,10 +132,12 @@ export class EnsembleOrder implements EvictionOrder {
     return [];
   }
 
-  /** A backup's shadow caches have not seen its primary's requests. */
+  uses(item: Handle): number {
+    return Math.floor(this.#items.mark(item) / usesUnit);
+  }
+
   frequency(item: Handle): number {
-    const frequency = this.#shadows.frequency(this.#items.keyHash(item));
-    return frequency > 0 ? frequency : Math.floor(this.#items.mark(item) / usesUnit);
+    return Math.max(1 + this.uses(item), this.#shadows.frequency(this.#items.keyHash(item)));
   }
 
   checkInvariants(): void {
@@ -156,7 +160,7 @@ export class EnsembleOrder implements EvictionOrder {
   /** Counts a new item, and marks it for the list of its voters. */
   #register(item: Handle, frequency: number): Handle {
     const hash = this.#items.keyHash(item);
-    const uses = Math.min(usesMax, frequency);
+    const uses = Math.min(usesMax, Math.max(0, frequency - 1));
     this.#items.setMark(item, this.#shadows.votersFor(hash) + uses * usesUnit);
     this.#byHash.set(hash, item);
     this.#size++;

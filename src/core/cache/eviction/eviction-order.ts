@@ -13,19 +13,25 @@ export interface EvictionOrder {
   readonly size: number;
   /** The memory used by the policy's tables, excluding fields stored in items. */
   readonly tableBytes: number;
-  /** Adds a new item, which was just requested. */
-  insert(item: Handle): void;
+  /**
+   * Adds a new item, which was just requested.
+   * @param namespaceBytes the namespace's size on this node, including items in other orders
+   */
+  insert(item: Handle, namespaceBytes?: number): void;
   /**
    * Adds an item copied from elsewhere. Items come hottest first, so each is evicted before the
    * earlier ones. `frequency` is the result of {@link EvictionOrder.frequency} there; 0 means
    * unknown.
+   * @param isUnordered whether they may come in any order instead
    */
-  seed(item: Handle, frequency: number): void;
+  seed(item: Handle, frequency: number, isUnordered?: boolean): void;
   /**
    * Adds an item from another order of the same cache. Items come coldest first, mixed with new
    * ones. `frequency` is the other order's value.
    */
   adopt(item: Handle, frequency: number): void;
+  /** Records a read of an absent key. */
+  miss?(hash: number): void;
   /** Records a read or overwrite of the item. */
   hit(item: Handle): void;
   /** Call this before removing the item. `evicted` marks an eviction. */
@@ -45,7 +51,7 @@ export interface EvictionOrder {
    * there are few items, or `visitHottest` gives the same result.
    */
   mostUsed(): readonly number[];
-  /** The approximate number of recent requests for the item, 0 to 15. */
+  /** The approximate number of recent requests for the item, including its write: 1 to 15. */
   frequency(item: Handle): number;
   /** @throws {AssertionError} when its links or counts are wrong */
   checkInvariants(): void;
@@ -55,6 +61,10 @@ export interface EvictionOrder {
 export interface PolicyOrder extends EvictionOrder {
   /** Does the same as `hit` for each use. */
   hitAll(accesses: AccessBuffer): void;
+  /** The uses in the item's mark: less complete than its frequency, but free to read. */
+  uses(item: Handle): number;
+  /** Called before the `hit` of an overwrite. */
+  onOverwritten?(item: Handle): void;
   /** Moves a just-used item away from the cold end, for policies in which an access does not. */
   promote?(item: Handle): void;
   /** Visits the items that `visit` leaves out, since the policy never evicts them. */

@@ -124,6 +124,10 @@ export class LfuOrder implements PolicyOrder {
     return [];
   }
 
+  uses(item: Handle): number {
+    return this.#frequency(item) - 1;
+  }
+
   frequency(item: Handle): number {
     return Math.min(15, this.#frequency(item));
   }

@@ -139,15 +139,35 @@ export class LiveOrder implements EvictionOrder {
     if (this.size === 0) this.#instance = undefined;
   }
 
-  insert(item: Handle): void {
+  insert(item: Handle, namespaceBytes?: number): void {
     this.#flushAccesses();
-    this.#order().insert(item);
+    this.#order().insert(item, namespaceBytes);
     if (this.#old !== undefined) this.migrate(itemsPerBatch);
   }
 
   seed(item: Handle, frequency: number): void {
     this.#flushAccesses();
     this.#order().seed(item, frequency);
+  }
+
+  /** Like `seed`, for items that arrive in any order, so that their frequency must rank them. */
+  restore(item: Handle, frequency: number): void {
+    this.#flushAccesses();
+    this.#order().seed(item, frequency, true);
+  }
+
+  overwrite(item: Handle): void {
+    this.#orderOf(item).onOverwritten?.(item);
+    this.hit(item);
+  }
+
+  miss(hash: number): void {
+    this.#instance?.miss?.(hash);
+  }
+
+  /** Ignores buffered accesses, since applying them early would cost more than a wrong result. */
+  isUnused(item: Handle): boolean {
+    return this.#orderOf(item).uses(item) === 0;
   }
 
   adopt(item: Handle, frequency: number): void {

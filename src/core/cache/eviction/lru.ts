@@ -4,7 +4,7 @@
 
 import type { EvictionAlgorithm, Visit } from "./algorithm.js";
 import { type Handle, none } from "./item-access.js";
-import { main, type OrderSegments, retained, young } from "./segments.js";
+import { main, type OrderSegments, retained, type SegmentId, usesMax, young } from "./segments.js";
 
 /** Evicts the least recently used item. */
 export class LruAlgorithm implements EvictionAlgorithm {
@@ -16,6 +16,12 @@ export class LruAlgorithm implements EvictionAlgorithm {
 
   insert(item: Handle): void {
     this.#segments.place(item, young, 0);
+  }
+
+  /** Where the order of use is lost, the number of uses is the best substitute. */
+  seedSegment(uses: number, isUnordered: boolean): SegmentId {
+    if (!isUnordered || uses === 0) return main;
+    return uses < usesMax ? retained : young;
   }
 
   hit(item: Handle): void {

@@ -6,6 +6,7 @@ import { largeItemBytes } from "../../../model/statistics/item-sample.js";
 
 /** The per-sample limit on reads, applied separately to small and large items. */
 const sampledReadsMax = 512;
+const firstUsesMax = 2048;
 
 export class ReadSamples {
   readonly #shards = new Uint16Array(sampledReadsMax);
@@ -13,18 +14,22 @@ export class ReadSamples {
   #count = 0;
   /** Large items are all reported, once each: losing one costs as much as many small ones. */
   readonly #large = new Map<number, ShardId>();
+  /** Pairs of shard and hash. An item's first use is what sets it apart from unread items. */
+  #firstUses: number[] = [];
   /** One read in this many is sampled, on average. */
   #stride = 1;
   #skips = 0;
   #randomState = 0;
 
   get isEmpty(): boolean {
-    return this.#count === 0 && this.#large.size === 0;
+    return this.#count === 0 && this.#large.size === 0 && this.#firstUses.length === 0;
   }
 
-  record(shard: ShardId, hash: number, bytes: number): void {
+  record(shard: ShardId, hash: number, bytes: number, isFirstUse = false): void {
     if (bytes >= largeItemBytes) {
       if (this.#large.size < sampledReadsMax) this.#large.set(hash, shard);
+    } else if (isFirstUse && this.#firstUses.length < 2 * firstUsesMax) {
+      this.#firstUses.push(shard, hash);
     } else if (--this.#skips < 0) this.#add(shard, hash);
   }
 
@@ -36,6 +41,9 @@ export class ReadSamples {
     };
     for (let at = 0; at < this.#count; at++) add(this.#shards[at] as ShardId, this.#hashes[at]!);
     for (const [hash, shard] of this.#large) add(shard, hash);
+    const first = this.#firstUses;
+    for (let at = 0; at < first.length; at += 2) add(first[at] as ShardId, first[at + 1]!);
+    this.#firstUses = [];
     this.#large.clear();
     this.#stride = Math.max(1, Math.floor((this.#stride * this.#count) / sampledReadsMax));
     this.#count = 0;

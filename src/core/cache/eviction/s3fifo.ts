@@ -53,8 +53,13 @@ export class S3FifoAlgorithm implements EvictionAlgorithm {
     segments.place(item, isGhost ? main : young, 0);
   }
 
-  seedSegment(frequency: number): SegmentId {
-    return frequency > usesToPromote ? main : young;
+  seedSegment(uses: number): SegmentId {
+    return uses > 0 ? main : young;
+  }
+
+  totalUses(item: Handle): number {
+    const isPromoted = this.#segments.segmentOf(item) !== young;
+    return this.#segments.uses(item) + (isPromoted ? 1 : 0);
   }
 
   hit(item: Handle): void {

@@ -8,7 +8,7 @@ import { FrequencySketch } from "./frequency-sketch.js";
 import { GhostTable } from "./ghost-table.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 import { RecentUses } from "./recent-uses.js";
-import { main, OrderSegments, young } from "./segments.js";
+import { OrderSegments, usesMax, young } from "./segments.js";
 
 /** The data structures of an algorithm. Tables are maintained only if it needs them. */
 export type AlgorithmContext = {
@@ -27,6 +27,10 @@ export type RequiredTables = {
 const largeItems = 32_768;
 /** With at least this many items, the most used are recorded, to be sent to a new replica first. */
 const trackedItemsMin = 4096;
+
+function usesOf(frequency: number): number {
+  return Math.min(usesMax, Math.max(0, frequency - 1));
+}
 
 export class SegmentedOrder implements PolicyOrder {
   readonly context: AlgorithmContext;
@@ -82,16 +86,22 @@ export class SegmentedOrder implements PolicyOrder {
     this.adopt(item, 1);
   }
 
-  seed(item: Handle, frequency: number): void {
-    this.#prepare(item, frequency);
-    const segment = this.algorithm.seedSegment?.(frequency) ?? main;
-    this.#segments.placeColdest(item, segment, Math.min(1, frequency));
+  seed(item: Handle, frequency: number, isUnordered = false): void {
+    const uses = usesOf(frequency);
+    // An old item that was never used must not keep a new one out.
+    this.#prepare(item, uses === 0 ? 0 : frequency);
+    this.#segments.placeColdest(item, this.algorithm.seedSegment(uses, isUnordered), uses);
   }
 
   adopt(item: Handle, frequency: number): void {
     this.#prepare(item, frequency);
     this.algorithm.recordRequest?.(false);
     this.algorithm.insert(item);
+    for (let use = usesOf(frequency); use > 0; use--) this.#segments.recordUse(item);
+  }
+
+  trackUse(hash: number): void {
+    this.#recent?.record(hash);
   }
 
   hit(item: Handle): void {
@@ -158,9 +168,15 @@ export class SegmentedOrder implements PolicyOrder {
     return this.#recent?.mostUsed() ?? [];
   }
 
+  uses(item: Handle): number {
+    return this.#segments.uses(item);
+  }
+
+  /** The sketch alone would not do: it halves its counts as it ages, and whenever it grows. */
   frequency(item: Handle): number {
-    if (!this.#hasSketch()) return this.#segments.uses(item);
-    return this.context.sketch.estimate(this.#segments.items.keyHash(item));
+    const requests = 1 + (this.algorithm.totalUses?.(item) ?? this.uses(item));
+    if (!this.#hasSketch()) return requests;
+    return Math.max(requests, this.context.sketch.estimate(this.#segments.items.keyHash(item)));
   }
 
   /** A large order keeps only the table that its algorithm needs. */

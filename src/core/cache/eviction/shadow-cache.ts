@@ -70,8 +70,9 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
   }
 
   /** Adds a key that the real cache already holds. It ranks behind earlier ones. */
-  seed(hash: number, bytes: number): void {
-    if (this.size < this.#keysMax && !this.has(hash)) this.order.seed(this.#add(hash, bytes), 1);
+  seed(hash: number, bytes: number, frequency: number): void {
+    if (this.size < this.#keysMax && !this.has(hash))
+      this.order.seed(this.#add(hash, bytes), frequency);
   }
 
   /** Returns the entry with this hash, or {@link none}. */

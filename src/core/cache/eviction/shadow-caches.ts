@@ -85,6 +85,8 @@ export class ShadowCaches {
   readonly #sketch = new FrequencySketch();
   /** Hits of each shadow cache. Only differences count. */
   readonly #scores = new Float64Array(candidates.length);
+  /** Keys whose miss was scored, so that the following write must not be scored again. */
+  readonly #missed = new Set<number>();
   /** The algorithm with the highest score. */
   #leader = 0;
   /** Requests for known keys before anything was evicted. */
@@ -128,10 +130,11 @@ export class ShadowCaches {
 
   /** Adds a key that the order already holds, with its frequency. */
   addExisting(hash: number, bytes: number, frequency: number): void {
-    for (let estimate = this.#sketch.estimate(hash); estimate < frequency; estimate++) {
+    const requests = frequency > 1 ? frequency : 0;
+    for (let estimate = this.#sketch.estimate(hash); estimate < requests; estimate++) {
       this.#sketch.add(hash);
     }
-    for (const shadow of this.#shadows) shadow.seed(hash, bytes);
+    for (const shadow of this.#shadows) shadow.seed(hash, bytes, frequency);
     if (frequency > 1) this.#repeated++;
   }
 
@@ -151,15 +154,27 @@ export class ShadowCaches {
   recordRequest(hash: number, bytes: number, capacity: number): void {
     this.#sketch.add(hash);
     const sampled = capacity * this.#rate;
+    const isScored = this.#missed.size > 0 && this.#missed.delete(hash | 0);
     let hits = 0;
     for (let i = 0; i < this.#shadows.length; i++) {
       if (!this.#shadows[i]!.request(hash, bytes, sampled)) continue;
-      this.#scores[i]!++;
+      if (!isScored) this.#scores[i]!++;
       hits++;
     }
     if (hits > 0 && this.evictions === 0) this.#repeated++;
     // A request that hits in all shadow caches, or in none, does not distinguish the algorithms.
     if (hits > 0 && hits < this.#shadows.length) this.#evaluate();
+  }
+
+  /** Credits the algorithms that would have kept a sampled key, even if it is never rewritten. */
+  recordMiss(hash: number): void {
+    if (this.evictions === 0 || this.#missed.has(hash | 0)) return;
+    const voters = this.votersFor(hash);
+    if (voters === 0) return;
+    if (this.#missed.size >= sampledKeys) this.#missed.clear();
+    this.#missed.add(hash | 0);
+    for (let i = 0; i < this.#scores.length; i++) this.#scores[i]! += (voters >>> i) & 1;
+    this.#evaluate();
   }
 
   /** Records the removal of a sampled key other than by eviction. */

@@ -23,6 +23,11 @@ export interface SharedItems extends ItemAccess {
  */
 const listingMax = 16_384;
 
+/** The policies whose tables and queues are of use only where victims are chosen. */
+const admissionPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "tinylfu", "s3fifo"]);
+/** Plain counts never decay, so higher ones would keep newly popular items out for too long. */
+const countedMax = 5;
+
 export class ShardOrder {
   readonly #items: SharedItems;
   readonly #own: LiveOrder;
@@ -100,24 +105,39 @@ export class ShardOrder {
   }
 
   /** Adds a new item. `isRequested` is false if it was only replicated. */
-  insert(item: Handle, isRequested: boolean): void {
+  insert(item: Handle, isRequested: boolean, namespaceBytes: number): void {
     const order = this.#usesNodeOrder ? this.#addToNode(item) : this.#addToOwn();
-    if (isRequested) order.insert(item);
+    if (isRequested) order.insert(item, namespaceBytes);
     else order.adopt(item, 1);
   }
 
-  /** Adds an item of another replica, which is evicted before the earlier ones. */
-  seed(item: Handle, frequency: number): void {
-    this.#addToOwn().seed(item, frequency);
+  /** Adds an item of another replica or a checkpoint; see {@link LiveOrder.restore}. */
+  restore(item: Handle, frequency: number): void {
+    // ⚑ restored-item-keeps-its-uses
+    const requests = Math.max(1, frequency);
+    this.#addToOwn().restore(item, requests);
+  }
+
+  overwrite(item: Handle): void {
+    this.#activeOrderWith(item).overwrite(item);
+  }
+
+  miss(hash: number): void {
+    (this.#usesNodeOrder ? this.#node?.order : this.#own)?.miss(hash);
   }
 
   hit(item: Handle): void {
+    this.#activeOrderWith(item).hit(item);
+  }
+
+  /** Moves an item to the order of the replica's role if necessary, and returns that order. */
+  #activeOrderWith(item: Handle): LiveOrder {
     const usesNodeOrder = this.#usesNodeOrder;
     if (this.#items.isShared(item) !== usesNodeOrder) {
       const frequency = this.#detach(item);
       (usesNodeOrder ? this.#addToNode(item) : this.#addToOwn()).adopt(item, frequency);
     }
-    (usesNodeOrder ? this.node.order : this.#own).hit(item);
+    return usesNodeOrder ? this.node.order : this.#own;
   }
 
   /** @param evicted whether the removal is an eviction */
@@ -130,7 +150,7 @@ export class ShardOrder {
       this.node.order.remove(item, isChosen);
       if (isChosen) this.node.evictions++;
     } else if (!this.#isRetired) {
-      this.#own.remove(item, evicted);
+      this.#own.remove(item, evicted && !this.#onlyCounts());
       if (this.#usesNodeOrder) this.#own.shrink();
     }
   }
@@ -140,7 +160,8 @@ export class ShardOrder {
     if (to.#usesNodeOrder && this.#items.isShared(item)) {
       this.sharedCount--;
       to.sharedCount++;
-    } else to.seed(item, this.#detach(item));
+    } else if (this.#items.isShared(item)) to.restore(item, this.#detach(item));
+    else to.#addToOwn().seed(item, this.#detach(item));
   }
 
   onMoved(from: Handle, to: Handle): void {
@@ -152,7 +173,13 @@ export class ShardOrder {
   }
 
   frequency(item: Handle): number {
-    return this.#orderOf(item).frequency(item);
+    const frequency = this.#orderOf(item).frequency(item);
+    const isPlainCount = this.#onlyCounts() && !this.#items.isShared(item);
+    return isPlainCount ? Math.min(countedMax, frequency) : frequency;
+  }
+
+  isUnused(item: Handle): boolean {
+    return this.#orderOf(item).isUnused(item);
   }
 
   /** Moves items of its own order, coldest first, to the cold end of the node's. */
@@ -177,11 +204,11 @@ export class ShardOrder {
     this.#orderOf(item).promote(item);
   }
 
-  /** Removes an item from the node's order, if present. It ranks below items already withdrawn. */
+  /** Removes an item from the node's order, if present. */
   withdraw(item: Handle): void {
     if (!this.#items.isShared(item)) return;
     const frequency = this.#detach(item);
-    if (!this.#isRetired) this.seed(item, frequency);
+    if (!this.#isRetired) this.restore(item, frequency);
   }
 
   /** Sets aside an item from the cold end. It is warmer than the items set aside earlier. */
@@ -267,9 +294,13 @@ export class ShardOrder {
     for (const item of items) assert(seen.has(item), "every item is in its policy's order");
   }
 
-  /** The default policy's shadow caches are expensive, and useless where nothing is evicted. */
+  /** Whether its own order merely counts uses, which the node's order takes over with each item. */
+  #onlyCounts(): boolean {
+    return !this.#choosesVictims && admissionPolicies.has(this.#policy);
+  }
+
   #ownPolicy(): EvictionPolicy {
-    return this.#policy === "adaptive" && !this.#choosesVictims ? "tinylfu" : this.#policy;
+    return this.#onlyCounts() ? "lfu" : this.#policy;
   }
 
   #syncPolicy(): void {

@@ -7,7 +7,7 @@ import { mix32 } from "../../../base/hash.js";
 import { type EvictionAlgorithm, movesPerCall, type Visit } from "./algorithm.js";
 import type { FrequencySketch } from "./frequency-sketch.js";
 import { type Handle, none } from "./item-access.js";
-import { main, type OrderSegments, retained, young } from "./segments.js";
+import { main, type OrderSegments, retained, type SegmentId, young } from "./segments.js";
 
 /** The window's share of the cache unless it adapts. */
 export const windowShare = 0.01;
@@ -87,9 +87,14 @@ export class TinyLfuAlgorithm implements EvictionAlgorithm {
     // While nothing has to be evicted, there is room outside the window.
     for (let moves = 0; moves < movesPerCall; moves++) {
       if (segments.young.bytes <= this.#windowBytes() + 2 * segments.items.bytes(item)) break;
-      segments.move(segments.young.coldest, main, 0);
+      const oldest = segments.young.coldest;
+      segments.move(oldest, main, segments.uses(oldest));
     }
     segments.place(item, young, 0);
+  }
+
+  seedSegment(uses: number): SegmentId {
+    return uses > 0 ? retained : main;
   }
 
   hit(item: Handle): void {
@@ -156,7 +161,7 @@ export class TinyLfuAlgorithm implements EvictionAlgorithm {
         return;
       if (!this.#shouldAdmit(candidate, victim)) return;
       room -= items.bytes(candidate);
-      segments.move(candidate, main, 0);
+      segments.move(candidate, main, segments.uses(candidate));
     }
   }
 

@@ -35,8 +35,8 @@ export class VolatileOrder implements PolicyOrder {
     else this.#addPersistent(item);
   }
 
-  seed(item: Handle, frequency: number): void {
-    if (this.#hasTtl(item)) this.#expiring.seed(item, frequency);
+  seed(item: Handle, frequency: number, isUnordered?: boolean): void {
+    if (this.#hasTtl(item)) this.#expiring.seed(item, frequency, isUnordered);
     else this.#addPersistent(item);
   }
 
@@ -93,6 +93,10 @@ export class VolatileOrder implements PolicyOrder {
 
   mostUsed(): readonly number[] {
     return this.#expiring.mostUsed();
+  }
+
+  uses(item: Handle): number {
+    return this.frequency(item) - 1;
   }
 
   frequency(item: Handle): number {

@@ -130,7 +130,7 @@ class DetachedView implements StepItems {
   readonly expect: (keys: readonly Uint8Array[]) => void;
   readonly forwardsWrites: () => boolean;
   readonly #isRead: boolean;
-  readonly #fetch: (request: Fetch) => FetchResult;
+  readonly #reads: ReadAhead;
   readonly #entries = new Map<string, Entry>();
   /** The keys that pages belonged to before the operation; RENAME moves them. */
   readonly #owners = new Map<DraftPages, Uint8Array>();
@@ -147,7 +147,7 @@ class DetachedView implements StepItems {
     this.hasWaited = job.hasWaited;
     this.forwardsWrites = () => job.forwardsWrites;
     this.#isRead = job.isRead;
-    this.#fetch = reads.fetch;
+    this.#reads = reads;
     this.expect = (keys) => reads.expect(keys.filter((key) => checkKey(key) === undefined));
   }
 
@@ -189,7 +189,7 @@ class DetachedView implements StepItems {
     if (entry.pages !== undefined || entry.isReplaced || !entry.stored?.hasPages)
       return entry.pages;
     entry.pages = this.#draftPages(({ number }) =>
-      contentsOf(this.#fetch({ kind: "page", key, page: number })),
+      contentsOf(this.#reads.fetch({ kind: "page", key, page: number })),
     );
     this.#owners.set(entry.pages, key);
     return entry.pages;
@@ -204,7 +204,7 @@ class DetachedView implements StepItems {
   }
 
   keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
-    const stored = this.#fetch({ kind: "keys", cursor, looks, pattern });
+    const stored = this.#reads.fetch({ kind: "keys", cursor, looks, pattern });
     if (stored.kind !== "keys")
       throw new CacheError("INTERNAL", "unexpected response to a key scan");
     this.expect(stored.keys);
@@ -233,8 +233,9 @@ class DetachedView implements StepItems {
     this.#awaitsReplicas = true;
   }
 
-  countLookups(): void {
+  countLookups(_isOn: boolean, areUses: boolean): void {
     // The main thread counts each key when it is fetched.
+    this.#reads.areUses = areUses;
   }
 
   outcome(result: Uint8Array): LongOutcome {
@@ -278,7 +279,7 @@ class DetachedView implements StepItems {
     if (entry !== undefined) return entry;
     if (key.length > 0) assertValid(checkKey(key));
     if (this.#entries.size === limits.respArgsMax) throw tooManyKeys(limits.respArgsMax);
-    entry = new Entry(key, this.#fetch);
+    entry = new Entry(key, this.#reads.fetch);
     this.#entries.set(name, entry);
     return entry;
   }

@@ -18,6 +18,8 @@ const itemsPerBatch = 256;
 const pagesPerBatch = 64;
 
 export class ReadAhead {
+  /** Whether the reads count as uses for eviction. */
+  areUses = true;
   readonly #roundTrip: (request: Uint8Array) => Uint8Array;
   #bytes = 0;
   /** Prefetched responses that have not been consumed. */
@@ -51,7 +53,7 @@ export class ReadAhead {
       const nextName = nameOf(next);
       if (!this.#requested.has(nextName)) requests.push(next);
     }
-    const response = this.#roundTrip(fetchRequest.encode(requests));
+    const response = this.#roundTrip(fetchRequest.encode({ requests, areUses: this.areUses }));
     this.#bytes += response.length;
     if (this.#bytes > fetchedBytesMax) {
       const text = `the operation reads more than ${fetchedBytesMax} bytes`;

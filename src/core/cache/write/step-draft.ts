@@ -29,6 +29,8 @@ export class Draft implements StepItem {
   expiry: ShardTime;
   /** The last command whose lookup of the key was counted. */
   countedIn = 0;
+  /** Whether a lookup has counted as a use for eviction. */
+  isUsed = false;
   readonly #decision: Decision;
   /** How far the step's clock is behind the shard's. */
   readonly #behindMs: number;

@@ -79,6 +79,7 @@ export class StepView implements StepItems {
   #pagedItems = 0;
   #command = 1;
   #isCounting = true;
+  #areUses = true;
 
   constructor(decision: Decision, request: StepRequest) {
     const { namespace, now, last } = decision;
@@ -102,10 +103,15 @@ export class StepView implements StepItems {
       this.#decision.namespace.counts[draft.exists ? "hits" : "misses"]++;
       this.#recordCounted(draft);
     }
+    if (this.#areUses && !draft.isUsed && !this.isReplay) {
+      draft.isUsed = true;
+      this.#decision.namespace.recordRead(draft.target.live, draft.target.hash);
+    }
     return draft.exists ? draft : undefined;
   }
 
-  countLookups(isOn: boolean): void {
+  countLookups(isOn: boolean, areUses: boolean): void {
+    this.#areUses = areUses;
     this.#isCounting = isOn;
     if (isOn) this.#command++;
   }
@@ -374,13 +380,12 @@ export class StepView implements StepItems {
   #recordRead(target: Target): void {
     const { state, namespace, now } = this.#decision;
     const { live, hash } = target;
+    if (!this.isReplay) namespace.countLookup(live, hash, now, false);
     if (live === none) {
       this.#dependOn(this.#decision.missDependency(target));
       this.hasMissed = true;
-      if (!this.isReplay) namespace.countMiss(hash, now);
       return;
     }
-    if (!this.isReplay) namespace.countHit(live, hash, now);
     const version = state.items.version(live);
     if (state.items.insync(live)) this.#dependOn(version);
     else if (version > this.newest) this.newest = version;

@@ -36,16 +36,16 @@ class Ranking {
   /** How often a key was used, as a new policy sees it. */
   frequency(key: string): number {
     const { uses = 0, priority = 0 } = this.#find(key) ?? {};
-    return this.#isLfu ? Math.min(15, priority - this.#age + 1) : uses;
+    return this.#isLfu ? Math.min(15, priority - this.#age + 1) : 1 + uses;
   }
 
   add(key: string, frequency = 0): void {
-    this.#put(key, ++this.#newest, { uses: 0, frequency });
+    this.#put(key, ++this.#newest, frequency);
   }
 
   /** Inserts the key as the least recently used. */
   addColdest(key: string, frequency: number): void {
-    this.#put(key, --this.#oldest, { uses: Math.min(1, frequency), frequency });
+    this.#put(key, --this.#oldest, frequency);
   }
 
   hit(key: string): void {
@@ -69,9 +69,9 @@ class Ranking {
     return this.#rows.find((one) => one.key === key);
   }
 
-  #put(key: string, lastUsed: number, from: { uses: number; frequency: number }): void {
-    const priority = this.#age + Math.max(1, from.frequency) - 1;
-    this.#rows.push({ key, lastUsed, uses: from.uses, priority });
+  #put(key: string, lastUsed: number, frequency: number): void {
+    const uses = Math.max(1, frequency) - 1;
+    this.#rows.push({ key, lastUsed, uses: Math.min(usesMax, uses), priority: this.#age + uses });
   }
 }
 

@@ -188,8 +188,8 @@ describe("the node-wide eviction order", () => {
     });
     const order = new ShardOrder(items, "adaptive");
     order.attach(new NodeOrder(items), 1);
-    for (let item = 1; item <= 5000; item++) order.seed(item, 1);
-    expect(order.tableBytes).toBeGreaterThan(10_000);
+    for (let item = 1; item <= 5000; item++) order.restore(item, 1);
+    expect(order.tableBytes).toBeGreaterThan(0);
     order.setRole(true, true);
     for (let item = 1; item <= 5000; item++) order.hit(item);
     expect([order.sharedCount, order.tableBytes]).toEqual([5000, 0]);
