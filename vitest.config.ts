@@ -59,7 +59,7 @@ const longFiles = {
     // Many seeds of a simulation. Single scenarios with killed processes are in the short run.
     "test/simulation/{swarm,kill,negative,command,directed,mutants,pool,shrink,redis-clients}.test.ts",
     "test/simulation/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
-    "test/simulation/{cost-growth,failover-time}.test.ts",
+    "test/simulation/{cost-growth,failover-time,slow-turnover}.test.ts",
     "test/driver/idle-timing.test.ts",
     "jepsen-like/goldens/goldens.test.ts",
     "test/core/raft/random-network.test.ts",
@@ -101,7 +101,8 @@ const nightlyFiles = {
     // The fault suite's own tools, and third-party bundlers.
     "test/simulation/{command,pool,shrink}.test.ts",
     "test/house/bundlers.test.ts",
-    // Hit ratios on traces.
+    // Hit ratios on traces, and over hours of virtual time.
+    "test/simulation/slow-turnover.test.ts",
     "test/core/cache/{hit-ratio,order-hit-ratio}.test.ts",
   ],
 };

@@ -40,8 +40,8 @@ export const overloadMutants: readonly Mutant[] = [
     name: "idle-namespace-keeps-its-share",
     rule: "§C2 an idle namespace releases its memory",
     at: "idle-namespace-pays",
-    change: valued("0"),
-    scenarios: ["idle-namespace-beside-a-busy-one"],
+    change: valued("weight > 0"),
+    scenarios: ["sessions-beside-a-scan"],
     seedsMax: 3,
   },
   {

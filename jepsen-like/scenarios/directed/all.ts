@@ -65,6 +65,7 @@ import { trackingScenarios } from "./tracking.js";
 import { unaryCallScenarios } from "./unary-calls.js";
 import { upgradeScenarios } from "./upgrades.js";
 import { whatFailsScenarios } from "./what-fails.js";
+import { workingSetScenarios } from "./working-sets.js";
 import { writeBehindScenarios } from "./write-behind.js";
 import { writeBehindRowScenarios } from "./write-behind-rows.js";
 import { writeOnceScenarios } from "./write-once.js";
@@ -98,6 +99,7 @@ export const directedScenarios: readonly Directed[] = [
   ...configScenarios,
   ...limitScenarios,
   ...memoryScenarios,
+  ...workingSetScenarios,
   ...slowBackupScenarios,
   ...removalScenarios,
   ...movedNodeScenarios,
