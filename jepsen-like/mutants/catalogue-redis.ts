@@ -37,6 +37,14 @@ export const redisMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "large-job-not-logged",
+    rule: "§16 a new primary replays replies of up to 1 MiB in an unevictable namespace",
+    at: "large-job-is-logged",
+    change: valued("false"),
+    scenarios: ["large-job-across-failover"],
+    seedsMax: 3,
+  },
+  {
     name: "large-reply-discarded",
     rule: "§16 a reply that is too large to replay waits for a lapsed lease",
     at: "large-reply-awaits-lease",

@@ -230,7 +230,7 @@ const group = struct({
   insync: flag,
   dedupe: optional(dedupe),
   /** The result for retries; undefined if it is too large to store. */
-  result: optional(sized(bytes, 0, limits.stepResultBytesMax)),
+  result: optional(sized(bytes, 0, limits.unevictableResultBytesMax)),
   /** Its keys and values are not borrowed, so a store may retain them; see `groupSlice`. */
   isOwned: transient<boolean>(),
 });

@@ -150,4 +150,6 @@ export const introducedIn = {
   // Release 1.0.0
   /** Steps carry CLIENT NO-TOUCH. */
   noTouchSteps: 8,
+  /** The records of unevictable namespaces store results of up to 1 MiB. */
+  largeResults: 8,
 } as const;

@@ -81,8 +81,10 @@ export const limits = {
   longStepBytesMax: 80 * mib,
   /** `stepBytesMax` including tags. The rest of a message is for the lengths and other fields. */
   taggedStepBytesMax: 11 * mib,
-  /** The largest step result that is stored for retries. */
+  /** The largest step result that is stored for retries in every namespace. */
   stepResultBytesMax: 4 * kib,
+  /** The limit in unevictable namespaces from cluster version 8: 1 MiB, with overhead. */
+  unevictableResultBytesMax: mib + 4 * kib,
   /** The maximum arguments per Redis request. More would delay other clients for too long. */
   respArgsMax: 128 * 1024,
   /** Commands of one transaction. */

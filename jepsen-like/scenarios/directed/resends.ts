@@ -6,6 +6,7 @@ import { ConnectionQueue } from "../../../src/service/request-context.js";
 import { thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
+import { createDurable } from "./durable-parts.js";
 import { start } from "./long-steps.js";
 import { awaitOldLeases, pickRoles, recordsOf } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -240,7 +241,63 @@ const stalledNode: Directed = {
   },
 };
 
+/** Pops a job through another node, and kills the primary once only the reply is outstanding. */
+function popAcrossFailover(stage: Stage, namespace: string, bytes: number, blocks = false): string {
+  const { shard, primary } = pickRoles(stage);
+  const [key] = pairIn(stage, shard);
+  const [proxy = primary] = stage.others(primary);
+  const job = "x".repeat(bytes);
+  const request = (commands: string) => step(commands, { namespace });
+  start(stage, primary, [request(`DEL ${key}; RPUSH ${key} ${job} last`)])();
+  awaitOldLeases(stage);
+  const lostReplies = stage.drop({ from: primary, to: proxy, kind: "answer" });
+  const pop = blocks ? { ...request(`BLPOP ${key} 0`), waitMs: 4000 } : request(`LPOP ${key}`);
+  const popped = start(stage, proxy, [pop]);
+  stage.runFor(200);
+  stage.kill(primary);
+  lostReplies.release();
+  const reply = popped();
+  const left = start(stage, proxy, [request(`LLEN ${key}`)])();
+  primary.boot();
+  stage.eventually("a healthy cluster", () => stage.isHealthy());
+  return `${reply.includes(job) ? "delivered" : reply}, ${left} left`;
+}
+
+function createQueue(stage: Stage, eviction: string): void {
+  const settings = { durable: "off", eviction, write_concern: "insync", max_bytes: "16mb" };
+  createDurable(stage, eviction, settings);
+}
+
+const largeJob: Directed = {
+  name: "large-job-across-failover",
+  rule: "§16 a new primary replays replies of up to 1 MiB in an unevictable namespace",
+  script(stage) {
+    for (const eviction of ["none", "volatile-lru"]) {
+      createQueue(stage, eviction);
+      for (const bytes of [large, 1024 ** 2]) {
+        const blocks = (eviction === "none") !== (bytes === large);
+        const seen = popAcrossFailover(stage, eviction, bytes, blocks);
+        stage.demand(seen === "delivered, 1 left", "I16", `${eviction}, ${bytes} bytes: ${seen}`);
+      }
+    }
+  },
+};
+
+const largeJobOlderPeer: Directed = {
+  name: "large-job-older-peer",
+  rule: "§16 a record has no result that an older replica cannot decode",
+  knobs: { release: { ...thisRelease, versions: { oldest: 1, newest: 7 } } },
+  script(stage) {
+    stage.eventually("version 7", () => stage.cluster.control.newest.clusterVersion === 7);
+    createQueue(stage, "none");
+    const seen = popAcrossFailover(stage, "none", large);
+    stage.demand(seen === "INDETERMINATE, 1 left", "I16", seen);
+  },
+};
+
 export const resendScenarios: readonly Directed[] = [
+  largeJob,
+  largeJobOlderPeer,
   stalledNode,
   silentNode,
   slow,

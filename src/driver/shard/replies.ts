@@ -155,6 +155,7 @@ function remainingTtl(expiresAt: ShardTime, now: ShardTime): number | undefined 
 
 /** Whether a step's result is too large for its log record. */
 export function hasLargeResult(evaluation: Evaluation): boolean {
-  const result = evaluation.kind === "apply" ? evaluation.step?.result : undefined;
-  return result !== undefined && result.length > limits.stepResultBytesMax;
+  if (evaluation.kind !== "apply") return false;
+  if ((evaluation.step?.result.length ?? 0) <= limits.stepResultBytesMax) return false;
+  return !evaluation.records.some((record) => "result" in record && record.result !== undefined);
 }

@@ -224,6 +224,9 @@ function inVersion(record: DataRecord, version: number): DataRecord {
   if (record.kind === "dirty" && record.pending && version < introducedIn.pendingChanges) {
     return inVersion({ ...record, pending: undefined }, version);
   }
+  if ("result" in record && record.result && version < introducedIn.largeResults) {
+    return inVersion({ ...record, result: undefined }, version);
+  }
   if (!("dedupe" in record) || !record.dedupe || version >= introducedIn.writeClaims) return record;
   return { ...record, dedupe: { ...record.dedupe, outcome: storedOutcome } };
 }

@@ -57,6 +57,10 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Reply size of an atomic operation", size(limits.respLongReplyBytesMax)],
     ["Reply size of an `MGET` of several slots", size(limits.respSpreadReplyBytesMax)],
     ["Reply size that a new primary can replay after a failover", size(limits.stepResultBytesMax)],
+    [
+      "The same with `eviction=none` or `volatile-*`",
+      size(limits.unevictableResultBytesMax - limits.stepResultBytesMax),
+    ],
     ["Unread output per client, before it is disconnected", size(limits.respUnreadBytesMax)],
     ["Buffers of all clients, per node", size(limits.respClientsBytesMax)],
   ],

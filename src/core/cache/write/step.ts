@@ -87,7 +87,7 @@ function commit(
   const evictions = planEvictions(decision, items, view.pagesToAllocate(), deleted);
   if ("kind" in evictions) return evictions;
   const { id } = decision.namespace;
-  const retained = dedupe && result.length <= limits.stepResultBytesMax ? result : undefined;
+  const retained = dedupe && result.length <= resultBytesMax(decision) ? result : undefined;
   const group: GroupRecord =
     pages.length === 0
       ? { kind: "group", namespace: id, changes, insync, dedupe, result: retained }
@@ -103,6 +103,14 @@ function commit(
     existed: false,
     step: { result, dependsOn, recreated: view.recreated() },
   };
+}
+
+/** In an unevictable namespace, the reply of a pop may be the only copy of a job. */
+function resultBytesMax({ state, namespace }: Decision): number {
+  const isSupported = state.rules.clusterVersion >= introducedIn.largeResults;
+  // ⚑ large-job-is-logged
+  const isLogged = isSupported && namespace.mayRefuse;
+  return isLogged ? limits.unevictableResultBytesMax : limits.stepResultBytesMax;
 }
 
 function refusalOf({ code, message }: CacheError): RequestRefusal {
