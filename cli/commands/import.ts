@@ -10,6 +10,7 @@ import {
   clusterOf,
   type DatabaseReport,
   durabilityWarning,
+  evictionWarnings,
   finishImport,
   Importer,
   type ImportOptions,
@@ -20,11 +21,11 @@ import {
   listImports,
   slotWarning,
 } from "../../src/workers/importer/index.js";
-import type { Context } from "../context.js";
+import type { Context, DurationArgument } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
 import type { ProgressBar } from "../output/progress.js";
 import { countText, table } from "../output/table.js";
-import { argument, type RegisterVerb } from "../verb.js";
+import { argument, durationOption, type RegisterVerb } from "../verb.js";
 
 type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly follow?: boolean;
@@ -35,6 +36,7 @@ type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly allowIncomplete?: boolean;
 };
 type ForceOption = { readonly force?: boolean };
+type PhaseOptions = ForceOption & { readonly maxPause?: DurationArgument };
 
 const inNamespace = { namespace: true };
 /** How often progress output repeats a state in which only the numbers have changed. */
@@ -80,7 +82,12 @@ export function addImport(program: Command, register: RegisterVerb): void {
   ] as const) {
     const command = group.command(turn).description(description);
     command.option("--force", `proceed even if ${condition}`);
-    register<ForceOption>(
+    command.option(
+      "--max-pause <duration>",
+      "how long requests may wait for the final changes (default: 3s)",
+      durationOption,
+    );
+    register<PhaseOptions>(
       command,
       (context, { options }) => setAllPhases(context, turn, options),
       inNamespace,
@@ -124,7 +131,7 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
   if (warning !== undefined) context.note(`warning: ${warning}`);
   if (follow) {
     const importer = await Importer.start(options, { ...cluster, isExplicit: true });
-    const warned = warnIfNotDurable(context, options, importer.namespaces);
+    const warned = warnOfWeakerTargets(context, options, importer.namespaces);
     const [code] = await Promise.all([followUntilEnd(context, importer), warned]);
     return code;
   }
@@ -148,7 +155,7 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
   const reports = await work.finally(() => progress?.[Symbol.dispose]());
   context.emit(reports, () => reportText(reports));
   const targets = reports.map(({ namespace }) => namespace);
-  if (isServer) await warnIfNotDurable(context, options, targets);
+  if (isServer) await warnOfWeakerTargets(context, options, targets);
   if (!flags.allowIncomplete && reports.some(({ missing }) => missing > 0)) {
     context.note("cachectl: imported keys were evicted; use --allow-incomplete to accept that");
     return exitCodes.failed;
@@ -156,13 +163,16 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
   return reports.some(({ skipped }) => skipped > 0) ? exitCodes.failed : exitCodes.ok;
 }
 
-async function warnIfNotDurable(
+async function warnOfWeakerTargets(
   context: Context,
   source: ImportOptions,
   targets: readonly string[],
 ): Promise<void> {
-  const warning = await durabilityWarning(context.client, source, targets);
-  if (warning !== undefined) context.note(`warning: ${warning}`);
+  const warnings = [
+    ...(await evictionWarnings(context.client, source, targets)),
+    await durabilityWarning(context.client, source, targets),
+  ];
+  for (const warning of warnings) if (warning !== undefined) context.note(`warning: ${warning}`);
 }
 
 function reportText(reports: readonly DatabaseReport[]): string {
@@ -286,7 +296,25 @@ async function showStatus(context: Context): Promise<ExitCode> {
     return `${namespace}: ${phase}, but no importer is running, so ${effect}`;
   };
   context.emit(views, () => views.map(viewText).join("\n") || "no migration in progress");
+  warnOfEviction(context, views);
   return views.some(({ status }) => status === null) ? exitCodes.failed : exitCodes.ok;
+}
+
+function warnOfEviction(context: Context, views: readonly ImportView[]): void {
+  for (const { evictionWarning } of views) {
+    if (evictionWarning !== undefined) context.note(`warning: ${evictionWarning}`);
+  }
+}
+
+/** @throws {UsageError} if the user declines to expose permanent keys to eviction */
+async function confirmEviction(context: Context): Promise<void> {
+  const views = await listImports(context.client, context.options.namespace);
+  warnOfEviction(context, views);
+  const keys = views
+    .filter(({ phase, evictionWarning }) => phase === "following" && evictionWarning)
+    .reduce((sum, { status }) => sum + (status?.sourceEviction?.keysWithoutTtl ?? 0), 0);
+  if (keys === 0) return;
+  await context.confirm(`The source has ${countText(keys, "key")} without a TTL. Cut over anyway?`);
 }
 
 /** @throws {NotFoundError} if no migration is in progress */
@@ -299,9 +327,11 @@ async function namespacesInProgress(context: Context): Promise<string[]> {
 async function setAllPhases(
   context: Context,
   turn: "switch" | "back",
-  { force = false }: ForceOption,
+  { force = false, maxPause }: PhaseOptions,
 ) {
+  const maxPauseMs = maxPause && context.toMillis("--max-pause", maxPause);
   const namespaces = await namespacesInProgress(context);
+  if (turn === "switch") await confirmEviction(context);
   const outcome =
     turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
   for (const [index, namespace] of namespaces.entries()) {
@@ -317,6 +347,7 @@ async function setAllPhases(
     await changeImportPhase(context.client, namespace, {
       turn,
       isForced: force,
+      maxPauseMs,
       onStatus,
     }).catch((error: unknown) => {
       if (index > 0)

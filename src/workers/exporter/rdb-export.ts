@@ -26,6 +26,7 @@ import { type ValueWriter, valueWriterOf } from "../../redis/rdb/value-writers.j
 import { kindOf } from "../../redis/types/collections.js";
 import { Items } from "../../redis/types/items.js";
 import { ExportFile, formats } from "./export-file.js";
+import { isImporterState, isUnfinishedCopy } from "./importer-keys.js";
 
 /** The items of some slots at one point in time. */
 export type ShardImage = Position & {
@@ -217,7 +218,9 @@ export class RdbExport implements Disposable {
     }
     withItemView(source, key, (view) => {
       const item = view.get(key);
-      if (item === undefined) return;
+      const name = visibleKey(source, key);
+      if (item === undefined || isImporterState(source.report.name, name, item.value)) return;
+      if (item.expiresAt !== 0 && isUnfinishedCopy(name)) return;
       if (item.expiresAt !== 0 && isCoordinationValue(item.value)) source.report.locks++;
       else {
         this.#write(this.#file.output, source, view);
@@ -228,7 +231,7 @@ export class RdbExport implements Disposable {
   }
 
   #write(output: RdbOutput, source: KeySource, view: StepItems): void {
-    const { image, namespace, isOneSlot } = source;
+    const { image, namespace } = source;
     const { key } = view;
     const { value = emptyBytes, bytes = 0 } = view.get(key) ?? {};
     const items = (): Items => new Items(view, image.wall, this.#itemOptions);
@@ -245,10 +248,14 @@ export class RdbExport implements Disposable {
     if (tags.length > 0) writeField(output, auxFields.tags, tags);
     const ttlMs = items().ttlOf(key) ?? Number.POSITIVE_INFINITY;
     if (Number.isFinite(ttlMs)) output.byte(opcodes.expiresMs).time(image.wall + ttlMs);
-    const tag = isOneSlot ? namespaceTagOf(namespace.id) : emptyBytes;
-    const name = unaliasEmptyKey(hasPrefix(key, tag) ? key.subarray(tag.length) : key);
-    writer.write(output.byte(writer.type).string(name));
+    writer.write(output.byte(writer.type).string(visibleKey(source, key)));
   }
+}
+
+/** The name by which clients know a stored key. */
+function visibleKey({ namespace, isOneSlot }: KeySource, key: Uint8Array): Uint8Array {
+  const tag = isOneSlot ? namespaceTagOf(namespace.id) : emptyBytes;
+  return unaliasEmptyKey(hasPrefix(key, tag) ? key.subarray(tag.length) : key);
 }
 
 function stateOf(

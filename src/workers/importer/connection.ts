@@ -3,6 +3,7 @@
 
 import type { Duplex } from "node:stream";
 import {
+  errorTextOf,
   type ParsedReply,
   parseReply,
   ReplyParser,
@@ -143,6 +144,14 @@ export function unwrapReply(reply: Uint8Array): ParsedReply {
   const content = parseReply(reply);
   if (content instanceof ServerError) throw content;
   return content;
+}
+
+export function isNull(reply: Uint8Array | undefined): boolean {
+  return reply?.[0] === 0x5f || reply?.[1] === 0x2d;
+}
+
+export function isOutOfMemory(reply: Uint8Array): boolean {
+  return errorTextOf(reply)?.startsWith("OOM ") === true;
 }
 
 export function listOf(reply: ParsedReply | undefined): readonly ParsedReply[] {

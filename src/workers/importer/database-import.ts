@@ -8,13 +8,14 @@ import type { ImportPhase } from "../../model/namespace-config.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import { type Cluster, clusterAsRedis, syncAllNodes } from "./cluster-side.js";
 import { compareKey } from "./comparison.js";
-import { bytesOf, displayKey, messageOf } from "./connection.js";
+import { bytesOf, displayKey, messageOf, textOf } from "./connection.js";
 import { Copier } from "./copier.js";
 import { EventForwarder } from "./event-forwarder.js";
 import type { ImportStateStore, ImportStatus, PhaseRequest } from "./import-state-store.js";
 import type { RedisServer, ServerPair } from "./redis-server.js";
 import { Relay } from "./relay.js";
 import { listSourceClients } from "./source-clients.js";
+import { parseSourceEviction } from "./source-eviction.js";
 import { clusterTarget, forceHint, sourceTarget, Verification } from "./verification.js";
 
 export type DatabaseImportDeps = {
@@ -39,8 +40,12 @@ export class Refusal extends Error {
   override readonly name = "Refusal";
 }
 
-/** The maximum time to hold requests, which time out after five seconds. */
-const holdMsMax = 3000;
+/** Bounds the time for which a phase change holds requests. */
+type Pause = { readonly msMax: number; readonly throwIfCancelled: () => void };
+
+/** Held requests time out after five seconds. */
+const defaultPauseMs = 3000;
+const cancellationCheckMs = 250;
 const compareBatchSize = 10;
 const examplesMax = 5;
 
@@ -58,6 +63,7 @@ export class DatabaseImport {
     different: 0,
     differentKeys: [] as string[],
     oldClients: null as readonly string[] | null,
+    sourceEviction: null as ReturnType<typeof parseSourceEviction>,
     switchedAt: null as string | null,
   };
 
@@ -88,6 +94,7 @@ export class DatabaseImport {
     if (this.#namespace.config.import === "returning") await this.#setPhase("switched");
     await this.forwardEvents().catch(() => undefined);
     this.#openRelay();
+    await this.#readSourceEviction();
     this.#stats.switchedAt = (await stateStore.getRecord(this.#namespace.name))?.switchedAt ?? null;
     // A node that does not respond now must do so before the next phase change.
     await syncAllNodes(cluster, this.#streamHeader()).catch(() => undefined);
@@ -161,6 +168,7 @@ export class DatabaseImport {
       ? await this.#deps.stateStore.scriptProblem(name)
       : undefined;
     stats.oldClients = await listSourceClients(this.#deps.sourceServer, this.#deps.selected);
+    await this.#readSourceEviction();
     // The cluster's own count would scan small namespaces in full.
     stats.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
     for (let index = 0; index < compareBatchSize; index++) {
@@ -181,8 +189,17 @@ export class DatabaseImport {
     }
   }
 
+  /** The result is only advisory, so a denied INFO is not an error. */
+  async #readSourceEviction(): Promise<void> {
+    const { sourceServer, database } = this.#deps;
+    const replies = await sourceServer.callAll("INFO").catch(() => undefined);
+    if (replies === undefined) return;
+    this.#stats.sourceEviction = parseSourceEviction(replies.map(textOf).join("\n"), database);
+  }
+
   /** @throws {Refusal} when the phase change is rejected without effect */
-  async changePhase({ turn, isForced }: PhaseRequest, isAwaited: () => boolean): Promise<void> {
+  async changePhase(request: PhaseRequest, isAwaited: () => boolean): Promise<void> {
+    const { turn, isForced, maxPauseMs = defaultPauseMs } = request;
     if (this.#isSwitched() === (turn === "switch")) return;
     const throwIfCancelled = (): void => {
       this.#deps.signal.throwIfAborted();
@@ -196,7 +213,9 @@ export class DatabaseImport {
       return prepared;
     });
     try {
-      await (turn === "switch" ? this.#switch(verification) : this.#rollBack(verification));
+      const pause = { msMax: maxPauseMs, throwIfCancelled };
+      if (turn === "switch") await this.#switch(verification, pause);
+      else await this.#rollBack(verification, pause);
       this.#openRelay();
     } catch (error) {
       // Otherwise the authoritative side is unknown: requests wait for the next term.
@@ -264,11 +283,12 @@ export class DatabaseImport {
     await verification?.confirm();
   }
 
-  async #switch(verification: Verification | undefined): Promise<void> {
+  async #switch(verification: Verification | undefined, pause: Pause): Promise<void> {
     const [{ stateStore }, { name }] = [this.#deps, this.#namespace];
     await rejectOnError(async () => {
       await stateStore.setAppliedFlushes(name, await stateStore.latestFlushes(name));
-      await withHoldTimeout(this.relay.hold().then(() => this.#copyLastChanges(verification)));
+      const copying = this.relay.hold().then(() => this.#copyLastChanges(verification));
+      await withinPause(copying, pause, performance.now());
     });
     // A late copy, such as of a key that expires now, would overwrite new client writes.
     await this.#copier.stop();
@@ -285,13 +305,15 @@ export class DatabaseImport {
     next.start(true);
   }
 
-  async #rollBack(verification: Verification | undefined): Promise<void> {
+  async #rollBack(verification: Verification | undefined, pause: Pause): Promise<void> {
     await this.relay.hold();
     await this.#setPhase("returning");
     try {
-      await withHoldTimeout(syncAllNodes(this.#deps.cluster, this.#streamHeader()));
-      await withHoldTimeout(this.#copyLastChanges(verification)).catch((error: unknown) => {
-        if (verification !== undefined) throw error;
+      const heldAt = performance.now();
+      await withinPause(syncAllNodes(this.#deps.cluster, this.#streamHeader()), pause, heldAt);
+      const copying = this.#copyLastChanges(verification);
+      await withinPause(copying, pause, heldAt).catch((error: unknown) => {
+        if (verification !== undefined || error instanceof Refusal) throw error;
       });
     } catch (error) {
       await this.#setPhase("switched");
@@ -356,18 +378,20 @@ async function rejectOnError<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /**
- * @throws {CacheError} DEADLINE_EXCEEDED if the work outlasts the time for which requests can be
- * held
+ * @throws {CacheError} DEADLINE_EXCEEDED if the work outlasts the pause that began at `heldAt`
+ * @throws {Refusal} if the operator cancels the phase change
  */
-async function withHoldTimeout(work: Promise<void>): Promise<void> {
-  const cancellation = new AbortController();
-  const timeout = delay(holdMsMax, undefined, { signal: cancellation.signal }).then(() => {
-    const cause = "a large key may be changing constantly, or a server is slow";
-    throw new CacheError("DEADLINE_EXCEEDED", `copying the final changes took over 3 s: ${cause}`);
-  });
-  try {
-    await Promise.race([work, timeout]);
-  } finally {
-    cancellation.abort();
-  }
+async function withinPause(work: Promise<void>, pause: Pause, heldAt: number): Promise<void> {
+  const done = work.then(() => true);
+  const remainingMs = (): number => Math.max(0, heldAt + pause.msMax - performance.now());
+  do {
+    const interval = delay(Math.min(remainingMs(), cancellationCheckMs), false);
+    if (await Promise.race([done, interval])) return;
+    pause.throwIfCancelled();
+  } while (remainingMs() > 0);
+  throw new CacheError(
+    "DEADLINE_EXCEEDED",
+    `copying the final changes took over ${pause.msMax / 1000} s: a large key may be changing ` +
+      "constantly, or a server is slow; allow a longer pause with --max-pause",
+  );
 }

@@ -1,6 +1,6 @@
 // Coordinates live migrations from Redis through the namespace `imports`, which holds each
 // importer's claim and progress, the source server's address, and operators' cutover and rollback
-// requests.
+// requests. Exports recognize these keys in exporter/importer-keys.ts.
 
 import { CacheError } from "../../model/cache-error.js";
 import type { ImportPhase } from "../../model/namespace-config.js";
@@ -38,6 +38,8 @@ export type ImportStatus = {
   readonly relayed: number;
   /** Clients that recently used the source server directly; `null` if it does not list them. */
   readonly oldClients: readonly string[] | null;
+  /** The source's `maxmemory-policy`, and its keys without a TTL. Absent or `null` if unknown. */
+  readonly sourceEviction?: { readonly policy: string; readonly keysWithoutTtl: number } | null;
   /** The time of the cutover in ISO 8601 format; `null` before it. */
   readonly switchedAt: string | null;
   /** The error with which the authoritative side refused change tracking, if it did. */
@@ -53,6 +55,8 @@ export type PhaseRequest = {
   readonly id: string;
   readonly turn: "switch" | "back";
   readonly isForced: boolean;
+  /** How long clients' requests may be held. An earlier cachectl does not send it. */
+  readonly maxPauseMs?: number | undefined;
 };
 
 /** The import state that persists across importers. */

@@ -9,3 +9,4 @@ export { changeImportPhase, finishImport, type ImportView, listImports } from ".
 export { importFile, importServer } from "./single-import.js";
 export { slotWarning } from "./slot-warning.js";
 export { sourceAddressOf } from "./source-address.js";
+export { evictionWarnings } from "./source-eviction.js";

@@ -8,12 +8,15 @@ import type { ImportPhase } from "../../model/namespace-config.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { isInProgress } from "./enrollment.js";
 import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import-state-store.js";
+import { evictionWarning } from "./source-eviction.js";
 
 export type ImportView = {
   readonly namespace: string;
   readonly phase: ImportPhase;
   /** Null if no importer is running. */
   readonly status: ImportStatus | null;
+  /** Present if the namespace evicts keys that the source would keep. */
+  readonly evictionWarning?: string | undefined;
 };
 
 const pollIntervalMs = 100;
@@ -26,11 +29,13 @@ export async function listImports(cache: CacheClient, only?: string): Promise<Im
   const namespaces = (await cache.admin.namespaces()).filter(isInProgress);
   const views = namespaces
     .filter(({ name }) => (only ?? name) === name)
-    .map(async ({ name, config }) => {
+    .map(async (view) => {
+      const status = (await stateStore.status(view.name)) ?? null;
       return {
-        namespace: name,
-        phase: config.import,
-        status: (await stateStore.status(name)) ?? null,
+        namespace: view.name,
+        phase: view.config.import,
+        status,
+        evictionWarning: evictionWarning(view, status?.sourceEviction?.policy),
       };
     });
   return Promise.all(views);

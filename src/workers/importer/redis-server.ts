@@ -98,9 +98,6 @@ export class RedisServer {
       const replies: readonly Uint8Array[] =
         (await sendAll(connection, commands, { isAtomic, isAsking })) ?? [];
       const errors = replies.flatMap((reply) => errorTextOf(reply) ?? []);
-      // Reconnect: after a failover, the same host name resolves to the new primary.
-      if (errors.some((error) => error.startsWith("READONLY")))
-        connection.close("the server is a read-only replica");
       const [, kind, to] =
         errors.map((one) => /^(MOVED|ASK) \d+ (\S+)$/.exec(one)).find(Boolean) ?? [];
       if (to === undefined || !this.isCluster || redirections === redirectionsMax) return replies;
@@ -199,13 +196,23 @@ export async function sendAll(
     if (isAsking) connection.send(["ASKING"]).catch(() => undefined);
     return connection.send(command);
   };
-  if (!isAtomic) return Promise.all(commands.map(sendOne));
-  const multiReply = sendOne(["MULTI"]);
-  const rest = [...commands, ["EXEC"]].map((command) => connection.send(command));
-  const replies = await Promise.all([multiReply, ...rest]);
+  const replies = await Promise.all(
+    isAtomic
+      ? [sendOne(["MULTI"]), ...[...commands, ["EXEC"]].map((one) => connection.send(one))]
+      : commands.map(sendOne),
+  );
+  // Reconnect: after a failover, the same host name resolves to the new primary.
+  const results = isAtomic ? splitArrayReply(replies.at(-1) ?? new Uint8Array()) : [];
+  if (replies.some(isReadOnly) || results?.some(isReadOnly))
+    connection.close("the server is a read-only replica");
+  if (!isAtomic) return replies;
   const refusal = replies.find((reply) => errorTextOf(reply) !== undefined);
   if (refusal !== undefined) return commands.map(() => refusal);
-  return splitArrayReply(replies.at(-1) ?? new Uint8Array());
+  return results;
+}
+
+function isReadOnly(reply: Uint8Array): boolean {
+  return errorTextOf(reply)?.startsWith("READONLY") === true;
 }
 
 function parseSlotOwners(ranges: ParsedReply, requested: string): string[] {

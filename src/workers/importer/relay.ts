@@ -6,9 +6,17 @@ import { LRUCache } from "lru-cache";
 import { CacheError } from "../../model/cache-error.js";
 import type { RelayRequest, RelayResponse } from "../../model/relay.js";
 import { ServerError } from "../../protocol/resp/reply-parser.js";
-import { type Command, type Connection, messageOf, textOf, Unreachable } from "./connection.js";
+import {
+  type Command,
+  type Connection,
+  isNull,
+  messageOf,
+  textOf,
+  Unreachable,
+} from "./connection.js";
 import { type ProtocolVersion, type RedisServer, sendAll } from "./redis-server.js";
 import { RelayedItems } from "./relayed-items.js";
+import { mayBlock, pollSource } from "./source-poll.js";
 import { StallWatch } from "./stall-watch.js";
 
 export type RelayDeps = {
@@ -39,7 +47,6 @@ const deadlineMarginMs = 200;
 const idleConnectionsMax = 16;
 /** Nodes accept SCAN cursors below 2^52. Values from this one up are aliases for larger cursors. */
 const firstAlias = 2 ** 51;
-const blockingCommands = /^(?:B[LRZ]|XREAD)/i;
 
 export class Relay {
   /** The number of requests served by the source. */
@@ -52,7 +59,9 @@ export class Relay {
   readonly #stalls = new StallWatch();
   /** Undefined means requests are held. */
   #route: Route | undefined;
-  #held: (() => void)[] = [];
+  readonly #held = new Set<() => void>();
+  /** The source's count of lost connections when the idle ones were last discarded. */
+  #disconnects = 0;
 
   constructor(deps: RelayDeps) {
     this.#deps = deps;
@@ -69,12 +78,17 @@ export class Relay {
   /** Resumes processing, starting with the held requests. */
   open(route: Route): void {
     this.#route = route;
-    for (const release of this.#held.splice(0)) release();
+    for (const release of this.#held) release();
   }
 
   close(reason: string): void {
     this.open({ kind: "again", reason });
     this.#stalls.close();
+    this.#closeIdleConnections();
+  }
+
+  #closeIdleConnections(): void {
+    this.#disconnects = this.#deps.sourceServer.disconnects;
     for (const { connection } of this.#idleConnections.splice(0)) connection.close();
   }
 
@@ -85,12 +99,14 @@ export class Relay {
     if (this.#stalls.hasBacklog()) return { kind: "again", reason: "the importer has stalled" };
     const deadline = performance.now() + waitMs - deadlineMarginMs;
     while (this.#route === undefined && performance.now() < deadline) {
-      await new Promise<void>((release) => {
-        const timeout = setTimeout(release, deadline - performance.now());
-        this.#held.push(() => {
+      await new Promise<void>((resolve) => {
+        const release = (): void => {
           clearTimeout(timeout);
-          release();
-        });
+          this.#held.delete(release);
+          resolve();
+        };
+        const timeout = setTimeout(release, deadline - performance.now());
+        this.#held.add(release);
       });
     }
     if (this.#route === undefined) return { kind: "again", reason: "the importer is not ready" };
@@ -160,7 +176,7 @@ export class Relay {
   }
 
   async #run(request: Commands): Promise<Extract<RelayResponse, { kind: "replies" }>> {
-    const { key, commands, version, watched, written } = request;
+    const { commands, written } = request;
     const names = commands.map(([name]) => textOf(name));
     if (names.some((name) => /^holdfast\./i.test(name))) {
       throw new CacheError(
@@ -168,22 +184,24 @@ export class Relay {
         "tags are not available during a live migration until the cutover (cachectl import switch)",
       );
     }
-    const isPoll = commands.length === 1 && blockingCommands.test(names[0] ?? "");
-    // Nothing blocks inside a transaction.
-    const isAtomic = commands.length > 1 || isPoll;
+    const isPoll = commands.length === 1 && commands.every(mayBlock);
     for (const one of written) this.items.onKeyChanged(one);
     const endWrite = this.#deps.beginWrite(request);
-    const running =
-      watched.length > 0
-        ? this.#runWatched(request)
-        : this.#deps.sourceServer.run(key, commands, { isAtomic, version });
-    const replies = await running.catch((error: unknown) => {
+    const replies = await this.#send(request, isPoll).catch((error: unknown) => {
       endWrite(true);
       throw error;
     });
     // An idle worker polls its queue, which must not be copied each time.
     endWrite(!(isPoll && isNull(replies?.[0])));
     return { kind: "replies", isAborted: replies === undefined, replies: replies ?? [] };
+  }
+
+  async #send(request: Commands, isPoll: boolean): Promise<readonly Uint8Array[] | undefined> {
+    const { key, commands, version, watched } = request;
+    const { sourceServer } = this.#deps;
+    if (watched.length > 0) return this.#runWatched(request);
+    if (isPoll) return [await pollSource(sourceServer, key, commands[0] ?? [], version)];
+    return sourceServer.run(key, commands, { isAtomic: commands.length > 1, version });
   }
 
   /**
@@ -201,6 +219,8 @@ export class Relay {
       await connection.call("UNWATCH");
       return undefined;
     } finally {
+      // After a failover, the other pooled connections also lead to the former primary.
+      if (connection.isClosed) this.#closeIdleConnections();
       const isRetained = this.#idleConnections.length < idleConnectionsMax && this.#route === "old";
       if (isRetained) this.#idleConnections.push({ name, connection });
       else connection.close();
@@ -209,6 +229,7 @@ export class Relay {
 
   async #borrow(address: string, version: ProtocolVersion) {
     const name = `${version} ${address}`;
+    if (this.#disconnects !== this.#deps.sourceServer.disconnects) this.#closeIdleConnections();
     for (;;) {
       const at = this.#idleConnections.findIndex((spare) => spare.name === name);
       const [spare] = at < 0 ? [] : this.#idleConnections.splice(at, 1);
@@ -223,10 +244,6 @@ export class Relay {
 function digestOf(dump: Uint8Array = new Uint8Array()): string {
   if (dump[0] === 0x2d) throw new ServerError(textOf(dump.subarray(1, -2)));
   return isNull(dump) ? "" : createHash("sha1").update(dump).digest("hex");
-}
-
-function isNull(reply: Uint8Array | undefined): boolean {
-  return reply?.[0] === 0x5f || reply?.[1] === 0x2d;
 }
 
 function errorResponse(error: unknown, request: RelayRequest): RelayResponse {

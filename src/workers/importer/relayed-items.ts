@@ -13,7 +13,7 @@ import type { RelayRequest, RelayResponse } from "../../model/relay.js";
 import { crc16 } from "../../model/slot.js";
 import { fingerprintOf, reusedIdentityText } from "../../model/write-fingerprint.js";
 import { type ParsedReply, ServerError } from "../../protocol/resp/reply-parser.js";
-import { bytesOf, type Command, textOf, unwrapReply } from "./connection.js";
+import { bytesOf, type Command, isOutOfMemory, textOf, unwrapReply } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
 
 export type RelayedItemsDeps = {
@@ -139,7 +139,7 @@ export class RelayedItems {
       ["GET", key],
       ["PTTL", key],
     ]);
-    if (value instanceof Uint8Array) {
+    if (value instanceof Uint8Array && pttl !== -2) {
       return {
         ...missReply,
         status: "HIT",
@@ -255,9 +255,11 @@ export class RelayedItems {
   }
 
   async #run(key: Uint8Array, commands: readonly Command[]): Promise<readonly ParsedReply[]> {
-    const replies = await this.#deps.sourceServer.run(key, commands, {
-      isAtomic: commands.length > 1,
-    });
+    const { sourceServer } = this.#deps;
+    let replies = await sourceServer.run(key, commands, { isAtomic: commands.length > 1 });
+    // A full server may reject even a transaction that only reads.
+    const isRead = commands.every(([name]) => name === "GET" || name === "PTTL");
+    if (isRead && replies.some(isOutOfMemory)) replies = await sourceServer.run(key, commands);
     try {
       return replies.map(unwrapReply);
     } catch (error) {

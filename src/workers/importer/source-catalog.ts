@@ -43,6 +43,11 @@ export class SourceCatalog {
     });
   }
 
+  /** The reply to INFO, which may be an error. */
+  info(): Promise<string> {
+    return this.#withConnection(async (connection) => textOf(await connection.send(["INFO"])));
+  }
+
   /** How the server keeps its data on disk; undefined if it does not, or does not report it. */
   persistence(): Promise<string | undefined> {
     return this.#withConnection(async (connection) => {
