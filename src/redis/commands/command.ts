@@ -157,7 +157,9 @@ export function keyIndexesOf({ keys }: CommandInfo, args: Args): number[] {
   if (keys === undefined) return [];
   const indexes: number[] = [];
   if ("half" in keys) {
-    const head = args.findIndex((arg) => upper(arg) === keys.half);
+    // A group or a consumer may have the name of the keyword.
+    const from = upper(args[1] ?? new Uint8Array(0)) === "GROUP" ? 4 : 1;
+    const head = args.findIndex((arg, at) => at >= from && upper(arg) === keys.half);
     const count = head < 0 ? 0 : Math.floor((args.length - head - 1) / 2);
     return Array.from({ length: count }, (_, at) => head + 1 + at);
   }
