@@ -43,6 +43,7 @@ const longFiles = {
     "test/security/{grpc-access,listeners,permissions,url-passwords}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
+    "test/redis/lua/differential.test.ts",
     "test/simulation/live-{smoke,protocols}.test.ts",
     "test/compat/{stores,surfaces}.test.ts",
     "test/cli/{load,output}.test.ts",

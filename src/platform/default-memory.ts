@@ -1,4 +1,4 @@
-// Computes the default of `--memory`.
+// Reads the memory of the machine or container, and computes the default of `--memory`.
 
 import { totalmem } from "node:os";
 
@@ -35,4 +35,12 @@ export function availableMemory(): number {
   // Without a limit, this is 0 or exceeds physical memory.
   const limit = process.constrainedMemory();
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
+}
+
+/**
+ * The bytes by which this process can grow before it reaches that limit.
+ * `process.availableMemory` would count the container's reclaimable page cache as used.
+ */
+export function spareMemory(): number {
+  return availableMemory() - process.memoryUsage.rss();
 }

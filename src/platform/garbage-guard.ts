@@ -8,7 +8,7 @@ import { runInNewContext } from "node:vm";
 import { watchTraffic } from "../base/buffer-traffic.js";
 import { reuseLargeBuffers } from "../base/large-buffers.js";
 import { containerBytesFor } from "../model/memory/container.js";
-import { availableMemory } from "./default-memory.js";
+import { availableMemory, spareMemory } from "./default-memory.js";
 
 export type Collection = "minor" | "full";
 
@@ -24,7 +24,12 @@ export type Heap = {
 
 const mib = 1024 * 1024;
 /** The growth of buffers that justifies each kind of collection. */
-const growthBytes = { minor: 4 * mib, minorWhileMarking: 24 * mib, full: 40 * mib };
+const growthBytes = {
+  minor: 4 * mib,
+  minorWhileMarking: 24 * mib,
+  full: 40 * mib,
+  thread: 8 * mib,
+};
 /** A process's typical memory use apart from items. Below this, a pause is not worthwhile. */
 const baselineBytes = 224 * mib;
 /** Ordinary traffic forces a full collection only this close to the container's limit. */
@@ -95,6 +100,25 @@ export function guardAgainstGarbage(memoryBytes: number): void {
     weakRef: (buffer) => new WeakRef(buffer),
     onTake: () => guard.onLargeValue(),
   });
+}
+
+/**
+ * Returns a function that a worker thread calls between jobs. Near the container's limit, the
+ * garbage of one script would otherwise make the next one fail.
+ */
+export function threadCollector(): () => void {
+  let collect: Heap["collect"] | undefined;
+  const usedBytes = (): number => {
+    const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
+    return heap + buffers;
+  };
+  let liveBytes = usedBytes();
+  return () => {
+    if (usedBytes() - liveBytes < growthBytes.thread || spareMemory() >= reserveBytes) return;
+    collect ??= exposeCollector();
+    collect("full");
+    liveBytes = usedBytes();
+  };
 }
 
 function watchMarking(): Heap["isMarking"] {

@@ -10,6 +10,7 @@ import {
   workerData,
 } from "node:worker_threads";
 import type { StepRun, StepRunner } from "../ports/step-runner.js";
+import { threadCollector } from "./garbage-guard.js";
 
 const idleMs = 60_000;
 /**
@@ -184,5 +185,9 @@ export function serveSteps(
       return receive();
     };
   const run = create(call("query"));
-  for (;;) link.send(run(receive(), call("data")), "outcome");
+  const collectIfShort = threadCollector();
+  for (;;) {
+    link.send(run(receive(), call("data")), "outcome");
+    collectIfShort();
+  }
 }

@@ -1,12 +1,16 @@
 // The `bit` library for Lua scripts: bitwise operations on signed 32-bit integers.
 
 import { utf8 } from "../../base/bytes.js";
-import { failLua, type LuaState, lua } from "./interpreter.js";
+import { type LuaState, lauxlib, lua } from "./interpreter.js";
 
-/** Reads an argument as a signed 32-bit integer, with wraparound. */
+/** Adding this rounds a double to an integer, which is then in the low bits of its mantissa. */
+const roundingOffset = 2 ** 52 + 2 ** 51;
+const scratch = new DataView(new ArrayBuffer(8));
+
+/** Reads an argument as a signed 32-bit integer, with the rounding and wraparound of Redis. */
 function numberAt(state: LuaState, index: number): number {
-  if (lua.lua_type(state, index) === lua.LUA_TNUMBER) return lua.lua_tonumber(state, index) | 0;
-  return failLua(state, `bad argument #${index}: number expected`);
+  scratch.setFloat64(0, lauxlib.luaL_checknumber(state, index) + roundingOffset);
+  return scratch.getInt32(4);
 }
 
 type LuaFunction = (state: LuaState) => number;
@@ -37,9 +41,8 @@ function variadic(operation: (a: number, b: number) => number): LuaFunction {
 }
 
 function swapBytes(value: number): number {
-  const view = new DataView(new ArrayBuffer(4));
-  view.setInt32(0, value, true);
-  return view.getInt32(0);
+  scratch.setInt32(0, value, true);
+  return scratch.getInt32(0);
 }
 
 export const bitFunctions: Readonly<Record<string, LuaFunction>> = {

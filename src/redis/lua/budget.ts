@@ -1,10 +1,12 @@
 // Instruction, time and memory limits for the Lua scripts of one atomic operation (step).
 
-/** Both count milliseconds since an arbitrary moment. */
+/** Measures what scripts use. Times are milliseconds since an arbitrary moment. */
 export type ScriptClock = {
   now(): number;
   /** The CPU time of this thread. It is expensive to read. */
   cpuMs(): number;
+  /** The bytes by which the process can still grow. It is expensive to read. */
+  spareBytes?(): number;
 };
 
 /** A script has exceeded a resource limit. */
@@ -33,6 +35,19 @@ export const backgroundScriptMs = 5000;
 const instructionsPerMs = 5000;
 /** Milliseconds between checks of the CPU time. Most scripts end before the first. */
 const pollMs = 10;
+const mib = 1024 * 1024;
+/** The string bytes between checks of the process's memory. */
+const pollBytes = 4 * mib;
+/**
+ * With less than `spare` bytes free, a script fails once the process has grown by `growth`, or the
+ * script has created `strings` bytes. The allocator keeps what an earlier script has freed, so
+ * growth alone would let each repetition take a little more, and spare memory alone would stop
+ * harmless scripts too.
+ */
+const shortages = [
+  { spare: 64 * mib, growth: 8 * mib, strings: 32 * mib },
+  { spare: 32 * mib, growth: mib, strings: 4 * mib },
+];
 
 export class ScriptBudget {
   readonly #instructionsMax: number;
@@ -42,6 +57,8 @@ export class ScriptBudget {
   #bytes = 0;
   #nextCheck: number;
   #cpuMsAtStart: number | undefined;
+  #uncheckedBytes = 0;
+  #spareBytesAtStart: number | undefined;
   /** Never cleared once set, since a script may catch errors. */
   exceeded: ScriptLimitError | undefined;
   /** Whether earlier scripts have used up the limit, so that this one might succeed by itself. */
@@ -101,6 +118,30 @@ export class ScriptBudget {
     this.#bytes += count;
     if (this.#bytes > this.#bytesMax)
       this.#exceed(`allocated more than ${this.#bytesMax} bytes of strings`);
+    this.watchMemory(count, count);
+  }
+
+  /**
+   * Notes bytes that are added to a string of this length, and leaves room for two copies of it.
+   * @throws {ScriptLimitError}
+   */
+  watchMemory(added: number, length: number): void {
+    this.#uncheckedBytes += added;
+    if (this.#uncheckedBytes >= pollBytes) this.#checkMemory(2 * length);
+  }
+
+  #checkMemory(neededBytes: number): void {
+    this.#uncheckedBytes = 0;
+    const spare = this.#clock.spareBytes?.();
+    if (spare === undefined) return;
+    this.#spareBytesAtStart ??= spare;
+    const left = spare - neededBytes;
+    const growth = this.#spareBytesAtStart - left;
+    const isTooLarge = shortages.some(
+      (one) => left < one.spare && (growth >= one.growth || this.#bytes >= one.strings),
+    );
+    if (!isTooLarge) return;
+    this.#exceed("came too close to the memory limit of the node's container");
   }
 
   /** The CPU time of the script's thread. */
@@ -115,6 +156,7 @@ export class ScriptBudget {
     const now = this.#clock.now();
     if (now < this.#nextCheck) return;
     this.#nextCheck = now + pollMs;
+    this.#checkMemory(0);
     const used = this.#clock.cpuMs();
     this.#cpuMsAtStart ??= used;
     if (used - this.#cpuMsAtStart + pollMs <= this.#msMax) return;

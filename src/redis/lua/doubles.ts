@@ -50,6 +50,8 @@ export function useDoublesOnly(require: NodeJS.Require): void {
       return text.length + 1;
     }
     const length = parse(text, value);
+    // The interpreter reads "-0" as an integer, which has no sign.
+    if (length > 0 && value.value === 0 && /^\s*-/.test(textOf(text))) value.setfltvalue(-0);
     const exact = length === 0 ? namedNumber(text) : longHexadecimal(text);
     if (exact === undefined) return length;
     value.setfltvalue(exact);
@@ -66,14 +68,22 @@ export function useDoublesOnly(require: NodeJS.Require): void {
   };
 }
 
+/** Truncates a number, and limits it to the range of a 32-bit integer. */
+export function clampedInteger(value: number): number {
+  return Math.max(-integerMax, Math.min(integerMax, Math.trunc(value) || 0));
+}
+
+/** Converts to a C `int` by way of a 64-bit integer. Beyond that, C defines no result. */
+export function wrappedInteger(value: number): number {
+  return Math.abs(value) < 2 ** 63 ? value | 0 : clampedInteger(value);
+}
+
 /** Makes libraries truncate numbers where they need an integer. */
 export function truncateFractions(require: NodeJS.Require): void {
   const api = require("fengari/src/lapi.js") as Api;
   const checks = require("fengari/src/lauxlib.js") as Arguments;
-  checks.luaL_checkinteger = (state, index) => {
-    const integer = Math.trunc(checks.luaL_checknumber(state, index)) || 0;
-    return Math.max(-integerMax, Math.min(integerMax, integer));
-  };
+  checks.luaL_checkinteger = (state, index) =>
+    wrappedInteger(checks.luaL_checknumber(state, index));
   checks.luaL_optinteger = (state, index, fallback) => {
     return api.lua_type(state, index) <= 0 ? fallback : checks.luaL_checkinteger(state, index);
   };

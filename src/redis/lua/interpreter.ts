@@ -29,10 +29,13 @@ type Lua = {
   readonly LUA_TTABLE: number;
   lua_call(state: LuaState, args: number, results: number): void;
   lua_checkstack(state: LuaState, slots: number): boolean;
+  lua_concat(state: LuaState, count: number): void;
   lua_error(state: LuaState): never;
   lua_getglobal(state: LuaState, name: Uint8Array): number;
   lua_gettable(state: LuaState, index: number): number;
   lua_gettop(state: LuaState): number;
+  lua_isnumber(state: LuaState, index: number): boolean;
+  lua_isstring(state: LuaState, index: number): boolean;
   lua_newtable(state: LuaState): void;
   lua_next(state: LuaState, index: number): number;
   lua_pcall(state: LuaState, args: number, results: number, handler: number): number;
@@ -46,6 +49,8 @@ type Lua = {
   lua_pushvalue(state: LuaState, index: number): void;
   lua_rawget(state: LuaState, index: number): number;
   lua_rawgeti(state: LuaState, index: number, at: number): number;
+  lua_rawlen(state: LuaState, index: number): number;
+  lua_rawset(state: LuaState, index: number): void;
   lua_rawseti(state: LuaState, index: number, at: number): void;
   lua_replace(state: LuaState, index: number): void;
   lua_setfield(state: LuaState, index: number, name: Uint8Array): void;
@@ -53,6 +58,7 @@ type Lua = {
   lua_settable(state: LuaState, index: number): void;
   lua_settop(state: LuaState, index: number): void;
   lua_setupvalue(state: LuaState, index: number, upvalue: number): void;
+  lua_stringtonumber(state: LuaState, text: Uint8Array): number;
   lua_toboolean(state: LuaState, index: number): boolean;
   lua_tonumber(state: LuaState, index: number): number;
   lua_topointer(state: LuaState, index: number): object;
@@ -66,6 +72,8 @@ type Auxiliary = {
   luaL_checklstring(state: LuaState, index: number): Uint8Array;
   luaL_checkinteger(state: LuaState, index: number): number;
   luaL_checknumber(state: LuaState, index: number): number;
+  luaL_checktype(state: LuaState, index: number, type: number): void;
+  luaL_optinteger(state: LuaState, index: number, fallback: number): number;
   luaL_tolstring(state: LuaState, index: number): Uint8Array | null;
   luaL_newstate(): LuaState;
   luaL_where(state: LuaState, level: number): void;
@@ -80,8 +88,8 @@ type Elements = {
 };
 /** The `table` library's functions for concatenating strings. */
 type BufferApi = {
-  luaL_addlstring(buffer: object, text: Uint8Array, length: number): void;
-  luaL_addvalue(buffer: { readonly L: LuaState }): void;
+  luaL_addlstring(buffer: { readonly n: number }, text: Uint8Array, length: number): void;
+  luaL_addvalue(buffer: { readonly L: LuaState; readonly n: number }): void;
 };
 type Strings = {
   luaS_bless(state: LuaState, text: Uint8Array): object;
@@ -115,6 +123,11 @@ export function chargeString(bytes: number): void {
   chargeText(bytes);
 }
 
+/** Call this before adding bytes to a result, which is charged only once it is complete. */
+export function watchResult(added: number, lengthSoFar = 0): void {
+  budget?.watchMemory(added, lengthSoFar + added);
+}
+
 /** Charges for text that a library function processes. */
 export function chargeText(bytes: number): void {
   if (bytes >= bytesPerInstruction) chargeInstructions(Math.floor(bytes / bytesPerInstruction));
@@ -123,6 +136,11 @@ export function chargeText(bytes: number): void {
 /** Charges a library function's internal work as this many instructions. */
 export function chargeInstructions(instructions: number): void {
   budget?.spendInstructions(instructions);
+}
+
+/** Charges for reads and writes of elements by the `table` library. */
+export function chargeElements(count: number): void {
+  chargeInstructions(count / elementsPerInstruction);
 }
 
 /** Implements `os.clock`. */
@@ -149,6 +167,9 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   require("fengari/src/defs.js");
   const settings = require("fengari/src/luaconf.js") as Settings;
   settings.lua_number2str = (value) => numberText(value);
+  // Lua 5.1 defines `%` by this formula, which rounds differently from an exact remainder.
+  require("fengari/src/llimits.js").luai_nummod = (_: LuaState, a: number, b: number): number =>
+    a - Math.floor(a / b) * b;
   const strings = require("fengari/src/lstring.js") as Strings;
   const { luaS_bless: bless } = strings;
   // Some callers use `new`, which arrow functions do not allow.
@@ -189,11 +210,11 @@ function meterTableLibrary(require: NodeJS.Require): void {
   const elements = require("fengari/src/lapi.js") as Elements;
   const { lua_geti: read, lua_seti: write } = elements;
   elements.lua_geti = (state, index, at) => {
-    chargeInstructions(1 / elementsPerInstruction);
+    chargeElements(1);
     return read(state, index, at);
   };
   elements.lua_seti = (state, index, at) => {
-    chargeInstructions(1 / elementsPerInstruction);
+    chargeElements(1);
     write(state, index, at);
   };
   // It also concatenates them before the result is charged as a string.
@@ -201,10 +222,13 @@ function meterTableLibrary(require: NodeJS.Require): void {
   const { luaL_addlstring: addText, luaL_addvalue: addValue } = buffers;
   buffers.luaL_addlstring = (buffer, text, length) => {
     chargeText(length);
+    watchResult(length, buffer.n);
     addText(buffer, text, length);
   };
   buffers.luaL_addvalue = (buffer) => {
-    chargeText(elements.lua_rawlen(buffer.L, -1));
+    const length = elements.lua_rawlen(buffer.L, -1);
+    chargeText(length);
+    watchResult(length, buffer.n);
     addValue(buffer);
   };
 }
@@ -214,6 +238,17 @@ type LuaLibraries = {
 };
 
 export const { lua, lauxlib, lualib } = load();
+
+/** Puts functions into the table on top of the stack. */
+export function setFunctions(
+  state: LuaState,
+  functions: Readonly<Record<string, (state: LuaState) => number>>,
+): void {
+  for (const [name, run] of Object.entries(functions)) {
+    lua.lua_pushjsfunction(state, run);
+    lua.lua_setfield(state, -2, utf8(name));
+  }
+}
 
 /** Sets whether the table at a stack index is read-only, even for `rawset`. */
 export function setSealed(state: LuaState, index: number, isSealed: boolean): void {

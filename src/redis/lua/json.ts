@@ -11,58 +11,67 @@ import {
   lua,
   numberText,
   reserveStack,
+  setFunctions,
   typeName,
+  watchResult,
 } from "./interpreter.js";
+import { defaultSettings, depthMax, type Settings, settingFunctions } from "./json-settings.js";
 
 /** `cjson.null`, which represents JSON's null in Lua. */
-export const jsonNull = {};
+const jsonNull = {};
+const invalidToken = "Expected value but found invalid token";
 
 type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 
-/** Settings that a script may change for its own run. */
-type Settings = {
-  /** The maximum table nesting. */
-  encodeDepthMax: number;
-  decodeDepthMax: number;
-  /** Significant digits of numbers. */
-  precision: number;
-  /** Sparse arrays above this length are errors, or are optionally encoded as objects. */
-  sparse: { isConverted: boolean; ratio: number; safe: number };
-};
+/** Prefixes a number that passes through JSON.parse as a string. No byte has this code. */
+const numberMark = "\u0100";
+/** The tables that were decoded from arrays under `decode_array_with_array_mt`. */
+const markedArrays = new WeakSet<object>();
 
-/** JSON.parse accepts nesting deep enough to overflow the stack in the conversion that follows. */
-const depthMax = 1000;
-
-function defaults(): Settings {
-  return {
-    encodeDepthMax: depthMax,
-    decodeDepthMax: depthMax,
-    precision: 14,
-    sparse: { isConverted: false, ratio: 2, safe: 10 },
-  };
-}
-
-function push(state: LuaState, value: Json, depth: number): void {
+function push(state: LuaState, value: Json, settings: Settings, depth: number): void {
   reserveStack(state);
   if (value === null) lua.lua_pushlightuserdata(state, jsonNull);
   else if (typeof value === "boolean") lua.lua_pushboolean(state, value);
   else if (typeof value === "number") lua.lua_pushnumber(state, value);
-  else if (typeof value === "string") lua.lua_pushstring(state, Buffer.from(value, "latin1"));
-  else {
+  else if (typeof value === "string") {
+    if (value[0] === numberMark) pushNumeral(state, value.slice(1), settings);
+    else lua.lua_pushstring(state, Buffer.from(value, "latin1"));
+  } else {
     if (depth === 0) failAtLine(state, "Found too many nested data structures");
     lua.lua_newtable(state);
     if (Array.isArray(value)) {
+      if (settings.marksArrays) markedArrays.add(lua.lua_topointer(state, -1));
       for (const [at, item] of value.entries()) {
-        push(state, item, depth - 1);
+        push(state, item, settings, depth - 1);
         lua.lua_rawseti(state, -2, at + 1);
       }
       return;
     }
     for (const [name, item] of Object.entries(value)) {
-      push(state, item, depth - 1);
+      if (name[0] === numberMark) failAtLine(state, invalidToken);
+      push(state, item, settings, depth - 1);
       lua.lua_setfield(state, -2, Buffer.from(name, "latin1"));
     }
   }
+}
+
+/** By default, cjson accepts the numerals of C, such as `0x1F`, `007` and `Infinity`. */
+function pushNumeral(state: LuaState, text: string, { decodesInvalid }: Settings): void {
+  const isAllowed = decodesInvalid || !/^\+|^-?(?:0[\dx]|[in])/i.test(text);
+  if (!isAllowed || lua.lua_stringtonumber(state, utf8(text)) === 0)
+    failAtLine(state, invalidToken);
+}
+
+/** Rewrites what only cjson accepts: control characters in strings, and other numerals. */
+function toStrictJson(source: string): string {
+  return source.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?|[\w+-][\w.+-]*/gs, (token) => {
+    chargeInstructions(1);
+    if (/^(?:true|false|null)$/.test(token)) return token;
+    if (token[0] !== '"') return `"${numberMark}${token}"`;
+    return token.replace(/\\.|[^\0 -\xff]/gs, (one) =>
+      one.length > 1 ? one : JSON.stringify(one).slice(1, -1),
+    );
+  });
 }
 
 /** Parses JSON from a byte string. Non-ASCII escapes are converted to UTF-8. */
@@ -73,7 +82,11 @@ function parseJson(text: Uint8Array): Json {
     const characters = JSON.parse(`"${escapes}"`) as string;
     return JSON.stringify(Buffer.from(characters).toString("latin1")).slice(1, -1);
   });
-  return JSON.parse(plain);
+  try {
+    return JSON.parse(plain);
+  } catch {
+    return JSON.parse(toStrictJson(plain));
+  }
 }
 
 /** Escape sequences by byte value; undefined if the byte needs no escaping. */
@@ -88,6 +101,7 @@ const escapes: readonly (Uint8Array | undefined)[] = Array.from({ length: 256 },
 function writeText(writer: Writer, text: Uint8Array): void {
   // Examining each byte costs more than copying it.
   chargeText(4 * text.length);
+  watchResult(text.length, writer.length);
   writer.u8(0x22);
   for (let from = 0, at = 0; at <= text.length; at++) {
     const escaped = at === text.length ? emptyBytes : escapes[text[at] ?? 0];
@@ -99,7 +113,7 @@ function writeText(writer: Writer, text: Uint8Array): void {
 }
 
 /** Returns a table's length if it is an array, or undefined if it is an object. */
-function listLength(state: LuaState, index: number, { sparse }: Settings): number | undefined {
+function listLength(state: LuaState, index: number, settings: Settings): number | undefined {
   let [count, last] = [0, 0];
   lua.lua_pushnil(state);
   while (lua.lua_next(state, index) !== 0) {
@@ -113,9 +127,11 @@ function listLength(state: LuaState, index: number, { sparse }: Settings): numbe
     last = Math.max(last, key);
     count++;
   }
-  const isSparse = sparse.ratio > 0 && last > count * sparse.ratio && last > sparse.safe;
-  if (!isSparse) return count === 0 ? undefined : last;
-  if (sparse.isConverted) return undefined;
+  if (count === 0) return markedArrays.has(lua.lua_topointer(state, index)) ? 0 : undefined;
+  const { sparseRatio: ratio, sparseSafeLength, convertsSparse } = settings;
+  const isSparse = ratio > 0 && last > count * ratio && last > sparseSafeLength;
+  if (!isSparse) return last;
+  if (convertsSparse) return undefined;
   return failAtLine(state, "Cannot serialise table: excessively sparse array");
 }
 
@@ -130,14 +146,15 @@ function write(
   if (type === lua.LUA_TSTRING) writeText(writer, lua.lua_tostring(state, index) ?? emptyBytes);
   else if (type === lua.LUA_TNUMBER) {
     const value = lua.lua_tonumber(state, index);
-    if (!Number.isFinite(value)) {
+    const isAllowed = Number.isFinite(value) || settings.encodesInvalid;
+    if (!isAllowed) {
       failAtLine(state, "Cannot serialise number: must not be NaN or Inf");
     }
-    writer.raw(utf8(numberText(value, settings.precision)));
+    writer.raw(utf8(isAllowed === "null" ? "null" : numberText(value, settings.precision)));
   } else if (type === lua.LUA_TBOOLEAN) writer.raw(utf8(String(lua.lua_toboolean(state, index))));
   else if (type === lua.LUA_TNIL || isNull(state, index)) writer.raw(utf8("null"));
   else if (type === lua.LUA_TTABLE) {
-    if (depth >= settings.encodeDepthMax) {
+    if (depth >= Math.min(depthMax, settings.encodeDepthMax)) {
       failAtLine(state, `Cannot serialise, excessive depth (${depth + 1})`);
     }
     writeTable(state, index, { writer, settings, depth: depth + 1 });
@@ -154,8 +171,9 @@ function writeTable(state: LuaState, index: number, context: Parameters<typeof w
   const { writer, settings } = context;
   const length = listLength(state, index, settings);
   if (length !== undefined) {
+    writer.u8(0x5b);
     for (let at = 1; at <= length; at++) {
-      writer.u8(at === 1 ? 0x5b : 0x2c);
+      if (at > 1) writer.u8(0x2c);
       lua.lua_rawgeti(state, index, at);
       write(state, lua.lua_gettop(state), context);
       lua.lua_pop(state, 1);
@@ -185,67 +203,47 @@ function writeTable(state: LuaState, index: number, context: Parameters<typeof w
   writer.u8(0x7d);
 }
 
-/** Reads an optional numeric argument of a setting. */
-function optionalNumber(
-  state: LuaState,
-  index: number,
-  current: number,
-  [min, max]: [number, number],
-) {
-  if (lua.lua_type(state, index) !== lua.LUA_TNUMBER) return current;
-  const value = lua.lua_tonumber(state, index);
-  if (Number.isInteger(value) && value >= min && value <= max) return value;
-  return failAtLine(state, `bad argument #${index} (expected integer between ${min} and ${max})`);
-}
-
 /** The settings of the running script. */
-let settings = defaults();
+let scriptSettings = defaultSettings();
 
 /** Resets the settings changed by the previous script. */
 export function resetJson(): void {
-  settings = defaults();
+  scriptSettings = defaultSettings();
 }
 
-const setting =
-  (name: "encodeDepthMax" | "decodeDepthMax" | "precision", max: number) =>
-  (state: LuaState): number => {
-    settings[name] = optionalNumber(state, 1, settings[name], [1, max]);
-    lua.lua_pushnumber(state, settings[name]);
-    return 1;
-  };
+function decode(state: LuaState, settings: Settings): number {
+  const text = lua.lua_tostring(state, 1) ?? emptyBytes;
+  let value: Json;
+  try {
+    value = parseJson(text);
+  } catch {
+    return failAtLine(state, invalidToken);
+  }
+  push(state, value, settings, Math.min(depthMax, settings.decodeDepthMax));
+  return 1;
+}
 
-export const jsonFunctions: Readonly<Record<string, (state: LuaState) => number>> = {
-  decode(state) {
-    const text = lua.lua_tostring(state, 1) ?? emptyBytes;
-    let value: Json;
-    try {
-      value = parseJson(text);
-    } catch {
-      return failAtLine(state, "Expected value but found invalid token");
-    }
-    push(state, value, settings.decodeDepthMax);
-    return 1;
-  },
-  encode(state) {
-    if (lua.lua_gettop(state) !== 1) {
-      return failAtLine(state, "bad argument #1 to 'encode' (expected 1 argument)");
-    }
-    const writer = new Writer(256);
-    write(state, 1, { writer, settings, depth: 0 });
-    lua.lua_pushstring(state, writer.finish());
-    return 1;
-  },
-  encode_max_depth: setting("encodeDepthMax", depthMax),
-  decode_max_depth: setting("decodeDepthMax", depthMax),
-  encode_number_precision: setting("precision", 16),
-  encode_sparse_array(state) {
-    const { sparse } = settings;
-    if (lua.lua_gettop(state) > 0) sparse.isConverted = lua.lua_toboolean(state, 1);
-    sparse.ratio = optionalNumber(state, 2, sparse.ratio, [0, 2 ** 31]);
-    sparse.safe = optionalNumber(state, 3, sparse.safe, [0, 2 ** 31]);
-    lua.lua_pushboolean(state, sparse.isConverted);
-    lua.lua_pushnumber(state, sparse.ratio);
-    lua.lua_pushnumber(state, sparse.safe);
-    return 3;
-  },
-};
+function encode(state: LuaState, settings: Settings): number {
+  if (lua.lua_gettop(state) !== 1) {
+    return failAtLine(state, "bad argument #1 to 'encode' (expected 1 argument)");
+  }
+  const writer = new Writer(256);
+  write(state, 1, { writer, settings, depth: 0 });
+  lua.lua_pushstring(state, writer.finish());
+  return 1;
+}
+
+/** @param own the settings of an instance from `cjson.new` */
+export function pushJsonLibrary(state: LuaState, own?: Settings): number {
+  const settings = (): Settings => own ?? scriptSettings;
+  lua.lua_newtable(state);
+  setFunctions(state, {
+    decode: (at) => decode(at, settings()),
+    encode: (at) => encode(at, settings()),
+    new: (at) => pushJsonLibrary(at, defaultSettings()),
+    ...settingFunctions(settings),
+  });
+  lua.lua_pushlightuserdata(state, jsonNull);
+  lua.lua_setfield(state, -2, utf8("null"));
+  return 1;
+}

@@ -1,6 +1,7 @@
 // The `math` functions of Lua 5.1 that later versions removed or changed. All accept numeric
 // strings, since that is how `ARGV` passes numbers.
 
+import { wrappedInteger } from "./doubles.js";
 import { type LuaState, lauxlib, lua } from "./interpreter.js";
 
 type LuaFunction = (state: LuaState) => number;
@@ -45,21 +46,35 @@ const frexp: LuaFunction = (state) => {
   return 2;
 };
 
+const modf: LuaFunction = (state) => {
+  const value = lauxlib.luaL_checknumber(state, 1);
+  lua.lua_pushnumber(state, Math.trunc(value));
+  lua.lua_pushnumber(state, Number.isFinite(value) ? value % 1 : 1 / value);
+  return 2;
+};
+
+const radiansPerDegree = Math.PI / 180;
 const remainder = numericFunction(2, (one, other) => one % other);
 
 /** Functions of the `math` library, by name. */
 export const mathFunctions: Readonly<Record<string, LuaFunction>> = {
+  atan: numericFunction(1, Math.atan),
   atan2: numericFunction(2, Math.atan2),
   ceil: numericFunction(1, Math.ceil),
   cosh: numericFunction(1, Math.cosh),
+  deg: numericFunction(1, (radians) => radians / radiansPerDegree),
   floor: numericFunction(1, Math.floor),
   fmod: remainder,
   frexp,
-  ldexp: numericFunction(2, timesPowerOfTwo),
+  ldexp: numericFunction(
+    2,
+    (value, exponent) => value && timesPowerOfTwo(value, wrappedInteger(exponent)),
+  ),
   log10: numericFunction(1, Math.log10),
   max: extremum((one, other) => one > other),
   min: extremum((one, other) => one < other),
   mod: remainder,
+  modf,
   pow: numericFunction(2, Math.pow),
   sinh: numericFunction(1, Math.sinh),
   tanh: numericFunction(1, Math.tanh),

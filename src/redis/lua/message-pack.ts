@@ -2,7 +2,14 @@
 
 import { DecodeError, Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { chargeText, failLua, type LuaState, lua, reserveStack } from "./interpreter.js";
+import {
+  chargeText,
+  failLua,
+  type LuaState,
+  lua,
+  reserveStack,
+  watchResult,
+} from "./interpreter.js";
 
 /** The maximum table nesting. Deeper tables are encoded as nil. */
 const depthMax = 16;
@@ -87,6 +94,7 @@ function write(state: LuaState, index: number, writer: Writer, depth: number): v
     case lua.LUA_TSTRING: {
       const text = lua.lua_tostring(state, index) ?? emptyBytes;
       chargeText(text.length);
+      watchResult(text.length, writer.length);
       writeHeader(writer, text.length, headers.text);
       writer.raw(text);
       return;
@@ -220,12 +228,12 @@ class Unpacker {
   }
 }
 
-/** @param max values to read; 0 means all */
+/** @param max values to read; -1 means all */
 function unpack(state: LuaState, from: number, max: number): Unpacker {
   const unpacker = new Unpacker(lua.lua_tostring(state, 1) ?? emptyBytes);
   unpacker.at = from;
   try {
-    for (let left = max || -1; left !== 0 && !unpacker.isDone; left--) unpacker.push(state);
+    for (let left = max; left !== 0 && !unpacker.isDone; left--) unpacker.push(state);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     return failLua(state, "Bad data format in input.");
@@ -233,8 +241,15 @@ function unpack(state: LuaState, from: number, max: number): Unpacker {
   return unpacker;
 }
 
+function unpackAll(state: LuaState): number {
+  lua.lua_settop(state, 1);
+  unpack(state, 0, -1);
+  return lua.lua_gettop(state) - 1;
+}
+
 /** Returns the next offset, or -1, followed by the values. */
 function unpackSome(state: LuaState, max: number, from: number): number {
+  if (max === 0 && from === 0) return unpackAll(state);
   lua.lua_settop(state, 1);
   lua.lua_pushnumber(state, 0);
   const { isDone, at } = unpack(state, from, max);
@@ -254,13 +269,10 @@ export const packFunctions: Readonly<Record<string, (state: LuaState) => number>
     lua.lua_pushstring(state, writer.finish());
     return 1;
   },
-  unpack(state) {
-    lua.lua_settop(state, 1);
-    unpack(state, 0, 0);
-    return lua.lua_gettop(state) - 1;
-  },
-  unpack_one: (state) => unpackSome(state, 1, lua.lua_tonumber(state, 2)),
+  unpack: unpackAll,
+  unpack_one: (state) => unpackSome(state, 1, lua.lua_tonumber(state, 2) | 0),
   unpack_limit: (state) => {
-    return unpackSome(state, lua.lua_tonumber(state, 2), lua.lua_tonumber(state, 3));
+    const max = lua.lua_isnumber(state, 2) ? Math.trunc(lua.lua_tonumber(state, 2)) : -1;
+    return unpackSome(state, max, lua.lua_tonumber(state, 3) | 0);
   },
 };

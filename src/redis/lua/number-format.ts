@@ -1,6 +1,8 @@
 // Formats numbers as C's `printf` does. JavaScript rounds ties differently, writes shorter
 // exponents, and has no fixed notation from 10^21 on.
 
+import { doubleText } from "../../protocol/resp/reply-writer.js";
+
 /** One conversion, such as `%08.3f`, without its width. */
 export type Conversion = {
   readonly kind: string;
@@ -19,14 +21,27 @@ export function isNumberKind(kind: string): boolean {
 export function formatNumber(value: number, conversion: Conversion, width: number): string {
   const { kind, flags, precision } = conversion;
   const isInteger = bases[kind] !== undefined;
-  const [head, digits] = isInteger
-    ? integerParts(value, conversion)
-    : floatParts(value, conversion);
+  const [head, plain] = isInteger ? integerParts(value, conversion) : floatParts(value, conversion);
+  const needsPoint = !isInteger && flags.includes("#");
+  const digits = needsPoint ? plain.replace(/^\d+(?=e|$)/, "$&.") : plain;
   const hasZeros = isInteger ? precision === undefined : Number.isFinite(value);
   let text = (head + digits).padStart(width);
   if (flags.includes("-")) text = (head + digits).padEnd(width);
   else if (flags.includes("0") && hasZeros) text = head + digits.padStart(width - head.length, "0");
   return kind === kind.toLowerCase() ? text : text.toUpperCase();
+}
+
+/** Formats a number that a script passes to a command, choosing the notation as Redis does. */
+export function argumentText(value: number): string {
+  if (Number.isSafeInteger(value)) return String(value);
+  if (!Number.isFinite(value)) return doubleText(value);
+  if (Number.isInteger(value) && Math.abs(value) <= 2 ** 62) return BigInt(value).toString();
+  const exponential = value.toExponential();
+  const [mantissa = "", power] = exponential.split("e");
+  const [integer, decimals = ""] = mantissa.split(".");
+  const zeros = Number(power) - decimals.length;
+  if (zeros >= 0) return zeros < 8 ? `${integer}${decimals}${"0".repeat(zeros)}` : exponential;
+  return zeros > -7 || Math.abs(Number(power)) < 4 ? String(value) : exponential;
 }
 
 function signOf(isNegative: boolean, flags: string): string {
@@ -43,7 +58,7 @@ function integerParts(value: number, { kind, flags, precision = 1 }: Conversion)
   const digits = plain.padStart(precision, "0");
   if (isSigned) return [signOf(integer < 0n, flags), digits];
   if (!flags.includes("#") || integer === 0n || kind === "u") return ["", digits];
-  return [kind === "o" ? "0" : "0x", digits];
+  return kind === "o" ? ["", digits.replace(/^0?/, "0")] : ["0x", digits];
 }
 
 function floatParts(value: number, conversion: Conversion): [string, string] {

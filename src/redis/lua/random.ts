@@ -2,6 +2,7 @@
 // script continues the node's sequence. Replicas never run scripts, and need not reproduce it.
 
 import type { Random } from "../../base/random.js";
+import { clampedInteger } from "./doubles.js";
 import { failLua, type LuaState, lauxlib, lua } from "./interpreter.js";
 
 export type RandomSource = Pick<Random, "float">;
@@ -30,8 +31,8 @@ export function randomFunctions(
       const fraction = script().random.float();
       const count = lua.lua_gettop(state);
       if (count > 2) return failLua(state, "wrong number of arguments");
-      const low = count === 2 ? lauxlib.luaL_checkinteger(state, 1) : 1;
-      const high = count === 0 ? low : lauxlib.luaL_checkinteger(state, count);
+      const low = count === 2 ? clampedInteger(lauxlib.luaL_checknumber(state, 1)) : 1;
+      const high = count === 0 ? low : clampedInteger(lauxlib.luaL_checknumber(state, count));
       if (low > high)
         return failLua(state, `bad argument #${count} to 'random' (interval is empty)`);
       lua.lua_pushnumber(

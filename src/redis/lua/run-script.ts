@@ -4,11 +4,11 @@
 import { createHash } from "node:crypto";
 import { utf8 } from "../../base/bytes.js";
 import { errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
-import { doubleText } from "../../protocol/resp/reply-writer.js";
-import { type Args, bytesOf, CommandError } from "../types/args.js";
+import { type Args, bytesOf, CommandError, textOf } from "../types/args.js";
 import { redisVersion } from "../types/version.js";
 import { bitFunctions } from "./bit-library.js";
 import { type ScriptBudget, ScriptLimitError } from "./budget.js";
+import { errorFunctions } from "./error-functions.js";
 import {
   chargeInstructions,
   chargeString,
@@ -19,17 +19,20 @@ import {
   lualib,
   pushCpuSeconds,
   runWithBudget,
+  setFunctions,
   setSealed,
 } from "./interpreter.js";
-import { jsonFunctions, jsonNull, resetJson } from "./json.js";
+import { pushJsonLibrary, resetJson } from "./json.js";
 import { mathFunctions } from "./math-library.js";
 import { packFunctions } from "./message-pack.js";
+import { argumentText } from "./number-format.js";
 import { prelude } from "./prelude.js";
 import { type RandomSource, randomFunctions } from "./random.js";
 import { parseShebang } from "./shebang.js";
 import { format } from "./string-format.js";
-import { searchFunctions } from "./string-library.js";
+import { stringFunctions } from "./string-library.js";
 import { structFunctions } from "./struct-library.js";
+import { insert, remove, unpack } from "./table-library.js";
 import { clearStaleSlots } from "./tuning.js";
 import { pushReply, pushTable, replyAt, type ScriptMode, textAt } from "./values.js";
 
@@ -85,10 +88,14 @@ class Interpreter {
     const { state } = this;
     lualib.luaL_openlibs(state);
     lua.lua_getglobal(state, utf8("string"));
-    setFunctions(state, { ...searchFunctions, format });
+    setFunctions(state, { ...stringFunctions, format });
     lua.lua_getglobal(state, utf8("math"));
     setFunctions(state, { ...mathFunctions, ...randomFunctions(() => run) });
-    lua.lua_pop(state, 2);
+    lua.lua_getglobal(state, utf8("table"));
+    setFunctions(state, { insert, remove });
+    lua.lua_getglobal(state, utf8("_G"));
+    setFunctions(state, { unpack, ...errorFunctions });
+    lua.lua_pop(state, 4);
     const source = utf8(prelude);
     lauxlib.luaL_loadbuffer(state, source, source.length, utf8("@prelude"));
     pushLibraries(state);
@@ -100,7 +107,11 @@ class Interpreter {
       chargeInstructions(instructionsPerError);
       return 0;
     });
-    lua.lua_call(state, 3, 1);
+    lua.lua_pushjsfunction(state, (at) => {
+      lua.lua_pushnumber(at, lauxlib.luaL_checkinteger(at, 1));
+      return 1;
+    });
+    lua.lua_call(state, 4, 1);
     lua.lua_newtable(state);
   }
 
@@ -212,7 +223,6 @@ export function runScript(script: Script, environment: ScriptEnvironment): Reply
 
 const libraries = {
   bit: bitFunctions,
-  cjson: jsonFunctions,
   cmsgpack: packFunctions,
   os: { clock: pushCpuSeconds },
   struct: structFunctions,
@@ -223,13 +233,11 @@ function pushLibraries(state: LuaState): void {
   lua.lua_newtable(state);
   pushRedis(state);
   lua.lua_setfield(state, -2, utf8("redis"));
+  pushJsonLibrary(state);
+  lua.lua_setfield(state, -2, utf8("cjson"));
   for (const [name, functions] of Object.entries(libraries)) {
     lua.lua_newtable(state);
     setFunctions(state, functions);
-    if (name === "cjson") {
-      lua.lua_pushlightuserdata(state, jsonNull);
-      lua.lua_setfield(state, -2, utf8("null"));
-    }
     lua.lua_setfield(state, -2, utf8(name));
   }
 }
@@ -239,17 +247,6 @@ function failureAt(state: LuaState, sha: string): CommandError {
   const raised = replyAt(state, -1, { version: 2 });
   if (isError(raised)) return new CommandError(raised.text);
   return new CommandError(`ERR ${textAt(state, -1)} script: ${sha}`);
-}
-
-/** Puts functions into the table on top of the stack. */
-function setFunctions(
-  state: LuaState,
-  functions: Readonly<Record<string, (state: LuaState) => number>>,
-): void {
-  for (const [name, run] of Object.entries(functions)) {
-    lua.lua_pushjsfunction(state, run);
-    lua.lua_setfield(state, -2, utf8(name));
-  }
 }
 
 /** Replication flags for scripts, which have no effect here. */
@@ -272,12 +269,13 @@ function pushRedis(state: LuaState): void {
   };
   const replyBuilder = (name: "ok" | "err") => (at: LuaState) => {
     if (lua.lua_gettop(at) !== 1 || lua.lua_type(at, 1) !== lua.LUA_TSTRING) {
-      return failLua(at, "wrong number or type of arguments");
+      pushReply(at, errorReply("ERR wrong number or type of arguments"), run);
+      return 1;
     }
-    const text = textAt(at, 1);
-    const isBare = name === "err" && !/^-?[A-Z][A-Z0-9_]* /.test(text);
-    const full = isBare ? `ERR ${text}` : text;
-    pushReply(at, { kind: name === "ok" ? "status" : "error", text: full }, run);
+    lua.lua_newtable(at);
+    if (name === "ok") lua.lua_pushvalue(at, 1);
+    else lua.lua_pushstring(at, bytesOf(withErrorCode(textOf(lauxlib.luaL_checklstring(at, 1)))));
+    lua.lua_setfield(at, -2, utf8(name));
     return 1;
   };
   lua.lua_newtable(state);
@@ -292,17 +290,23 @@ function pushRedis(state: LuaState): void {
       return failLua(at, "redis.log() requires two arguments or more.");
     },
     setresp: (at) => {
-      const version = lua.lua_gettop(at) === 1 ? lua.lua_tonumber(at, 1) : 0;
+      const version = lua.lua_gettop(at) === 1 ? Math.trunc(lua.lua_tonumber(at, 1)) : 0;
       if (version !== 2 && version !== 3) return failLua(at, "RESP version must be 2 or 3.");
       run.version = version;
       return 0;
     },
     set_repl: (at) => {
       const names = "REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE";
-      const isKnown = Object.values<number>(replFlags).includes(lua.lua_tonumber(at, 1));
+      const isKnown = Object.values<number>(replFlags).includes(
+        Math.trunc(lua.lua_tonumber(at, 1)),
+      );
       return isKnown ? 0 : failLua(at, `Invalid replication flags. Use ${names}.`);
     },
-    breakpoint: () => 0,
+    debug: () => 0,
+    breakpoint: (at) => {
+      lua.lua_pushboolean(at, false);
+      return 1;
+    },
     replicate_commands: (at) => {
       lua.lua_pushboolean(at, true);
       return 1;
@@ -320,6 +324,14 @@ function pushRedis(state: LuaState): void {
   }
   lua.lua_pushstring(state, utf8(redisVersion));
   lua.lua_setfield(state, -2, utf8("REDIS_VERSION"));
+}
+
+/** As in Redis, the first of several words is the error's code. */
+function withErrorCode(message: string): string {
+  const text = message.replace(/^-|\0.*/gs, "");
+  const space = text.indexOf(" ");
+  const rest = text.slice(space + 1).replace(/^[\r\n]+|(?<![\r\n])[\r\n]+$/g, "");
+  return `${space < 0 ? "ERR" : text.slice(0, space)} ${rest}`;
 }
 
 function checkCommand(state: LuaState): number {
@@ -347,7 +359,7 @@ function argumentsOf(state: LuaState): Uint8Array[] | undefined {
   const args: Uint8Array[] = [];
   for (let at = 1; at <= lua.lua_gettop(state); at++) {
     const type = lua.lua_type(state, at);
-    if (type === lua.LUA_TNUMBER) args.push(bytesOf(doubleText(lua.lua_tonumber(state, at))));
+    if (type === lua.LUA_TNUMBER) args.push(bytesOf(argumentText(lua.lua_tonumber(state, at))));
     else if (type === lua.LUA_TSTRING) {
       const arg = lua.lua_tostring(state, at) ?? new Uint8Array(0);
       // Short arguments cost less than the call itself.

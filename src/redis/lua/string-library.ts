@@ -1,15 +1,18 @@
 // The search functions of Lua's `string` library. They replace the interpreter's own, whose running
-// time is unbounded.
+// time is unbounded. `sub` and `byte` are here because their positions have more than 32 bits.
 
 import { emptyBytes } from "../../base/bytes.js";
+import { wrappedInteger } from "./doubles.js";
 import {
   chargeInstructions,
   chargeText,
   failAtLine,
   type LuaState,
+  lauxlib,
   lua,
   reserveStack,
   typeName,
+  watchResult,
 } from "./interpreter.js";
 import { type Capture, PatternError, PatternMatcher } from "./patterns.js";
 
@@ -77,9 +80,9 @@ function pushCaptures(state: LuaState, text: Uint8Array, captures: readonly Capt
 
 /** Reads a search's start from the third argument: 1-based, or negative to count from the end. */
 function startOf(state: LuaState, { length }: Uint8Array): number {
-  const given = lua.lua_tonumber(state, 3) || 1;
+  const given = Math.trunc(lua.lua_tonumber(state, 3)) || 1;
   const start = given < 0 ? length + given : given - 1;
-  return Math.min(Math.max(0, Math.trunc(start)), length);
+  return Math.min(Math.max(0, start), length);
 }
 
 function isPlain(pattern: Uint8Array): boolean {
@@ -161,7 +164,7 @@ function expandReplacement(
     const char = replacement[at + 1] ?? 0;
     const index = char - zero;
     if (index < 0 || index > 9) {
-      pieces.push(replacement.subarray(at + 1, at + 2));
+      pieces.push(Uint8Array.of(char));
       continue;
     }
     const group = index === 0 ? fullMatch : captures[index - 1];
@@ -209,7 +212,10 @@ const gsub: LuaFunction = (state) => {
     return failAtLine(state, "bad argument #3 to 'gsub' (string/function/table expected)");
   }
   const replacement = isText ? textArgument(state, 3, "gsub") : emptyBytes;
-  const max = lua.lua_type(state, 4) > 0 ? lua.lua_tonumber(state, 4) : Number.POSITIVE_INFINITY;
+  const max =
+    lua.lua_type(state, 4) > 0
+      ? wrappedInteger(lua.lua_tonumber(state, 4))
+      : Number.POSITIVE_INFINITY;
   const isAnchored = pattern[0] === caret;
   return withPatternErrors(state, () => {
     const one = new PatternMatcher(text, pattern, stepCounter());
@@ -233,11 +239,45 @@ const gsub: LuaFunction = (state) => {
       if (isAnchored) break;
     }
     pieces.push(text.subarray(copiedTo));
+    watchResult(pieces.reduce((sum, { length }) => sum + length, 0));
     lua.lua_pushstring(state, Buffer.concat(pieces));
     lua.lua_pushnumber(state, count);
     return 2;
   });
 };
 
-/** Search functions of the `string` library, by name. */
-export const searchFunctions: Readonly<Record<string, LuaFunction>> = { find, match, gmatch, gsub };
+function positionArgument(state: LuaState, index: number, fallback: number): number {
+  if (lua.lua_type(state, index) <= lua.LUA_TNIL) return fallback;
+  return Math.trunc(lauxlib.luaL_checknumber(state, index)) || 0;
+}
+
+/** Positions are inclusive: 1-based, or negative to count from the end. */
+function rangeOf(text: Uint8Array, first: number, last: number): Uint8Array {
+  const end = last < 0 ? Math.max(0, text.length + last + 1) : last;
+  return text.subarray(first > 0 ? first - 1 : first, end);
+}
+
+const sub: LuaFunction = (state) => {
+  const text = textArgument(state, 1, "sub");
+  const first = Math.trunc(lauxlib.luaL_checknumber(state, 2));
+  lua.lua_pushstring(state, rangeOf(text, first, positionArgument(state, 3, -1)));
+  return 1;
+};
+
+const byte: LuaFunction = (state) => {
+  const first = positionArgument(state, 2, 1);
+  const bytes = rangeOf(textArgument(state, 1, "byte"), first, positionArgument(state, 3, first));
+  if (!lua.lua_checkstack(state, bytes.length)) return failAtLine(state, "string slice too long");
+  for (const one of bytes) lua.lua_pushnumber(state, one);
+  return bytes.length;
+};
+
+/** Functions of the `string` library, by name. */
+export const stringFunctions: Readonly<Record<string, LuaFunction>> = {
+  find,
+  match,
+  gmatch,
+  gsub,
+  sub,
+  byte,
+};

@@ -2,7 +2,7 @@
 
 import { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { failLua, type LuaState, lua, reserveStack } from "./interpreter.js";
+import { failLua, type LuaState, lua, reserveStack, watchResult } from "./interpreter.js";
 
 type Field = {
   readonly kind: "integer" | "float" | "text" | "ended" | "gap";
@@ -50,8 +50,8 @@ function fieldsOf(state: LuaState): Field[] {
           ? "float"
           : ({ c: "text", s: "ended", x: "gap" } as const)[letter];
     if (kind === undefined) return failLua(state, `invalid format option '${part}'`);
-    if (kind === "integer" && (size < 1 || size > 8)) {
-      return failLua(state, `integral size ${size} is larger than limit of 8`);
+    if (kind === "integer" && (size < 1 || size > 32)) {
+      return failLua(state, `integral size ${size} is larger than limit of 32`);
     }
     const unit = kind === "integer" || kind === "float" ? Math.min(size, maxAlign) : 1;
     const padding = (at: number): number => (unit - (at % unit)) % unit;
@@ -69,7 +69,7 @@ function floatBytes(value: number, { size, isBigEndian }: Field): Uint8Array {
 
 function integerBytes(value: number, { size, isBigEndian }: Field): Uint8Array {
   if (!Number.isFinite(value)) return new Uint8Array(size);
-  let rest = BigInt.asUintN(size * 8, BigInt(Math.trunc(value)));
+  let rest = BigInt.asUintN(64, BigInt(Math.trunc(value)));
   const bytes = new Uint8Array(size);
   for (let at = 0; at < size; at++) {
     bytes[isBigEndian ? size - 1 - at : at] = Number(rest & 0xffn);
@@ -83,7 +83,9 @@ function readInteger(bytes: Uint8Array, { size, isBigEndian, isSigned }: Field):
   for (let at = 0; at < size; at++) {
     value = (value << 8n) | BigInt(bytes[isBigEndian ? at : size - 1 - at] ?? 0);
   }
-  return Number(isSigned ? BigInt.asIntN(size * 8, value) : value);
+  return Number(
+    isSigned ? BigInt.asIntN(Math.min(64, size * 8), value) : BigInt.asUintN(64, value),
+  );
 }
 
 function pack(state: LuaState): number {
@@ -105,6 +107,7 @@ function pack(state: LuaState): number {
       // A size of 0 means the whole text.
       const size = field.kind === "ended" || field.size === 0 ? text.length : field.size;
       if (text.length < size) return failLua(state, "string too short");
+      watchResult(size, writer.length);
       writer.raw(text.subarray(0, size));
       if (field.kind === "ended") writer.u8(0);
     }
@@ -115,7 +118,7 @@ function pack(state: LuaState): number {
 
 function unpack(state: LuaState): number {
   const bytes = lua.lua_tostring(state, 2) ?? emptyBytes;
-  let at = lua.lua_gettop(state) > 2 ? lua.lua_tonumber(state, 3) - 1 : 0;
+  let at = lua.lua_type(state, 3) > lua.LUA_TNIL ? Math.trunc(lua.lua_tonumber(state, 3)) - 1 : 0;
   const fields = fieldsOf(state);
   lua.lua_settop(state, 2);
   for (const field of fields) {

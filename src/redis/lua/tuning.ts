@@ -173,7 +173,7 @@ export function tuneInterpreter(require: NodeJS.Require): void {
   });
   traverseListsFirst(tables, types.LUA_TNIL);
   const { luaH_setint: setElement } = tables;
-  keepConstructedLength(tables);
+  useLua51Length(tables);
   const api = require("fengari/src/lapi.js") as Api;
   api.lua_rawseti = (state, index, at) => {
     setElement(api.lua_topointer(state, index), at, state.stack[state.top - 1]);
@@ -187,18 +187,31 @@ export function tuneInterpreter(require: NodeJS.Require): void {
   };
 }
 
-/** Scripts rely on `#{...}` and `unpack({...})` including nil values before the last argument. */
-function keepConstructedLength(tables: Tables): void {
-  const { luaH_setint: setElement, luaH_getn: anyBorder } = tables;
+/**
+ * The length of a list with holes depends on the capacity of its array in Lua 5.1: that of its
+ * constructor, or else a power of two. Scripts rely on this, as in `unpack({...})` with nil values.
+ */
+function useLua51Length(tables: Tables): void {
+  const { luaH_setint: setElement } = tables;
   tables.luaH_setint = (table: Table, at, value) => {
     if (at > table.initialLength) table.initialLength = at;
     setElement(table, at, value);
   };
-  tables.luaH_getn = (table) => {
-    const { strong, initialLength } = table;
-    const isBorder =
-      initialLength > 0 && strong.get(initialLength) && !strong.get(initialLength + 1);
-    return isBorder ? initialLength : anyBorder(table);
+  tables.luaH_getn = ({ strong, initialLength }) => {
+    const { length } = strong.list;
+    const capacity = length > initialLength ? 2 ** (32 - Math.clz32(length - 1)) : initialLength;
+    let present = 0;
+    let absent = capacity;
+    if (capacity === 0 || strong.get(capacity)) {
+      present = capacity;
+      for (absent++; absent < 2 ** 31 && strong.get(absent); absent *= 2) present = absent;
+    }
+    while (absent - present > 1) {
+      const middle = Math.floor((present + absent) / 2);
+      if (strong.get(middle)) present = middle;
+      else absent = middle;
+    }
+    return present;
   };
 }
 

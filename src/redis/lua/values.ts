@@ -203,8 +203,9 @@ function taggedReply(
   }: { readonly type: number; readonly mode: ScriptMode; readonly depth: number },
 ): Reply | undefined {
   const isText = type === lua.LUA_TSTRING;
-  if (tag === "err" && isText) return errorReply(textAt(state, -1));
-  if (tag === "ok" && isText) return { kind: "status", text: textAt(state, -1) };
+  if (tag === "err" && isText) return errorReply(textAt(state, -1).replace(/\r?\n$/, ""));
+  if (tag === "ok" && isText)
+    return { kind: "status", text: textAt(state, -1).replace(/[\r\n]/g, " ") };
   if (tag === "big_number" && isText) return textAt(state, -1);
   if (tag === "double" && type === lua.LUA_TNUMBER) {
     return { kind: "double", value: lua.lua_tonumber(state, -1) };

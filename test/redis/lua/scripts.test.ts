@@ -10,12 +10,12 @@ import { SmallMembers } from "../../../src/redis/types/small-collections.js";
 import { WorkMeter } from "../../../src/redis/types/work.js";
 import { frozenEnv } from "../step-world.js";
 
-const run = (text: string) => {
+const run = (text: string, spareBytes = () => Number.MAX_VALUE) => {
   const source = Buffer.from(text);
   const host = {
     permits: () => 0,
     call: () => null,
-    budget: new ScriptBudget(frozenEnv().clock),
+    budget: new ScriptBudget({ ...frozenEnv().clock, spareBytes }),
     random: frozenEnv().random,
   };
   return runScript({ source, sha: digestOf(source), keys: [], args: [] }, host);
@@ -32,6 +32,7 @@ describe("a script", () => {
     "return string.find(string.rep('(', 100000), '%b()')",
     "local s = string.rep('x', 1000000) while true do string.find(s, 'y', 1, true) end",
     "local s, t = string.rep('x', 1000000), {} for i = 1, 17 do t[i] = s end return cjson.encode(t)",
+    "table.insert({}, -2e9, 1)",
     "while true do pcall(function() while true do end end) end",
   ])("is aborted when library calls exceed its budget: %s", (text) => {
     expect(() => run(text)).toThrow(
@@ -48,6 +49,56 @@ describe("a script", () => {
     ["return type(os.clock()) .. type(os.execute)", "numbernil"],
   ])("follows Lua 5.1: %s", (text, expected) => {
     expect(fromUtf8(run(text) as Uint8Array)).toBe(expected);
+  });
+
+  it.each([
+    [
+      "local _, e = pcall(error, { err = 'a b', code = 4 }) return e.err .. e.code .. e:len()",
+      "a b43",
+    ],
+    [
+      "local _, e = pcall(redis.call) return type(e) .. e.err:sub(1, 3) .. type(('x').err)",
+      "stringERRnil",
+    ],
+    ["return select(2, xpcall(string.upper, type, 'a')) .. math.log(8, 2)", "A3"],
+    ["return ('abc'):sub(2, math.huge) .. table.unpack({ 1 })", "bc1"],
+    ["return server.status_reply('Valkey').ok", "Valkey"],
+  ])("may use more than Redis offers: %s", (text, expected) => {
+    expect(fromUtf8(run(text) as Uint8Array)).toBe(expected);
+    expect(run("return ('a b').err")).toBeNull();
+  });
+
+  it.each(["{1:2}", "[1,]", "[abc]", '"a', "1 2", "", "[.5]"])("cannot decode %j", (json) => {
+    expect(() => run(`return cjson.decode('${json}')`)).toThrow("invalid token");
+  });
+
+  it("cannot insert into a library", () => {
+    expect(() => run("table.insert(server, 1)")).toThrow("readonly table");
+  });
+
+  it("is stopped near the memory limit, unless the process has not grown", () => {
+    const text = `local page = ('x'):rep(1e5)
+      for i = 1, 200 do pcall(function() return page .. i end) end return 1`;
+    const shrinkingFrom = (bytes: number) => {
+      let checks = 0;
+      return () => bytes - 5e6 * checks++;
+    };
+    expect(() => run(text, shrinkingFrom(70e6))).toThrow(/memory limit .* has had no effect/);
+    expect(run(text, shrinkingFrom(1e9))).toBe(1);
+    expect(run(text, () => 50e6)).toBe(1);
+    expect(() => run(text, () => 20e6)).toThrow("memory limit");
+  });
+
+  it.each([
+    "table.concat(t)",
+    "cjson.encode(t)",
+    "cmsgpack.pack(t)",
+    "struct.pack(('s'):rep(#t), unpack(t))",
+    "('%s'):rep(#t):format(unpack(t))",
+    "('x'):rep(#t):gsub('.', t[1])",
+  ])("is stopped before %s has built a result that does not fit", (call) => {
+    const text = `local t = { ('x'):rep(1e6) } for i = 2, 40 do t[i] = t[1] end return ${call}`;
+    expect(() => run(text, () => 80e6)).toThrow("memory limit");
   });
 
   it("keeps the variables of closures, whatever reuses their stack slots", () => {
