@@ -53,6 +53,8 @@ const longFiles = {
     "test/workers/origin/read-write-through.test.ts",
     "test/workers/purge/purge.test.ts",
     "test/adapters/next/invalidation.test.ts",
+    "test/adapters/query/query-layers.test.ts",
+    "test/adapters/{keyv-suite,peers,next/differential}.test.ts",
     "test/adapters/query/{query-cache,query-differential,query-writes}.test.ts",
     "test/adapters/query/query-processes.test.ts",
   ],
@@ -90,6 +92,8 @@ const nightlyFiles = {
     "test/server/config/documented-fields.test.ts",
     "test/docs/{examples,guides}.test.ts",
     "test/deployment/releases.test.ts",
+    // Application builds, and the other versions of frameworks.
+    "test/adapters/{peers,next/differential}.test.ts",
     // Real processes in situations that the simulator or shorter tests also cover.
     "test/integration/minority.test.ts",
     "test/simulation/live-protocols.test.ts",

@@ -75,6 +75,11 @@ function wrap(
   if (typeof session?.prepareQuery !== "function" || !("buildSelectQuery" in (dialect ?? {}))) {
     throw invalidArgument("db must be a PostgreSQL database object from `drizzle(pool)`");
   }
+  if (Reflect.get(session.constructor, Symbol.for("drizzle:entityKind")) === "PostgresSession") {
+    throw invalidArgument(
+      "the driver drizzle-orm/postgres is not supported; use node-postgres or postgres-js",
+    );
+  }
   if (isSingleConnection($client))
     throw invalidArgument("Drizzle needs a Pool here, not a single connection");
   const wrapped = new CachedSession(cache, session, options);

@@ -8,6 +8,13 @@ import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
 import { batchSizeMax, keyBatches } from "./key-range.js";
+import {
+  type Caller,
+  customExpiryOf,
+  expiryOf,
+  ReturnedEntries,
+  unlessExpired,
+} from "./keyv-expiry.js";
 
 export type { CacheSource } from "./item-source.js";
 
@@ -26,6 +33,11 @@ export type KeyvHoldfastOptions = {
    * write-through or write-behind table. Default: only Keyv's own format is recognized.
    */
   readonly deserialize?: ((stored: string) => unknown) | undefined;
+  /**
+   * Makes Keyv 6 use the keys of Keyv 5, such as `users:42` instead of `users::42`, so that both
+   * versions share their entries. Default: false.
+   */
+  readonly keyv5Keys?: boolean | undefined;
 };
 
 /** One entry of `setMany`. */
@@ -39,6 +51,8 @@ export type KeyvItem = {
 /** The result of `setMany`, typed to satisfy both Keyv 5 (void) and Keyv 6 (booleans). */
 export type SetManyResult = Promise<void> & Promise<boolean[]>;
 
+type Deletion = { readonly name: string; readonly caller: Caller };
+
 /**
  * A Keyv storage adapter: `new Keyv({ store: new KeyvHoldfast(cache) })`. Each Keyv instance needs
  * its own store; stores may share a client.
@@ -46,23 +60,32 @@ export type SetManyResult = Promise<void> & Promise<boolean[]>;
 export class KeyvHoldfast extends EventEmitter {
   /** Claims the Redis dialect, because Keyv 5 iterates only over stores whose dialect it knows. */
   readonly opts: Record<string, unknown> = { dialect: "redis" };
-  /** Set by Keyv 5. Must not be defined earlier, or Keyv 6 would leave prefixing to the store. */
+  /** The Keyv namespace, which Keyv sets. */
   declare namespace?: string | undefined;
   readonly #source: ItemSource<unknown>;
   readonly #throwOnErrors: boolean;
   readonly #deserialize: KeyvHoldfastOptions["deserialize"];
   /** Keyv hides the errors of its store unless the application listens for them. */
   readonly #warnIfDenied: (error: unknown) => void;
-  #isUsedByKeyv6 = false;
+  readonly #returned: ReturnedEntries;
+  readonly #wantsKeyv5Keys: boolean;
+  #keyv6Instances = 0;
+  /** Such entries have no tag, since write-behind would reject it. */
+  #hasKeyv6Keys = false;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option has the wrong type */
   constructor(cache: CacheSource, options: KeyvHoldfastOptions = {}) {
     super();
-    const { namespace = "default", deserialize } = options;
+    const { namespace = "default", deserialize, keyv5Keys = false } = options;
     if (deserialize !== undefined && typeof deserialize !== "function") {
       throw new CacheError("INVALID_ARGUMENT", "deserialize must be a function");
     }
+    if (typeof keyv5Keys !== "boolean") {
+      throw new CacheError("INVALID_ARGUMENT", "keyv5Keys must be true or false");
+    }
+    this.#wantsKeyv5Keys = keyv5Keys;
     this.#deserialize = deserialize;
+    this.#returned = new ReturnedEntries(deserialize !== undefined);
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
     this.#warnIfDenied = accessWarner(namespace);
     this.#throwOnErrors = options.throwOnErrors ?? false;
@@ -73,8 +96,23 @@ export class KeyvHoldfast extends EventEmitter {
    * @internal
    */
   get capabilities(): undefined {
-    this.#isUsedByKeyv6 = true;
+    this.#keyv6Instances++;
+    if (!Object.hasOwn(this, "namespace")) this.#defineNamespace();
     return undefined;
+  }
+
+  /** Unless its store has this property, Keyv 6 clears a namespace by deleting each key. */
+  #defineNamespace(): void {
+    this.#hasKeyv6Keys = !this.#wantsKeyv5Keys;
+    let namespace: string | undefined;
+    const set = (name: string | undefined): void => {
+      if (this.#keyv6Instances > 1 && name !== namespace) {
+        const text = `this KeyvHoldfast belongs to another Keyv; create one for namespace ${name}`;
+        throw new CacheError("INVALID_ARGUMENT", text);
+      }
+      namespace = name;
+    };
+    Object.defineProperty(this, "namespace", { get: () => namespace, set, enumerable: true });
   }
 
   /** Returns the value of a key, or undefined on a miss. */
@@ -87,7 +125,7 @@ export class KeyvHoldfast extends EventEmitter {
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
     try {
       const names = keys.map((key) => this.#prefixKey(key));
-      return await this.#withoutExpired(await this.#run((items) => items.getMany(names)));
+      return await this.#run((items) => this.#read<Value>(items, names));
     } catch (error) {
       this.#report(error);
       return keys.map(() => undefined);
@@ -100,7 +138,7 @@ export class KeyvHoldfast extends EventEmitter {
    * @param ttl milliseconds; 0 or less invalidates the key. Default: the namespace's `ttl_default`
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
-    const tags = this.namespace ? [tagOf(this.namespace)] : [];
+    const tags = this.namespace && !this.#hasKeyv6Keys ? [tagOf(this.namespace)] : [];
     // Some libraries pass null.
     if (typeof ttl === "number" && ttl <= 0) {
       await this.#run((items) => items.invalidateKeys([this.#prefixKey(key)]));
@@ -131,14 +169,15 @@ export class KeyvHoldfast extends EventEmitter {
 
   /** Deletes an item. Returns whether it existed. */
   async delete(key: string): Promise<boolean> {
-    return this.#run((items) => items.delete(this.#prefixKey(key)));
+    return this.#delete(this.#deletionOf(key));
   }
 
   /** Deletes many items. Returns whether any of them existed; Keyv 6 gets one result per key. */
   deleteMany(keys: string[]): Promise<boolean>;
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
-    const existed = await this.#inBatches(keys, (key) => this.delete(key));
-    return this.#isUsedByKeyv6 ? existed : existed.some(Boolean);
+    const deletions = keys.map((key) => this.#deletionOf(key));
+    const existed = await this.#inBatches(deletions, (one) => this.#delete(one));
+    return this.#keyv6Instances > 0 ? existed : existed.some(Boolean);
   }
 
   /** Returns whether the key exists. */
@@ -151,12 +190,23 @@ export class KeyvHoldfast extends EventEmitter {
     return (await this.getMany(keys)).map((value) => value !== undefined);
   }
 
-  /** Removes the items of the Keyv namespace or, without one, of the whole Holdfast namespace. */
+  /** Invalidates the Keyv namespace or, without one, the whole Holdfast namespace. */
   async clear(): Promise<void> {
     const { namespace } = this;
-    await this.#run((items) =>
-      namespace ? items.invalidateTags([tagOf(namespace)]) : items.invalidateAll(),
-    );
+    if (!namespace) {
+      await this.#run((items) => items.invalidateAll());
+      return;
+    }
+    await this.#run(async (items) => {
+      if (!this.#hasKeyv6Keys) {
+        await items.invalidateTags([tagOf(namespace)]);
+        // Only the entries that an origin has loaded lack the tag.
+        if (items.rules?.origin === undefined) return;
+      }
+      for await (const keys of keyBatches(items, this.#prefixOf(namespace))) {
+        await items.invalidateKeys(keys);
+      }
+    });
   }
 
   /**
@@ -171,29 +221,75 @@ export class KeyvHoldfast extends EventEmitter {
     namespace = this.namespace,
   ): AsyncGenerator<[string, Value], void, undefined> {
     const items: NamespaceClient<unknown> = await this.#source.items();
-    for await (const keys of keyBatches(items, prefixOf(namespace))) {
+    const prefix = this.#prefixOf(namespace);
+    // Keyv 5 removes the prefix itself.
+    const keyStart = this.#keyv6Instances > 0 ? prefix.length : 0;
+    for await (const keys of keyBatches(items, prefix)) {
       const names = keys.filter((key) => typeof key === "string");
       const values = await items.getMany(names);
       for (const [index, name] of names.entries()) {
-        const [value] = await this.#withoutExpired<Value>([values[index]]);
-        if (value !== undefined) yield [name, value];
+        const [value] = await this.#withoutExpired<Value>(items, [name], [values[index]]);
+        if (value !== undefined) yield [name.slice(keyStart), value];
       }
     }
   }
 
-  async #withoutExpired<Value>(entries: readonly unknown[]): Promise<(Value | undefined)[]> {
+  /** Must be called in the same turn of the event loop as `delete` or `deleteMany`. */
+  #deletionOf(key: string): Deletion {
+    const name = this.#prefixKey(key);
+    const caller = this.#returned.callerOfDelete(name);
+    if (caller !== "application" || this.#keyv6Instances > 0) return { name, caller };
+    // Keyv 5's `getManyRaw` prefixes the keys that it deletes twice.
+    const once = name.slice(this.#prefixOf(this.namespace).length);
+    return { name, caller: this.#returned.callerOfDelete(once) };
+  }
+
+  #delete({ name, caller }: Deletion): Promise<boolean> {
+    return this.#run(async (items) => {
+      if (caller === "read") return false;
+      // An expired row may stay, since no read returns it. A newer entry may not.
+      if (caller === "either" && (await this.#read(items, [name]))[0] === undefined) return false;
+      return items.delete(name);
+    });
+  }
+
+  async #read<Value>(
+    items: NamespaceClient<unknown>,
+    names: readonly string[],
+  ): Promise<(Value | undefined)[]> {
+    return this.#withoutExpired(items, names, await items.getMany(names));
+  }
+
+  async #withoutExpired<Value>(
+    { rules }: NamespaceClient<unknown>,
+    names: readonly string[],
+    entries: readonly unknown[],
+  ): Promise<(Value | undefined)[]> {
     const deserialize = this.#deserialize;
     const expiries =
       deserialize === undefined
         ? entries.map(expiryOf)
         : await Promise.all(entries.map((stored) => customExpiryOf(stored, deserialize)));
-    return entries.map((stored, index) => unlessExpired<Value>(stored, expiries[index]));
+    const deletesRows = (rules?.origin?.writePolicy ?? "cache") !== "cache";
+    return names.map((name, index) => {
+      const expires = expiries[index];
+      const value = unlessExpired<Value>(entries[index], expires);
+      if (deletesRows && value !== undefined && typeof expires === "number") {
+        this.#returned.add(name, expires);
+      }
+      return value;
+    });
   }
 
-  /** Keyv adds the prefix itself, unless configured not to. */
+  /** Keyv 5 adds the prefix itself, unless configured not to. */
   #prefixKey(key: string): string {
-    const prefix = prefixOf(this.namespace);
-    return key.startsWith(prefix) ? key : `${prefix}${key}`;
+    const prefix = this.#prefixOf(this.namespace);
+    return !this.#hasKeyv6Keys && key.startsWith(prefix) ? key : `${prefix}${key}`;
+  }
+
+  #prefixOf(namespace: string | undefined): string {
+    if (!namespace) return "";
+    return this.#hasKeyv6Keys ? `${namespace}::` : `${namespace}:`;
   }
 
   /** Runs a function on each element, with limited concurrency. */
@@ -223,48 +319,6 @@ export class KeyvHoldfast extends EventEmitter {
     // Without a listener, the event itself would throw.
     if (this.listenerCount("error") > 0) this.emit("error", error);
   }
-}
-
-/** Keyv checks the expiry a moment after the store has. */
-const expiryMarginMs = 5;
-
-/**
- * Hides an entry whose own expiry has passed, as happens after an origin has reloaded it. Keyv
- * would respond by calling `delete`, which cannot be told from the application's and deletes the
- * row.
- */
-function unlessExpired<Value>(stored: unknown, expires: unknown): Value | undefined {
-  const isExpired = typeof expires === "number" && expires < Date.now() + expiryMarginMs;
-  // ⚑ keyv-sees-no-expired
-  return isExpired ? undefined : (stored as Value | undefined);
-}
-
-/** Reads Keyv's envelope `{ value, expires }`, without parsing the value. */
-function expiryOf(stored: unknown): unknown {
-  if (typeof stored === "string") {
-    const match =
-      stored.startsWith('{"value":') && /"expires": ?([\d.]+)}$/.exec(stored.slice(-40));
-    return match ? Number(match[1]) : undefined;
-  }
-  if (typeof stored !== "object" || stored === null || !("expires" in stored)) return undefined;
-  return "value" in stored && Object.keys(stored).length === 2 ? stored.expires : undefined;
-}
-
-async function customExpiryOf(
-  stored: unknown,
-  deserialize: (stored: string) => unknown,
-): Promise<unknown> {
-  if (stored === undefined) return undefined;
-  try {
-    return ((await deserialize(stored as string)) as { expires?: unknown } | undefined)?.expires;
-  } catch {
-    // Keyv reports an unreadable entry itself.
-    return expiryOf(stored);
-  }
-}
-
-function prefixOf(namespace: string | undefined): string {
-  return namespace ? `${namespace}:` : "";
 }
 
 /** The tag of a Keyv namespace's items, so that one invalidation clears it regardless of size. */

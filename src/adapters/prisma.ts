@@ -112,7 +112,14 @@ export function holdfastCache(
     };
     return client.$extends({ name: "holdfast", query: { $allOperations } });
   };
+  // Prisma 8 has no `$extends`. It reads this of each middleware, and would ignore this one.
+  Object.defineProperty(extend, "familyId", { get: rejectVersion });
   return extend as unknown as PrismaExtension;
+}
+
+function rejectVersion(): never {
+  const text = "holdfast/prisma needs a client of Prisma 5 to 7; Prisma 8 is not supported";
+  throw new CacheError("INVALID_ARGUMENT", text);
 }
 
 /**
@@ -176,7 +183,7 @@ class CachedClient {
   constructor(cache: CacheSource, client: Client, options: QueryCacheOptions) {
     const { _runtimeDataModel: models, _engineConfig: engine, _originalClient: executor } = client;
     if (!models || typeof executor?._executeRequest !== "function" || !executor._engine) {
-      throw new CacheError("INVALID_ARGUMENT", "unsupported Prisma Client; use version 5 to 7");
+      rejectVersion();
     }
     wrap(executor);
     this.#transactions = PrismaTransactions.forEngine(executor._engine);

@@ -15,10 +15,12 @@ type Use = (cache: FakeCache) => () => Promise<unknown>;
 const warningCases: Record<string, Use> = {
   "a Keyv read": (cache) => {
     const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
+    keyv.on("error", () => undefined);
     return () => keyv.get("key");
   },
   "a Keyv write": (cache) => {
     const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
+    keyv.on("error", () => undefined);
     return () => keyv.set("key", 1);
   },
   "a Next.js read": (cache) => {

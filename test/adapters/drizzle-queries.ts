@@ -1,5 +1,6 @@
 // Drizzle queries that cover every result type, over tables like those in its own relational tests.
-import { count, eq, inArray, relations, sql } from "drizzle-orm";
+import * as orm from "drizzle-orm";
+import { count, eq, inArray, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import {
   type AnyPgColumn,
@@ -55,21 +56,40 @@ export const posts = pgTable("posts", {
   ownerId: integer("owner_id").references(() => users.id, { onDelete: "cascade" }),
 });
 export const names = pgView("names", { name: text("name") }).existing();
-const usersRelations = relations(users, ({ one, many }) => ({
-  invitee: one(users, { fields: [users.invitedBy], references: [users.id] }),
-  memberships: many(members),
-  posts: many(posts),
-}));
-const groupsRelations = relations(groups, ({ many }) => ({ memberships: many(members) }));
-const membersRelations = relations(members, ({ one }) => ({
-  group: one(groups, { fields: [members.groupId], references: [groups.id] }),
-  user: one(users, { fields: [members.userId], references: [users.id] }),
-}));
-const postsRelations = relations(posts, ({ one }) => ({
-  author: one(users, { fields: [posts.ownerId], references: [users.id] }),
-}));
+
+export const isDrizzle1: boolean = "defineRelations" in orm;
 const tables = { users, groups, members, posts };
-const schema = { ...tables, usersRelations, groupsRelations, membersRelations, postsRelations };
+
+function schemaOfVersion0() {
+  const { relations } = orm;
+  const usersRelations = relations(users, ({ one, many }) => ({
+    invitee: one(users, { fields: [users.invitedBy], references: [users.id] }),
+    memberships: many(members),
+    posts: many(posts),
+  }));
+  const groupsRelations = relations(groups, ({ many }) => ({ memberships: many(members) }));
+  const membersRelations = relations(members, ({ one }) => ({
+    group: one(groups, { fields: [members.groupId], references: [groups.id] }),
+    user: one(users, { fields: [members.userId], references: [users.id] }),
+  }));
+  const postsRelations = relations(posts, ({ one }) => ({
+    author: one(users, { fields: [posts.ownerId], references: [users.id] }),
+  }));
+  return { ...tables, usersRelations, groupsRelations, membersRelations, postsRelations };
+}
+
+function relationsOfVersion1(): unknown {
+  // biome-ignore lint/suspicious/noExplicitAny: the installed types are those of version 0
+  return Reflect.get(orm, "defineRelations")(tables, (r: any) => ({
+    users: {
+      invitee: r.one.users({ from: r.users.invitedBy, to: r.users.id }),
+      memberships: r.many.members({ from: r.users.id, to: r.members.userId }),
+      posts: r.many.posts(),
+    },
+    members: { group: r.one.groups({ from: r.members.groupId, to: r.groups.id }) },
+    posts: { author: r.one.users({ from: r.posts.ownerId, to: r.users.id }) },
+  }));
+}
 
 export const drizzleTables = `
   CREATE TYPE role AS ENUM ('admin', 'member');
@@ -95,7 +115,10 @@ export const drizzleTables = `
 export type DrizzleDb = ReturnType<typeof drizzleOn>;
 
 export function drizzleOn(pool: pg.Pool) {
-  return drizzle(pool, { schema });
+  const config = isDrizzle1
+    ? ({ relations: relationsOfVersion1() } as never)
+    : { schema: schemaOfVersion0() };
+  return drizzle({ client: pool, ...config });
 }
 
 export const drizzleQueries: Readonly<Record<string, (from: DrizzleDb) => PromiseLike<unknown>>> = {
@@ -115,11 +138,14 @@ export const drizzleQueries: Readonly<Record<string, (from: DrizzleDb) => Promis
       .orderBy(users.id, groups.id),
   "nested relations": (from) =>
     from.query.users.findMany({
-      orderBy: users.id,
+      orderBy: ({ id }, { asc }) => asc(id),
       with: { invitee: true, posts: true, memberships: { with: { group: true } } },
     }),
   "the first of a relation": (from) =>
-    from.query.posts.findFirst({ where: eq(posts.id, 3), with: { author: true } }),
+    from.query.posts.findFirst({
+      where: isDrizzle1 ? ({ id: 3 } as never) : eq(posts.id, 3),
+      with: { author: true },
+    }),
   "a subquery in a condition": (from) => {
     const admins = from.select({ id: users.id }).from(users).where(eq(users.role, "admin"));
     return from.select().from(posts).where(inArray(posts.ownerId, admins)).orderBy(posts.id);

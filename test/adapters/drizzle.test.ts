@@ -3,7 +3,7 @@
 import { and, eq, exists, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/drizzle.js";
 import { eventually } from "../eventually.js";
 import { noPostgresMessage, postgresBinDir } from "../workers/origin/own-postgres.js";
@@ -11,6 +11,7 @@ import {
   drizzleOn as connected,
   type DrizzleDb as Db,
   groups,
+  isDrizzle1,
   names,
   posts,
   drizzleQueries as queries,
@@ -83,7 +84,7 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     expect(await ownPosts(db)).toEqual([{ content: "inside" }]);
   });
 
-  it.each([
+  it.for([
     [
       "an option that was created before an await",
       async () => {
@@ -93,7 +94,8 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
       },
     ],
     ["Neon over HTTP", async () => holdfastCache(fixture.cache, neonOn(pool), fixture.options)],
-  ])("caches and invalidates with %s", async (content, open) => {
+  ] as const)("caches and invalidates with %s", async ([content, open], { skip }) => {
+    skip(isDrizzle1 && content.includes("option"), "Drizzle 1.0 has no cache option");
     const other = await open();
     const read = async () =>
       await other.select({ content: posts.content }).from(posts).where(eq(posts.id, 2));
@@ -104,7 +106,8 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     expect(await read()).toEqual([{ content }]);
   });
 
-  it("decodes a cached result with the caller's type parsers", async () => {
+  // The results of Drizzle 1.0 are cached after decoding.
+  it.skipIf(isDrizzle1)("decodes a cached result with the caller's type parsers", async () => {
     const reads = [
       async (from: Db) => await from.select({ n: sql`id::int2`, no: sql`NULL::int2` }).from(posts),
       async (from: Db) => (await from.execute(sql`SELECT true n, id::int2 n FROM posts`)).rows,
@@ -131,6 +134,7 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     expect(await cacheOutcome(() => db.select().from(users).for("update"))).toContain(
       "it locks rows",
     );
+    if (isDrizzle1) return;
     const uncached = () => db.select().from(users).$withCache(false);
     expect(await cacheOutcome(uncached)).toContain("the option fresh is set");
   });
@@ -155,9 +159,26 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     expect(outcome).toContain("SET search_path");
   });
 
+  it("forwards the options of a batch", async () => {
+    const neon = neonOn(pool);
+    const session = Reflect.get(neon, "session");
+    const batch = vi.spyOn(session, "batch");
+    holdfastCache(fixture.cache, neon);
+    await session.batch([], { isolation: "serializable" });
+    expect(batch).toHaveBeenCalledWith([], { isolation: "serializable" });
+  });
+
+  it("names the driver that it does not support", () => {
+    const other = drizzle({ client: pool });
+    Reflect.get(other, "session").constructor = {
+      [Symbol.for("drizzle:entityKind")]: "PostgresSession",
+    };
+    expect(() => holdfastCache(fixture.cache, other)).toThrow("postgres is not supported");
+  });
+
   it("rejects a single connection and a non-Drizzle object", () => {
     const client = new pg.Client();
-    expect(() => holdfastCache(fixture.cache, drizzle(client))).toThrow("needs a Pool");
+    expect(() => holdfastCache(fixture.cache, drizzle({ client }))).toThrow("needs a Pool");
     const other = { _: 0, session: {} };
     expect(() => holdfastCache(fixture.cache, other)).toThrow("from `drizzle(pool)`");
   });

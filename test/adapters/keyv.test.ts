@@ -1,24 +1,14 @@
-// Keyv's storage adapter suite and additional cases, against the fake of `holdfast/testing`.
-import keyvTestSuite, { keyvIteratorTests } from "@keyv/test-suite";
-import { Keyv, type KeyvStoreAdapter } from "keyv";
-import * as vitest from "vitest";
+// The Keyv store, against the fake of `holdfast/testing`.
+import { Keyv } from "keyv";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { KeyvHoldfast } from "../../src/adapters/keyv.js";
 import { text } from "../../src/sdk/index.js";
+import { NamespaceClient } from "../../src/sdk/namespace-client.js";
 import { FakeCache } from "../../src/sdk/testing.js";
-
-const { describe, expect, it, vi } = vitest;
-
-describe("Keyv's adapter suite", () => {
-  const cache = new FakeCache();
-  const store = (): KeyvStoreAdapter => new KeyvHoldfast(cache);
-  keyvTestSuite(vitest, Keyv, store);
-  keyvIteratorTests(vitest, Keyv, store);
-});
+import { isKeyv6, keyIn, serializer } from "./keyv-versions.js";
 
 it("preserves value types when Keyv serialization is off", async () => {
-  const keyv = new Keyv({ store: new KeyvHoldfast(new FakeCache()) });
-  keyv.serialize = undefined;
-  keyv.deserialize = undefined;
+  const keyv = new Keyv({ store: new KeyvHoldfast(new FakeCache()), ...serializer() });
   const value = { at: new Date(7), seen: new Map([["a", new Set([1n])]]), raw: Buffer.from("ü") };
   await keyv.set("a", value);
   const stored = await keyv.get("a");
@@ -33,9 +23,11 @@ it("uses the cache's TTL and stores text that other clients can read", async () 
   const keyv = new Keyv({ store: new KeyvHoldfast(cache, { namespace: "web" }), namespace: "n" });
   await keyv.set("a", 1, 1500.5);
   const items = cache.namespace("web", { codec: text });
-  expect(JSON.parse((await items.get("n:a")) ?? "")).toMatchObject({ value: 1 });
+  expect(JSON.parse((await items.get(keyIn("n", "a"))) ?? "")).toMatchObject({ value: 1 });
   cache.advance(1501);
-  expect(await items.get("n:a")).toBeUndefined();
+  expect(await items.get(keyIn("n", "a"))).toBeUndefined();
+  // Keyv 6 ignores a negative TTL.
+  if (isKeyv6) return;
   expect(await keyv.setMany([{ key: "b", value: 2, ttl: -1 }])).toEqual([true]);
   expect(await items.get("n:b")).toBeUndefined();
 });
@@ -57,18 +49,18 @@ it("hides the expired entries of a custom serializer, so that Keyv deletes no ro
   const items = cache.namespace("default", { codec: text });
   const keyv = new Keyv({
     store: new KeyvHoldfast(cache, { deserialize }),
-    serialize,
-    deserialize,
+    namespace: "keyv",
+    ...serializer(serialize, deserialize),
   });
   const expired = serialize({ value: 1, expires: 1 });
-  await items.set("keyv:old", expired);
+  await items.set(keyIn("keyv", "old"), expired);
   await keyv.set("new", 2, 3_600_000);
   expect(await keyv.get("old")).toBeUndefined();
   expect(await keyv.getMany(["old", "new", "absent"])).toEqual([undefined, 2, undefined]);
   const listed: unknown[] = [];
   for await (const entry of keyv.iterator?.("keyv") ?? []) listed.push(entry);
   expect(listed).toEqual([["new", 2]]);
-  expect(await items.get("keyv:old")).toBe(expired);
+  expect(await items.get(keyIn("keyv", "old"))).toBe(expired);
   expect(await keyv.delete("old")).toBe(true);
   expect(() => new KeyvHoldfast(cache, { deserialize: 1 as never })).toThrow("must be a function");
 });
@@ -114,15 +106,17 @@ it("returns misses and emits error events while the cache is down", async () => 
   const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
   await keyv.set("a", 1);
   cache.refuse("NO_PRIMARY");
-  expect(await keyv.get("a")).toBeUndefined();
+  // Keyv 6 throws the errors that have no listener.
+  if (!isKeyv6) expect(await keyv.get("a")).toBeUndefined();
   const listener = vi.fn();
   keyv.on("error", listener);
+  expect(await keyv.get("a")).toBeUndefined();
   expect(await keyv.get(["a", "b"])).toEqual([undefined, undefined]);
   expect(await keyv.has("a")).toBe(false);
   expect(await keyv.set("a", 2)).toBe(false);
   expect(await keyv.setMany([{ key: "a", value: 2 }])).toEqual([false]);
   expect(await keyv.delete("a")).toBe(false);
-  expect(listener).toHaveBeenCalledTimes(5);
+  expect(listener).toHaveBeenCalledTimes(6);
   expect(listener).toHaveBeenCalledWith(expect.objectContaining({ code: "NO_PRIMARY" }));
   cache.refuse(undefined);
   expect(await keyv.get("a")).toBe(1);
@@ -138,12 +132,66 @@ it("throws on failed reads if configured to", async () => {
 });
 
 it("gives Keyv 5 one result of deleteMany, and Keyv 6 one per key", async () => {
-  const store = new KeyvHoldfast(new FakeCache());
-  expect(await new Keyv({ store }).deleteMany(["a", "b"])).toBe(false);
-  await store.set("a", "1");
-  // Keyv 6 begins with this read.
-  expect(store.capabilities).toBeUndefined();
-  expect(await store.deleteMany(["a", "b"])).toEqual([true, false]);
+  const keyv = new Keyv({ store: new KeyvHoldfast(new FakeCache()) });
+  await keyv.set("a", "1");
+  expect(await keyv.deleteMany(["a", "b"])).toEqual(isKeyv6 ? [true, false] : true);
+});
+
+describe("with write-through", () => {
+  function start(mayYield = false) {
+    const origin = { readThrough: true, writePolicy: "write_through" };
+    vi.spyOn(NamespaceClient.prototype, "rules", "get").mockReturnValue({ origin } as never);
+    const deletes = vi.spyOn(NamespaceClient.prototype, "delete");
+    const clock = { now: Date.now(), decodingMs: 0 };
+    vi.spyOn(Date, "now").mockImplementation(() => clock.now);
+    onTestFinished(() => void vi.restoreAllMocks());
+    const parse = async (stored: string) => {
+      if (mayYield) await new Promise(setImmediate);
+      clock.now += clock.decodingMs;
+      return JSON.parse(stored);
+    };
+    const cache = new FakeCache();
+    const store = new KeyvHoldfast(cache, { deserialize: mayYield ? JSON.parse : undefined });
+    const keyv = new Keyv({ store, namespace: "n", ...serializer(JSON.stringify, parse) });
+    return { keyv, clock, deletes, items: cache.namespace("default", { codec: text }) };
+  }
+
+  it("clears the untagged entries of its namespace, and deletes no row", async () => {
+    const { keyv, deletes, items } = start();
+    const keys = [keyIn("n", "loaded"), keyIn("n2", "a")];
+    for (const key of keys) await items.set(key, "{}");
+    await keyv.clear();
+    expect(await items.getMany(keys)).toEqual([undefined, "{}"]);
+    expect(deletes).not.toHaveBeenCalled();
+  });
+
+  describe.each([false, true])("and a decoder that yields: %s", (mayYield) => {
+    it.each<[string, (keyv: Keyv) => unknown]>([
+      ["get", (keyv) => keyv.get("a")],
+      ["getMany", (keyv) => keyv.getMany(["a"])],
+      ["getRaw", (keyv) => keyv.getRaw("a")],
+      ["getManyRaw", (keyv) => keyv.getManyRaw(["a"])],
+      ["has", (keyv) => keyv.has("a")],
+      ["iterator", (keyv) => keyv.iterator?.("n").next()],
+    ])("keeps a row that expires during %s", async (_name, read) => {
+      const { keyv, clock, deletes } = start(mayYield);
+      await keyv.set("a", 1, 10_000);
+      clock.decodingMs = 20_000;
+      await read(keyv);
+      expect(deletes).not.toHaveBeenCalled();
+    });
+
+    it("reports the expiry, and deletes what the application asks for", async () => {
+      const { keyv, clock, items } = start(mayYield);
+      await keyv.set("a", 1, 10_000);
+      expect(await keyv.getRaw("a")).toEqual({ value: 1, expires: clock.now + 10_000 });
+      expect(await keyv.delete("a")).toBe(true);
+      await new Promise(setImmediate);
+      clock.now += 20_000;
+      await items.set(keyIn("n", "a"), '{"value":"from another process"}');
+      expect(await keyv.delete("a")).toBe(true);
+    });
+  });
 });
 
 it.each(["fe0e00000007", "ff42554e010e"])("treats Bun's value %s as a miss", async (hex) => {

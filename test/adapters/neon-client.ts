@@ -1,10 +1,14 @@
 // Drizzle's session for Neon over HTTP, on a local pool. As with Neon, queries are lazy, and the
 // only transactions are batches.
 import { NeonHttpSession } from "drizzle-orm/neon-http/session";
-import { PgDatabase, PgDialect } from "drizzle-orm/pg-core";
+import * as core from "drizzle-orm/pg-core";
 import type pg from "pg";
 
 type Lazy = PromiseLike<unknown> & { readonly config: pg.QueryConfig };
+
+// Drizzle 1.0 has renamed the class, and requires relations.
+const PgDatabase: typeof core.PgDatabase = Reflect.get(core, "PgAsyncDatabase") ?? core.PgDatabase;
+const relations = "PgAsyncDatabase" in core ? ({} as never) : undefined;
 
 export function neonOn(pool: pg.Pool) {
   const query = (text: string, values: unknown[], { arrayMode = false }): Lazy => {
@@ -23,8 +27,8 @@ export function neonOn(pool: pg.Pool) {
       await client.query("END").finally(() => client.release());
     }
   };
-  const [$client, dialect] = [Object.assign(query, { transaction }), new PgDialect()];
-  const session = new NeonHttpSession($client as never, dialect, undefined);
+  const [$client, dialect] = [Object.assign(query, { transaction }), new core.PgDialect()];
+  const session = new NeonHttpSession($client as never, dialect, relations);
   const batch = (queries: readonly unknown[]) => session.batch(queries as never);
-  return Object.assign(new PgDatabase(dialect, session as never, undefined), { $client, batch });
+  return Object.assign(new PgDatabase(dialect, session as never, relations), { $client, batch });
 }

@@ -1,6 +1,7 @@
 // Cached Prisma queries return the same results as the database, and never stale ones.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/prisma.js";
+import { FakeCache } from "../../src/sdk/testing.js";
 import { eventually } from "../eventually.js";
 import { noPostgresMessage, postgresBinDir } from "../workers/origin/own-postgres.js";
 import { isPrismaMissing, newPrisma, type TestPrisma } from "./prisma-client.js";
@@ -9,6 +10,12 @@ import { QueryFixture } from "./query/query-fixture.js";
 
 const isMissing = postgresBinDir() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of Prisma; ${noPostgresMessage}\n`);
+
+it("rejects Prisma 8, both as a client and as its middleware", () => {
+  const extension = holdfastCache(new FakeCache());
+  expect(() => extension({ orm: {}, sql: {} })).toThrow("Prisma 8 is not supported");
+  expect(() => Reflect.get(extension, "familyId")).toThrow("Prisma 8 is not supported");
+});
 
 describe.skipIf(isMissing || isPrismaMissing)("cached Prisma queries", () => {
   let fixture: QueryFixture;

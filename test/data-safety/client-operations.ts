@@ -140,7 +140,10 @@ const keyv = [
     "keyv deleteMany": (c, key) => storeOf(c).deleteMany([key]),
   }),
   ...wideOperations("read", { "keyv iterator": (c) => drain(keyvOf(c).iterator?.(undefined)) }),
-  ...wideOperations("invalidate", { "keyv clear": (c) => storeOf(c).clear() }),
+  ...wideOperations("invalidate", {
+    "keyv clear": (c) => keyvOf(c).clear(),
+    "keyv clear: namespace": (c) => new Keyv({ store: storeOf(c), namespace: "item" }).clear(),
+  }),
 ];
 
 /** Calls a method of the express-session store, whose ids are the keys. */

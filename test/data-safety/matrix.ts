@@ -88,7 +88,8 @@ export class Matrix {
   async create(name: StateName): Promise<Item> {
     const { clients, origin } = this.#subject;
     const { value, prepare }: State = states[name];
-    const [key, isUnflushed] = [`item-${keys++}`, name === "unflushed"];
+    // The key is in the namespace "item" of both Keyv 5 and Keyv 6.
+    const [key, isUnflushed] = [`item::${keys++}`, name === "unflushed"];
     if (value !== undefined) {
       await origin?.insert(clients.namespace, key, isUnflushed ? "999" : value);
       if (origin === undefined || isUnflushed) await clients.items.set(key, value);

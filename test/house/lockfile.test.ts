@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { repoRoot } from "./scratch.js";
 
-type Locked = { hasInstallScript?: boolean; resolved?: string };
+type Locked = { hasInstallScript?: boolean; resolved?: string; link?: boolean };
 
 /** These scripts only check a version, or locate a binary that came from the registry. */
 const permittedScripts: Record<string, string> = {
@@ -40,7 +40,8 @@ it("leaves the large frameworks to their own package", () => {
 it("takes every package from the registry", () => {
   const frameworks = Object.entries<Locked>(readJson("test/frameworks/package-lock.json").packages);
   const foreign = [...locked, ...frameworks].filter(
-    ([, { resolved }]) => resolved !== undefined && !/^https:.*\/-\/[^/]+\.tgz$/.test(resolved),
+    ([, { resolved, link }]) =>
+      !link && resolved !== undefined && !/^https:.*\/-\/[^/]+\.tgz$/.test(resolved),
   );
   expect(foreign).toEqual([]);
 });

@@ -13,11 +13,19 @@ mkdirSync(cache, { recursive: true });
 // Mutation testing loads one source file from another path.
 const { MUTANT_TARGET: mutantTarget, MUTANT_SOURCE: mutantSource } = process.env;
 
+// PEERS=older or PEERS=newer takes the packages that this folder of test/frameworks lists from there.
+const { PEERS: peers } = process.env;
+const peersUrl = peers && new URL(`../frameworks/${peers}/package.json`, import.meta.url);
+const peerNames = peers ? Object.keys(JSON.parse(readFileSync(peersUrl, "utf8")).dependencies) : [];
+
 export function resolve(specifier, context, next) {
   const { parentURL = "" } = context;
   if (/^\..*\.js$/.test(specifier) && isTypeScript(parentURL)) {
     const url = new URL(specifier.replace(/js$/, "ts"), parentURL);
     if (existsSync(url)) return { url: url.href, format: "module", shortCircuit: true };
+  }
+  if (isTypeScript(parentURL) && peerNames.includes(specifier.split("/")[0])) {
+    return next(specifier, { ...context, parentURL: peersUrl.href });
   }
   return next(specifier, context);
 }

@@ -12,13 +12,39 @@ type Meta = {
   readonly headers?: Readonly<Record<string, unknown>>;
   readonly routeCache?: { readonly key?: string };
 };
+type Manifest = {
+  readonly config?: { readonly deploymentId?: string };
+  readonly notFoundRoutes?: readonly string[];
+};
 
 const fileCacheModule = "next/dist/server/lib/incremental-cache/file-system-cache.js";
 const fs = { ...promises, existsSync, readFileSync };
 
+/**
+ * Identifies the build and its deployment. With a `deploymentId`, BUILD_ID is a constant. That
+ * setting may be given to the build, to the server or to both.
+ * @throws {Error} if the folder has no build
+ */
+export function buildIdOf(serverDistDir: string): string {
+  const id = readFileSync(join(serverDistDir, "../BUILD_ID"), "utf8").trim();
+  const { config } = readManifest(serverDistDir, "required-server-files.json");
+  const parts = new Set([id, config?.deploymentId, process.env["NEXT_DEPLOYMENT_ID"]]);
+  return [...parts].filter(Boolean).join(":");
+}
+
+/** A build that is still running lacks some manifests. */
+function readManifest(serverDistDir: string, name: string): Manifest {
+  try {
+    return JSON.parse(readFileSync(join(serverDistDir, "..", name), "utf8")) as Manifest;
+  } catch {
+    return {};
+  }
+}
+
 export class BuildFiles {
   readonly #folder: string;
   #cache: FileCache | null | undefined;
+  #notFound: ReadonlySet<string> | undefined;
 
   /** @param serverDistDir the build's `server` directory */
   constructor(serverDistDir: string) {
@@ -30,6 +56,16 @@ export class BuildFiles {
     if (this.#cache === undefined) this.#cache = this.#open();
     // The file cache rejects entry kinds that builds never contain, and keys outside its directory.
     return (await this.#cache?.get(key, context).catch(() => undefined)) ?? undefined;
+  }
+
+  /** Whether `getStaticProps` returned `notFound` for this page during the build. */
+  wasNotFound(key: string): boolean {
+    this.#notFound ??= new Set(
+      readManifest(this.#folder, "prerender-manifest.json").notFoundRoutes,
+    );
+    // Newer versions put the route before the path. All escape "/" and "/index" with "/index".
+    const path = key.replace(/^.*?\/\$(?=\/)/, "").replace(/^\/index(?=\/|$)/, "");
+    return this.#notFound.has(path || "/");
   }
 
   /** The keys and tags of all pages. */

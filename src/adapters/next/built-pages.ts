@@ -73,6 +73,10 @@ export class BuiltPages {
     return { content: { value, cacheControl }, tags, renderMs: 0, ageMs, isStale };
   }
 
+  wasNotFound(key: string): boolean {
+    return this.#files.wasNotFound(key);
+  }
+
   /** Records that a page was re-rendered, so that evicting it does not restore the prebuilt one. */
   async replace(key: string, context: object): Promise<void> {
     // A write does not reveal the prebuilt page's kind, since the new entry may be a redirect.

@@ -260,7 +260,7 @@ export class NextItems {
   async freshness(items: Items, candidate: Candidate): Promise<Freshness> {
     const { baseline, tagLists, ageMs, predatesBaseline = false } = candidate;
     const tags = tagLists.flat();
-    if (this.#queue.hasAny(tags)) return "expired";
+    if (!(await this.#queue.areApplied(tags))) return "expired";
     const isUnchanged = async (clusterTag: (tag: string) => string, lists = tagLists) => {
       const results = lists.map((list) => areUnchanged(items, baseline, list.map(clusterTag)));
       return (await Promise.all(results)).every(Boolean);

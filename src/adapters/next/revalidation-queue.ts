@@ -1,7 +1,9 @@
-// Queues tag revalidations that failed, for example during an outage, and retries them until the
-// cluster has applied them.
+// Tracks tag revalidations until the cluster has applied them, and retries those that fail, for
+// example during an outage.
 
+import { within } from "../../sdk/load/within.js";
 import type { Durations } from "./revalidation-records.js";
+import { callTimeout } from "./tag-guards.js";
 
 type Apply = (tags: readonly string[], durations: Durations | undefined) => Promise<void>;
 
@@ -14,14 +16,26 @@ export class RevalidationQueue {
   readonly #apply: Apply;
   /** Each call stores a new object, so that a retry in flight does not acknowledge a later call. */
   readonly #queued = new Map<string, Durations>();
+  readonly #inFlight = new Map<Promise<void>, ReadonlySet<string>>();
   #retry: NodeJS.Timeout | undefined;
 
   constructor(apply: Apply) {
     this.#apply = apply;
   }
 
-  hasAny(tags: readonly string[]): boolean {
-    return tags.some((tag) => this.#queued.has(tag));
+  /**
+   * Whether the cluster has all of this instance's revalidations of the tags. It waits briefly for
+   * those in flight, since Next.js sends its response before they end.
+   */
+  async areApplied(tags: readonly string[]): Promise<boolean> {
+    const calls = [...this.#inFlight].flatMap(([call, own]) =>
+      tags.some((tag) => own.has(tag)) ? [call] : [],
+    );
+    if (calls.length > 0) {
+      const results = await within(callTimeout.timeoutMs, Promise.allSettled(calls));
+      if (!results?.every(({ status }) => status === "fulfilled")) return false;
+    }
+    return !tags.some((tag) => this.#queued.has(tag));
   }
 
   /**
@@ -30,8 +44,10 @@ export class RevalidationQueue {
    */
   async revalidate(tags: readonly string[], durations: Durations | undefined): Promise<void> {
     if (tags.length === 0) return;
+    const call = this.#apply(tags, durations);
+    this.#inFlight.set(call, new Set(tags));
     try {
-      await this.#apply(tags, durations);
+      await call;
     } catch (error) {
       const added = tags.filter((tag) => !this.#queued.has(tag));
       if (this.#queued.size + added.length > queuedMax) throw error;
@@ -41,6 +57,8 @@ export class RevalidationQueue {
         this.#queued.set(tag, { expire: shortest });
       }
       this.#retryLater();
+    } finally {
+      this.#inFlight.delete(call);
     }
   }
 

@@ -1,9 +1,8 @@
 // The `cacheHandler` for next.config. It caches pages (ISR), route handlers, images, and the
 // results of `fetch` and `unstable_cache`.
 
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import type { CacheSource } from "../item-source.js";
+import { buildIdOf } from "./build-files.js";
 import { BuiltPages } from "./built-pages.js";
 import {
   NextItems,
@@ -68,6 +67,11 @@ type Renders = {
 const rendersMax = 10_000;
 /** A render that has not been stored after this time has failed. */
 const renderMsMax = 10 * 60_000;
+/**
+ * Makes Next.js render a page for which a miss would restore the build's 404. If the render fails,
+ * Next.js stores this value again, so it differs from the `null` of a real 404.
+ */
+const expiredNotFound: RouteEntry = { value: false, lastModified: -1 };
 
 /**
  * Creates the handler class for `cacheHandler` in next.config. Make it the default export of the
@@ -116,7 +120,7 @@ class RequestHandler implements RouteCacheHandler {
       build && ((items) => build.read(items, key, context)),
     );
     this.#beginRender(name, start, item === undefined || needsRender(item, context));
-    if (item === undefined) return null;
+    if (item === undefined) return build?.wasNotFound(key) ? expiredNotFound : null;
     if (item.isStale) return staleEntry(item, context);
     const { value, cacheControl } = item.content;
     return { value, lastModified: nowMs() - item.ageMs, ...(cacheControl && { cacheControl }) };
@@ -128,6 +132,7 @@ class RequestHandler implements RouteCacheHandler {
     const name = this.#nameOf(key, isData);
     if (name === undefined) return;
     const start = this.#endRender(name);
+    if (content === expiredNotFound.value) return;
     const { cacheControl } = context;
     const written = {
       content: { value, cacheControl },
@@ -187,8 +192,7 @@ class Builds {
     const cached = this.#builds.get(serverDistDir);
     if (cached !== undefined) return cached;
     try {
-      const id = readFileSync(join(serverDistDir, "..", "BUILD_ID"), "utf8").trim();
-      const build = new BuiltPages(this.#items, id, serverDistDir);
+      const build = new BuiltPages(this.#items, buildIdOf(serverDistDir), serverDistDir);
       this.#builds.set(serverDistDir, build);
       return build;
     } catch {

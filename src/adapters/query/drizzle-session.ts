@@ -25,14 +25,14 @@ type Run = () => Promise<unknown>;
 type Fields = Readonly<Record<string | symbol, unknown>>;
 type SqlQuery = { readonly sql: string; readonly params: readonly unknown[] };
 type Prepared = PgConfigs & {
-  execute(values?: object, authToken?: unknown): Promise<unknown>;
+  execute(values?: object, authToken?: unknown, ...rest: unknown[]): Promise<unknown>;
   readonly authToken?: unknown;
   logger?: { logQuery(): void };
   /** Drizzle 0.44 and 0.45. */
   cache?: unknown;
   queryWithCache?(text: string, params: readonly unknown[], run: Run): Promise<unknown>;
   /** Drizzle 1.0. */
-  executor?(params?: readonly unknown[]): Promise<unknown>;
+  executor?(params?: readonly unknown[], ...rest: unknown[]): Promise<unknown>;
 };
 type Work = (tx: Transaction) => Promise<unknown>;
 type Transact = (work: Work, ...args: unknown[]) => Promise<unknown>;
@@ -43,7 +43,7 @@ export type Session = {
   transaction: Transact;
   readonly client?: unknown;
   /** Only Neon over HTTP, which has no other transactions. */
-  batch?(queries: readonly Batched[]): Promise<unknown>;
+  batch?(queries: readonly Batched[], ...args: unknown[]): Promise<unknown>;
 };
 type PgPool = { connect(): Promise<EventEmitter & { release(isBroken: boolean): void }> };
 /** One execution of a prepared query. */
@@ -92,10 +92,12 @@ export class CachedSession {
     };
     const batch = session.batch?.bind(session);
     if (batch === undefined) return;
-    session.batch = async (queries) => {
+    session.batch = async (queries, ...args) => {
       const texts = queries.map((query) => query._prepare().getQuery().sql);
       for (const text of texts) this.#cache.observe(text, true);
-      const results = await this.#cache.write(texts.flatMap(writesOf), () => batch(queries));
+      const results = await this.#cache.write(texts.flatMap(writesOf), () =>
+        batch(queries, ...args),
+      );
       for (const name of texts) this.#cache.recordDirectRead({ name });
       return results;
     };
@@ -168,12 +170,12 @@ export class CachedSession {
     if (executor !== undefined) {
       const [mode, , mapper] = args;
       const form = mode === "raw" ? mode : `${mode} ${mapper !== undefined}`;
-      prepared.executor = (params) => {
+      prepared.executor = (params, ...rest) => {
         const query = { sql, params: params ?? [], form, isUndecoded: false };
         const load: Load<unknown> = (prelude) =>
           prelude && !this.#neon
             ? this.#runWithPrelude(prelude, query, args)
-            : executor.call(prepared, params);
+            : executor.call(prepared, params, ...rest);
         return this.#run({ load, ...query });
       };
     } else if (queryWithCache !== undefined) {
@@ -299,9 +301,9 @@ function driverResultOf(prepared: Prepared): Promise<unknown> {
 function watchToken(prepared: Prepared): () => boolean {
   const execute = prepared.execute.bind(prepared);
   let hasToken = false;
-  prepared.execute = (values, token) => {
+  prepared.execute = (values, token, ...rest) => {
     hasToken ||= (token ?? prepared.authToken) !== undefined;
-    return execute(values, token);
+    return execute(values, token, ...rest);
   };
   return () => hasToken;
 }

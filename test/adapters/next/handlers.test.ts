@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, it, vi } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createCacheHandler, createUseCacheHandler } from "../../../src/adapters/next.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually } from "../../eventually.js";
@@ -65,6 +65,38 @@ describe("the page and data cache handler", () => {
     expect(Math.round(ageMs / 1000)).toBeGreaterThanOrEqual(5);
     cache.advance(55_000);
     expect(await two().get("/", asPage)).toBeNull();
+  });
+
+  it.each(["build", "server"])("separates the deployments that the %s names", async (source) => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const cache = new FakeCache();
+    const deploy = (deploymentId: string) => {
+      const context = contextOf(source);
+      const manifest = join(folder, source, "required-server-files.json");
+      if (source === "server") vi.stubEnv("NEXT_DEPLOYMENT_ID", deploymentId);
+      else writeFileSync(manifest, JSON.stringify({ config: { deploymentId } }));
+      return new (createCacheHandler(cache))(context);
+    };
+    await deploy("blue").set("/", page("a"));
+    expect(await deploy("green").get("/", asPage)).toBeNull();
+    expect(await deploy("blue").get("/", asPage)).toMatchObject({ value: page("a") });
+  });
+
+  it.each([
+    ["/", "/index"],
+    ["/index/a", "/index/index/a"],
+    ["/de/indexes", "/routes/PAGES/0f/$/de/indexes"],
+  ])("has %s rendered instead of restoring the build's 404", async (path, key) => {
+    const context = contextOf("drafts");
+    const manifest = JSON.stringify({ notFoundRoutes: [path] });
+    writeFileSync(join(folder, "drafts/prerender-manifest.json"), manifest);
+    const handler = new (createCacheHandler(new FakeCache()))(context);
+    // After a failed render, Next.js stores what it has read.
+    await handler.set(key, (await handler.get(key))?.value);
+    expect(await handler.get(key)).toMatchObject({ lastModified: -1 });
+    await handler.set(key, null);
+    expect(await handler.get(key)).toMatchObject({ value: null });
+    expect(await handler.get("/other")).toBeNull();
   });
 
   it("drops the old page and warns when the new one is too large", async () => {

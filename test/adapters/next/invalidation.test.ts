@@ -16,14 +16,14 @@ import { type Cache, CacheError, connect } from "../../../src/sdk/index.js";
 import { NamespaceClient } from "../../../src/sdk/namespace-client.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually } from "../../eventually.js";
-import { frameworkPath } from "../../frameworks/frameworks.js";
+import { peerModules } from "../../frameworks/frameworks.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";
 import { type LinkedPair, startLinkedPair } from "../../workers/link/linked-pair.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-next-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 // The handler reads prerendered pages with the Next.js of the application.
-symlinkSync(frameworkPath("."), join(folder, "node_modules"), "junction");
+symlinkSync(peerModules("next"), join(folder, "node_modules"), "junction");
 let builds = 0;
 
 function newBuild(): string {
@@ -219,6 +219,24 @@ describe.each(handlers)("the handler of %s", (name, create) => {
     expect([await stateOf(one, "soft"), await stateOf(two)]).toEqual(["miss", "miss"]);
     await vi.advanceTimersByTimeAsync(1000);
     expect([await stateOf(two, "hard"), await stateOf(two, "soft")]).toEqual(["miss", "stale"]);
+  });
+
+  it.each([
+    [undefined, "miss"],
+    [{ expire: day }, "stale"],
+  ])("reads its own revalidation (%o) while that is in flight", async (durations, state) => {
+    const { one } = start();
+    for (const key of ["posts", "other"]) await (await one.visit(key)).store("old", [key]);
+    const { invalidateTags } = NamespaceClient.prototype;
+    const spy = vi.spyOn(NamespaceClient.prototype, "invalidateTags");
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementation(async function (this: NamespaceClient<unknown>, ...args) {
+      await new Promise(setImmediate);
+      return invalidateTags.apply(this, args);
+    });
+    const revalidating = one.revalidate(["posts"], durations);
+    expect([await stateOf(one, "other"), await stateOf(one, "posts")]).toEqual(["fresh", state]);
+    await revalidating;
   });
 
   it("writes the records that instances of earlier releases read", async () => {

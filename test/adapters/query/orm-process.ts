@@ -59,16 +59,18 @@ const poolOf = (connectionString: string) => new pg.Pool({ connectionString, max
 function drizzleActions(plain: { readonly _: unknown }, isCached: boolean): Actions {
   if (isCached) forDrizzle.holdfastCache(cache, plain, options);
   const db = plain as ReturnType<typeof drizzle>;
+  // Drizzle 1.0 reads from a replica only on request.
+  const reader: typeof db = Reflect.get(db, "$replica") ?? db;
   const columns = { email: users.email, coins: sql`coins`, seen: sql`seen` };
   return {
-    user: (id) => db.select(columns).from(users).where(eq(users.id, id)),
+    user: (id) => reader.select(columns).from(users).where(eq(users.id, id)),
     postWithAuthor: (id) =>
-      db
+      reader
         .select(columns)
         .from(posts)
         .innerJoin(users, eq(users.id, posts.authorId))
         .where(eq(posts.id, id)),
-    postsOf: (id) => db.select().from(posts).where(eq(posts.authorId, id)).orderBy(posts.id),
+    postsOf: (id) => reader.select().from(posts).where(eq(posts.authorId, id)).orderBy(posts.id),
     pay: (id, coins) => db.update(users).set({ coins }).where(eq(users.id, id)),
     movePost: (id, authorId) => db.update(posts).set({ authorId }).where(eq(posts.id, id)),
   };
@@ -76,12 +78,14 @@ function drizzleActions(plain: { readonly _: unknown }, isCached: boolean): Acti
 
 const orms = {
   drizzle(url: string, isCached: boolean): Actions {
-    const db = withReplicas(drizzle(poolOf(setup.urls.primary)), [drizzle(poolOf(url))]);
+    const db = withReplicas(drizzle({ client: poolOf(setup.urls.primary) }), [
+      drizzle({ client: poolOf(url) }),
+    ]);
     return drizzleActions(db, isCached);
   },
   postgresJs(url: string, isCached: boolean): Actions {
     const types = setup.isCustomized ? { bigint: postgres.BigInt } : {};
-    return drizzleActions(drizzleJs(postgres(url, { max: 1, types })), isCached);
+    return drizzleActions(drizzleJs({ client: postgres(url, { max: 1, types }) }), isCached);
   },
   neon: (url: string, isCached: boolean): Actions => drizzleActions(neonOn(poolOf(url)), isCached),
   kysely(url: string, isCached: boolean): Actions {

@@ -124,7 +124,7 @@ describe.skipIf(isMissing)("a connection", () => {
       idleTimeoutMillis: 0,
     });
     onTestFinished(() => own.end());
-    const db = holdfastCache(fixture.cache, drizzle(own), fixture.options);
+    const db = holdfastCache(fixture.cache, drizzle({ client: own }), fixture.options);
     if (where === "ORM") await untilHit(() => db.select().from(items));
     await (where === "ORM" ? db.execute("BEGIN") : own.query("BEGIN"));
     await own.query("INSERT INTO items VALUES (5)");
@@ -148,17 +148,17 @@ describe.skipIf(isMissing)("a connection", () => {
   });
 
   it("pinned by Drizzle never uses the cache", async () => {
-    const db = holdfastCache(fixture.cache, drizzle(pool), fixture.options);
+    const db = holdfastCache(fixture.cache, drizzle({ client: pool }), fixture.options);
     await untilHit(() => db.select().from(items));
     const client = await pool.connect();
     const wrapper = { query: client.query.bind(client) } as pg.Pool;
-    const single = holdfastCache(fixture.cache, drizzle(wrapper), fixture.options);
+    const single = holdfastCache(fixture.cache, drizzle({ client: wrapper }), fixture.options);
     const pinned = [
       () => single.select().from(items),
       () => single.transaction(async (tx) => await tx.select().from(items)),
       () => db.transaction((tx) => tx.transaction(async (sub) => await sub.select().from(items))),
       () =>
-        drizzle(pool).transaction(async (tx) => {
+        drizzle({ client: pool }).transaction(async (tx) => {
           await holdfastCache(fixture.cache, tx, fixture.options).select().from(items);
         }),
     ];

@@ -22,6 +22,7 @@ import {
   noPostgresMessage,
   postgresBinDir,
 } from "../../workers/origin/own-postgres.js";
+import { isDrizzle1 } from "../drizzle-queries.js";
 import { isPrismaMissing, newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";
@@ -58,7 +59,9 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     return pools.at(-1) as pg.Pool;
   };
   const newDrizzle = () =>
-    drizzle(newPool(), { cache: holdfastCache(fixture.cache, fixture.options) });
+    isDrizzle1
+      ? holdfastCache(fixture.cache, drizzle({ client: newPool() }), fixture.options)
+      : drizzle(newPool(), { cache: holdfastCache(fixture.cache, fixture.options) });
   const newKysely = (pool = newPool()) =>
     new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
   const runCached = <Result>(query: { execute(): Promise<Result> }, overrides: QueryOptions = {}) =>
@@ -88,7 +91,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     await fixture?.[Symbol.asyncDispose]();
   });
 
-  it("supports Drizzle's cache option for several databases without side effects", async () => {
+  it.skipIf(isDrizzle1)("supports Drizzle's cache option for several databases", async () => {
     const cache = holdfastCache(fixture.cache, fixture.options);
     const both = [drizzle(newPool(), { cache }), drizzle({ client: newPool(), cache })];
     expect("$client" in {}).toBe(false);
@@ -169,7 +172,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   it("does not assume a single row when raw SQL may match others", async () => {
     const either = sql.join([eq(items.id, 1), eq(items.id, 2)], sql` or `);
     await expectInvalidated(() => db.select().from(items).where(either), 1);
-    const loose = and(eq(items.id, 1), sql`true or id = 3`);
+    const loose = sql`${eq(items.id, 1)} and true or id = 3`;
     await expectInvalidated(() => db.select().from(items).where(loose), 3);
     const first = kysely.selectFrom("items").selectAll().where("id", "=", 1);
     await expectInvalidated(() => runCached(first.where(raw<boolean>`true or id = 3`)), 3);

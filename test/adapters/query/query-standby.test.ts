@@ -22,7 +22,7 @@ it.skipIf(postgresBinDir() === undefined)("survives a lost connection in a miss"
       return query(sent, ...more);
     });
   });
-  const db = holdfastCache(fixture.cache, drizzle(pool), fixture.options);
+  const db = holdfastCache(fixture.cache, drizzle({ client: pool }), fixture.options);
   const read = (tag: string) =>
     cached(fixture.cache, async () => await db.execute("SELECT id FROM notes"), { tags: [tag] });
   await eventually(async () => expect(await fixture.outcomes(() => read("warm"))).toEqual(["hit"]));

@@ -62,7 +62,7 @@ describe.skipIf(isMissing)("the query cache", () => {
   const openPostgresJs = (config: object = {}) => {
     const client = postgres(fixture.postgres.url, { max: 1, ...config });
     onTestFinished(() => client.end());
-    return forDrizzle.holdfastCache(fixture.cache, drizzle(client), fixture.options);
+    return forDrizzle.holdfastCache(fixture.cache, drizzle({ client }), fixture.options);
   };
   const run = async (db: Kysely<object>, text: string, values: unknown[] = []) =>
     (await db.executeQuery(CompiledQuery.raw(text, values))).rows;

@@ -1,0 +1,58 @@
+// Keyv's own adapter suite, and Keyv 5 and 6 on one cache.
+import { createRequire } from "node:module";
+import { Keyv } from "keyv";
+import * as vitest from "vitest";
+import { KeyvHoldfast } from "../../src/adapters/keyv.js";
+import { FakeCache } from "../../src/sdk/testing.js";
+import { importFramework } from "../frameworks/frameworks.js";
+
+const { describe, expect, it } = vitest;
+type Suite = (runner: typeof vitest, keyv: typeof Keyv, store: () => KeyvHoldfast) => void;
+const suites =
+  await importFramework<Record<"default" | "keyvIteratorTests", Suite>>("@keyv/test-suite");
+const Keyv6: typeof Keyv = createRequire(new URL("../frameworks/newer/", import.meta.url))(
+  "keyv",
+).Keyv;
+
+describe("Keyv's adapter suite", () => {
+  const cache = new FakeCache();
+  const store = () => new KeyvHoldfast(cache);
+  suites.default(vitest, Keyv, store);
+  suites.keyvIteratorTests(vitest, Keyv, store);
+});
+
+function bothVersions(keyv5Keys: boolean) {
+  const cache = new FakeCache();
+  const options = () => ({ store: new KeyvHoldfast(cache, { keyv5Keys }), namespace: "users" });
+  return { cache, five: new Keyv(options()), six: new Keyv6(options()) };
+}
+
+it("keeps the released keys of each version", async () => {
+  const { cache, five, six } = bothVersions(false);
+  for (const keyv of [five, six]) for (const key of ["1", "users::2"]) await keyv.set(key, 1);
+  const keys = [];
+  for await (const key of cache.namespace("default").keys()) keys.push(key);
+  expect(keys.sort()).toEqual(["users:1", "users::1", "users::2", "users::users::2"]);
+  await six.clear();
+  expect([await five.get("1"), await six.get("1")]).toEqual([1, undefined]);
+});
+
+it.each([5, 6])("shares the changes of Keyv %i with keyv5Keys", async (version) => {
+  const { five, six } = bothVersions(true);
+  const [writer, reader] = version === 5 ? [five, six] : [six, five];
+  const value = { text: ":colon", bytes: Buffer.from("ü") };
+  for (const key of ["a:1", "b"]) await writer.set(key, value, 3_600_000);
+  expect(await reader.get("b")).toEqual(value);
+  await writer.delete("b");
+  const entries = [];
+  for await (const entry of reader.iterator?.("users") ?? []) entries.push(entry);
+  expect(entries).toEqual([["a:1", value]]);
+  await reader.clear();
+  expect(await writer.has("a:1")).toBe(false);
+});
+
+it("does not mix the namespaces of two Keyv 6 instances that are given one store", () => {
+  const store = new KeyvHoldfast(new FakeCache());
+  new Keyv6({ store, namespace: "users" });
+  expect(() => new Keyv6({ store, namespace: "posts" })).toThrow("belongs to another Keyv");
+});
