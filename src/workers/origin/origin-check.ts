@@ -4,7 +4,8 @@
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
-import { type OriginFinding, quoteTable } from "./check/finding.js";
+import { type OriginFinding, quoteTable, requirement, withoutRepeats } from "./check/finding.js";
+import { generatedFindings, generatedVersionMin } from "./check/generated-findings.js";
 import { fenceFindings, replicationFindings, rowFindings } from "./check/origin-trial.js";
 import { queryFindings } from "./check/query-findings.js";
 import { readServerSettings, serverFindings, versionMin } from "./check/server-findings.js";
@@ -41,28 +42,49 @@ export async function checkOrigin(
   const pg = await loadPg();
   await using database = new Database(pg, url, 1);
   const server = await readServerSettings(database);
-  const findings = serverFindings(server);
-  if (server.version < versionMin) return findings;
+  if (server.version < versionMin) return serverFindings(server);
   const parts = { pg, database, url, role: server.role };
-  const tables = followedTables(settings);
-  const cachesAllQueries = settings.queries === "all";
-  if (tables.length > 0 || cachesAllQueries) {
+  const hasCdc = followedTables(settings).length > 0 || settings.queries === "all";
+  // Loads and write-behind require nothing of the server.
+  const findings = serverFindings(server).filter(({ isRequired }) => hasCdc || !isRequired);
+  if (hasCdc) {
     // The replication test would only fail while a server requirement is unmet.
     const isServerReady = !findings.some(({ isRequired }) => isRequired);
     if (isServerReady) findings.push(...(await replicationFindings(parts)));
-    const others = await queryFindings(database, settings);
-    findings.push(...others);
-    const problems = new Set(others.map(({ problem }) => problem));
-    const ofTables =
-      tables.length > 0 ? await tableFindings(database, { ...settings, tables }) : [];
-    findings.push(...ofTables.filter(({ problem }) => !problems.has(problem)));
+    findings.push(...(await schemaFindings(database, settings, server.version)));
   }
-  const written = isReadOnly ? undefined : await writtenNamespaces(settings, cacheTimeoutMs);
+  // Without CDC, even a read-only check needs the write policies.
+  const policies =
+    isReadOnly && hasCdc ? undefined : await writtenNamespaces(settings, cacheTimeoutMs);
+  if (!hasCdc) findings.push(...(policies?.writeThrough ?? []).map(neverWritesFinding));
+  const written = isReadOnly ? undefined : policies;
   findings.push(...(await rowFindings(parts, settings, written?.all)));
   if (written?.hasWriteBehind) findings.push(...(await fenceFindings(parts)));
   const notice = written?.cacheError && skippedCheckText(settings, written.cacheError);
   if (notice) onNotice?.(notice);
   return findings;
+}
+
+async function schemaFindings(
+  database: Database,
+  settings: OriginSettings,
+  version: number,
+): Promise<OriginFinding[]> {
+  const tables = followedTables(settings);
+  const findings =
+    version < generatedVersionMin ? [] : await generatedFindings(database, settings.publication);
+  findings.push(...(await queryFindings(database, settings, version)));
+  const problems = new Set(findings.map(({ problem }) => problem));
+  const ofTables =
+    tables.length > 0 ? await tableFindings(database, { ...settings, tables }, version) : [];
+  return withoutRepeats([...findings, ...ofTables.filter(({ problem }) => !problems.has(problem))]);
+}
+
+function neverWritesFinding(namespace: string): OriginFinding {
+  return requirement(
+    `this worker follows no table, so it accepts no write-through writes for ${namespace}`,
+    "-- remove follow: false from its mapping, or use write_policy=write_behind",
+  );
 }
 
 /** The notice for tables whose write test was skipped because the cache was unreachable. */
@@ -78,6 +100,8 @@ function skippedCheckText({ tables }: OriginSettings, failure: string): string |
 type WrittenNamespaces = {
   readonly all: ReadonlySet<string>;
   readonly hasWriteBehind: boolean;
+  /** The mapped namespaces that are known to use write-through. */
+  readonly writeThrough?: readonly string[];
   /** Why the cache did not respond. */
   readonly cacheError?: string;
 };
@@ -94,12 +118,15 @@ async function writtenNamespaces(
     cache = await connect({ ...settings.client, timeoutMs });
     const listed = await cache.admin.namespaces({ timeoutMs });
     const written = listed.filter(({ config }) => config.writePolicy !== "cache");
-    const hasWriteBehind = written.some(
-      ({ name, config }) =>
-        config.writePolicy === "write_behind" &&
-        mappings.some(({ namespace }) => namespace === name),
-    );
-    return { all: new Set(written.map(({ name }) => name)), hasWriteBehind };
+    const mappedWith = (policy: string): string[] =>
+      written
+        .flatMap(({ name, config }) => (config.writePolicy === policy ? name : []))
+        .filter((name) => mappings.some(({ namespace }) => namespace === name));
+    return {
+      all: new Set(written.map(({ name }) => name)),
+      hasWriteBehind: mappedWith("write_behind").length > 0,
+      writeThrough: mappedWith("write_through"),
+    };
   } catch (error) {
     const cacheError = describeDbError(error).replaceAll(/\s+/g, " ");
     return { all: new Set(unfollowed), hasWriteBehind: unfollowed.length > 0, cacheError };

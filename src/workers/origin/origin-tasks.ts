@@ -9,6 +9,7 @@ import { slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { copyClient } from "../../sdk/copy-client.js";
+import { deadlineSignal } from "../postgres/pooled-cancel.js";
 import { inspect, type OriginInspection } from "./inspector.js";
 import { ConditionNotMet, type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
 import { decodeText } from "./sources/table-rows.js";
@@ -74,7 +75,7 @@ export class OriginTasks {
 
   async perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
     try {
-      return await this.#execute(task, AbortSignal.timeout(task.deadlineMs));
+      return await this.#execute(task, deadlineSignal(task.deadlineMs));
     } catch (error) {
       if (error instanceof ConditionNotMet) return { conditionNotMet: true };
       this.counts.failures++;

@@ -10,9 +10,11 @@ import {
 } from "../../core/changes/log-position.js";
 import type { SlotState } from "../../core/changes/slot-start.js";
 import type { Pg } from "./packages.js";
+import { requestCancel, statementMsFor } from "./pooled-cancel.js";
 import { isReadOnlyError, isStatementPoolingError, isUsableAfter } from "./server-errors.js";
 import type { ServerRole } from "./server-role.js";
 import {
+  backendPidOf,
   beginWithSettingsSql,
   inspectSession,
   type SessionFacts,
@@ -29,7 +31,7 @@ const connectMsMax = 5000;
  * Statement timeouts: on the server, which cancels it, and on the client, which drops the
  * connection.
  */
-const statementTimeout = "statement_timeout = 25000";
+const statementMsMax = 25_000;
 const queryMsMax = 30_000;
 /** How long a connection is reused. Only a new one shows that the host name leads elsewhere. */
 const lifetimeMs = { primary: 300_000, standby: 5000 };
@@ -112,6 +114,7 @@ export class Database implements AsyncDisposable {
       if (!checkout.isPooled) return query(client);
       if (!this.#isStatementPooled) return transact(client, checkout, { work: query, signal });
       await client.query(trackedSettingsSql);
+      signal?.throwIfAborted();
       return query(client);
     };
     const { rows } = await this.#withConnection(signal, run).catch((error: unknown) => {
@@ -189,10 +192,9 @@ export class Database implements AsyncDisposable {
 
   /** Whether a connection still has its slot. */
   async isServing(slot: string, connection: object): Promise<boolean> {
-    const { processID } = connection as { readonly processID?: number | null };
     const rows = await this.rows(
       "SELECT FROM pg_replication_slots WHERE slot_name = $1 AND active_pid = $2",
-      [slot, processID ?? 0],
+      [slot, backendPidOf(connection) ?? 0],
     );
     return rows.length > 0;
   }
@@ -236,8 +238,8 @@ export class Database implements AsyncDisposable {
 
   /** Terminates a connection of the same user, even if it is blocked. */
   async disconnect(connection: object): Promise<void> {
-    const { processID } = connection as { readonly processID?: number | null };
-    if (processID) await this.rows("SELECT pg_terminate_backend($1)", [processID]);
+    const pid = backendPidOf(connection);
+    if (pid) await this.rows("SELECT pg_terminate_backend($1)", [pid]);
   }
 
   /** The session with the oldest open writing transaction; undefined means none. */
@@ -285,7 +287,7 @@ export class Database implements AsyncDisposable {
     client.on("error", () => undefined);
     const facts = await inspectSession(client);
     this.#role?.admit(facts);
-    if (!facts.isPooled) await client.query(sessionSettingsSql(statementTimeout));
+    if (!facts.isPooled) await client.query(sessionSettingsSql(timeoutSetting()));
     this.#sessions.set(client, { openedAt: performance.now(), ...facts });
   }
 
@@ -314,7 +316,9 @@ export class Database implements AsyncDisposable {
     let isReadOnly = false;
     let cancelling: Promise<unknown> | undefined;
     const cancel = (): void => {
-      cancelling = this.#signalBackend(client, "pg_cancel_backend");
+      if (!isPooled) cancelling = this.#signalBackend(client, "pg_cancel_backend");
+      // Only a transaction can have a statement timeout of its own.
+      else if (this.#isStatementPooled) cancelling = requestCancel(client, connectMsMax);
     };
     const cancelSettled = async (): Promise<void> => {
       signal?.removeEventListener("abort", cancel);
@@ -357,6 +361,10 @@ export class Database implements AsyncDisposable {
   }
 }
 
+function timeoutSetting(signal?: AbortSignal): string {
+  return `statement_timeout = ${Math.min(statementMsMax, statementMsFor(signal))}`;
+}
+
 type Transaction<Result> = {
   readonly work: (client: PoolClient) => Promise<Result>;
   readonly commitError?: (error: unknown) => unknown;
@@ -371,7 +379,9 @@ async function transact<Result>(
 ): Promise<Result> {
   let result: Result;
   try {
-    await client.query(checkout.isPooled ? beginWithSettingsSql(statementTimeout) : "BEGIN");
+    await client.query(checkout.isPooled ? beginWithSettingsSql(timeoutSetting(signal)) : "BEGIN");
+    // A pooler may have queued the statement.
+    signal?.throwIfAborted();
     result = await work(client);
     await checkout.cancelSettled();
     signal?.throwIfAborted();

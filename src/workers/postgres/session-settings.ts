@@ -43,6 +43,13 @@ export type SessionFacts = {
   readonly time: number;
 };
 
+const backendPids = new WeakMap<object, number | undefined>();
+
+/** The server process of a connection that has a session of its own, even behind a pooler. */
+export function backendPidOf(connection: object): number | undefined {
+  return backendPids.get(connection) ?? (connection as { readonly processID?: number }).processID;
+}
+
 /** Changes nothing. A pooler is detected because it reports other process ids than the server. */
 export async function inspectSession(client: ClientBase): Promise<SessionFacts> {
   type Row = { pid: number; standby: boolean; readOnly: boolean; server: string; time: string };
@@ -54,6 +61,7 @@ export async function inspectSession(client: ClientBase): Promise<SessionFacts> 
   );
   const { processID } = client as { readonly processID?: number | null };
   const { pid, standby: isStandby = false, readOnly = false, server = "", time } = rows[0] ?? {};
+  backendPids.set(client, pid);
   return {
     isPooled: pid !== processID,
     isStandby,

@@ -194,6 +194,45 @@ describe.skipIf(isPostgresMissing)("origin check", () => {
     expect(await applyFixes()).toEqual(remaining);
   });
 
+  it.each([
+    { tables: {}, queries: true },
+    { tables: {}, queries: ["users"] },
+    { tables: { users: { namespace: "users", tags: ["org:{org_id}"] } } },
+  ])("gives advice that survives a later generated column: %j", async (scope) => {
+    await using server = await TestPostgres.start();
+    const run = () => check({ ...options(), postgres: server.url, ...scope });
+    const applyAdvice = async () => {
+      for (const { cure } of await run()) await server.sql(cure);
+    };
+    const update = () => server.sql("UPDATE users SET org_id = 1");
+    const published = "CREATE PUBLICATION holdfast FOR TABLE users";
+    const full = "ALTER TABLE users REPLICA IDENTITY FULL";
+    for (const before of ["", published, `${published}; ${full}`]) {
+      await server.sql(`DROP TABLE IF EXISTS users; DROP PUBLICATION IF EXISTS holdfast;
+        CREATE TABLE users (id int PRIMARY KEY, org_id int); ${before}`);
+      await applyAdvice();
+      await server.sql("ALTER TABLE users ADD twice int GENERATED ALWAYS AS (2 * id) STORED");
+      await update();
+      expect(await run()).toEqual([]);
+    }
+    const isOld = "SELECT WHERE current_setting('server_version_num')::int < 180000";
+    if ((await server.sql(isOld)).length > 0) return;
+    for (const change of [
+      "ALTER PUBLICATION holdfast SET (publish_generated_columns = none)",
+      "CREATE PUBLICATION warehouse FOR TABLES IN SCHEMA public",
+      "DROP PUBLICATION warehouse; ALTER TABLE users ADD half int GENERATED ALWAYS AS (id / 2)",
+    ]) {
+      await server.sql(change);
+      await expect(update()).rejects.toThrow("cannot update");
+      const problem = expect.stringMatching(/rejects updates of "public"."users"/);
+      expect(await run()).toContainEqual(expect.objectContaining({ problem, isRequired: true }));
+      await applyAdvice();
+    }
+    await server.sql("ALTER TABLE users REPLICA IDENTITY DEFAULT");
+    await applyAdvice();
+    await update();
+  });
+
   it("does not wait for a locked table", async () => {
     await using server = await TestPostgres.start();
     await server.sql(`
@@ -201,8 +240,10 @@ describe.skipIf(isPostgresMissing)("origin check", () => {
       CREATE TABLE locked (id int PRIMARY KEY);
       CREATE PUBLICATION holdfast FOR ALL TABLES WITH (publish_via_partition_root = true)`);
     const other = await server.connect();
-    await other.query("BEGIN; LOCK TABLE locked");
     const { users } = options().tables;
+    const advice = await check({ ...options(), postgres: server.url, tables: { users } });
+    for (const { cure } of advice) await server.sql(cure);
+    await other.query("BEGIN; LOCK TABLE locked");
     expect(await check({ ...options(), postgres: server.url, tables: { users } })).toEqual([
       expect.objectContaining({
         problem: expect.stringContaining("timed out creating a replication slot"),

@@ -5,11 +5,12 @@ import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { checkOrigin } from "../../../src/workers/origin/origin-check.js";
 import { Database } from "../../../src/workers/postgres/database.js";
 import { loadPg } from "../../../src/workers/postgres/packages.js";
+import { deadlineSignal } from "../../../src/workers/postgres/pooled-cancel.js";
 import { ServerRole } from "../../../src/workers/postgres/server-role.js";
 import { eventually } from "../../eventually.js";
 import { Forwarder } from "../../sdk/forwarder.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";
-import { pgbouncerPath, startPgbouncer } from "./own-pgbouncer.js";
+import { pgbouncerPath, startPgbouncer, startReplicatingPooler } from "./own-pgbouncer.js";
 import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
 const isPostgresMissing = postgresBinDir() === undefined;
@@ -132,6 +133,40 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     const at = "2030-01-01T00:00:00+00:00";
     await eventually(async () => expect(await rows.get("1")).toMatchObject({ at }));
     expect(await pooler.sql(show)).toEqual(before);
+  });
+
+  describe.skipIf(!pgbouncerPath).each(["transaction", "statement"])("in %s pooling", (mode) => {
+    it("are freed when a load times out", async () => {
+      await using pooler = await startPgbouncer(postgres, mode);
+      await using database = new Database(await loadPg(), pooler.url, 1);
+      await database.rows("SELECT");
+      await pooler.sql(`CREATE SEQUENCE finished_${mode}`);
+      const slow = `SELECT nextval('finished_${mode}') FROM pg_sleep(20)`;
+      await expect(database.rows(slow, [], deadlineSignal(300))).rejects.toThrow();
+      expect(await database.rows(`SELECT FROM finished_${mode} WHERE is_called`)).toEqual([]);
+    });
+
+    it("pass the check for loads, but not for write-through without CDC", async () => {
+      await using pooler = await startPgbouncer(postgres, mode);
+      const { name, options } = await createTable(`checked_${mode}`, pooler.url);
+      const tables = { [name]: { namespace: name, key: "{id}", follow: false } };
+      const check = () => checkOrigin({ ...options, tables }, { cacheTimeoutMs: 60_000 });
+      const problem = expect.stringContaining("accepts no write-through writes");
+      expect((await check())[0]).toMatchObject({ problem, isRequired: true });
+      await cache.admin.setNamespace(name, { write_policy: "cache" });
+      expect(await check()).toEqual([]);
+    });
+  });
+
+  it("pass the check, and follow the WAL, through a pooler that forwards replication", async () => {
+    using pooler = await startReplicatingPooler(postgres);
+    await using database = new Database(await loadPg(), pooler.url, 1);
+    expect(await database.isPooled()).toBe(true);
+    const table = await createTable("forwarded", pooler.url);
+    expect(await checkOrigin(table.options)).toEqual([]);
+    await using worker = await OriginWorker.start(table.options);
+    await untilFollowing(worker);
+    await expectToUse(postgres, table);
   });
 
   it("invalidate a row that they commit after the node has disconnected", async () => {

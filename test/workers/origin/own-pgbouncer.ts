@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually } from "../../eventually.js";
@@ -58,4 +59,27 @@ export async function startPgbouncer(
       rmSync(folder, { recursive: true, force: true });
     },
   };
+}
+
+/** Stands in for PgBouncer 1.23: it forwards replication, and reports process ids of its own. */
+export async function startReplicatingPooler(
+  postgres: TestPostgres,
+): Promise<Disposable & Pick<Pooler, "url">> {
+  const backendKeyData = Buffer.from("K\0\0\0\x0c");
+  const server = createServer({ noDelay: true }, (client) => {
+    const backend = connect({ port: postgres.port, host: "127.0.0.1", noDelay: true });
+    let isStarting = true;
+    backend.on("data", (bytes: Buffer) => {
+      const at = isStarting ? bytes.indexOf(backendKeyData) : -1;
+      if (at >= 0) bytes.writeInt32BE(2 ** 30, at + backendKeyData.length);
+      isStarting &&= at < 0;
+    });
+    client.pipe(backend).pipe(client);
+    client.on("error", () => backend.destroy());
+    backend.on("error", () => client.destroy());
+  });
+  const port = await freePort();
+  await once(server.listen(port, "127.0.0.1"), "listening");
+  const url = `postgres://holdfast@127.0.0.1:${port}/postgres`;
+  return { url, [Symbol.dispose]: () => void server.close() };
 }

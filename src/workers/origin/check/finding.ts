@@ -25,3 +25,14 @@ export function quoted(name: string): string {
 export function quoteTable(name: { readonly schema: string; readonly table: string }): string {
   return `${quoted(name.schema)}.${quoted(name.table)}`;
 }
+
+/** Several tables may need the same SQL. It keeps its first position and its strongest reason. */
+export function withoutRepeats(findings: readonly OriginFinding[]): OriginFinding[] {
+  const distinct = new Map<string, OriginFinding>();
+  for (const finding of findings) {
+    const key = finding.cure.startsWith("--") ? finding.problem : finding.cure;
+    const first = distinct.get(key);
+    if (!first || (finding.isRequired && !first.isRequired)) distinct.set(key, finding);
+  }
+  return [...distinct.values()];
+}

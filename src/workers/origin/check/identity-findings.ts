@@ -4,9 +4,8 @@
 
 import { qualifiedName } from "../../../core/changes/schema-snapshot.js";
 import { type OriginFinding, quoted, quoteTable, recommendation, requirement } from "./finding.js";
+import { omissionFinding, virtualFinding } from "./generated-findings.js";
 import { mappedColumns, plain, qualify, type TableContext } from "./table-facts.js";
-
-export const generatedOption = "publish_generated_columns = stored";
 
 type MissingIdentity = {
   readonly table: string;
@@ -28,24 +27,35 @@ export function needsFullIdentity(context: TableContext): boolean {
   return hasFullIdentity(context) || missingIdentities(context).length > 0;
 }
 
+/** Whether publishing the table would make its updates fail, even after the suggested SQL. */
+export function isUnpublishable(context: TableContext): boolean {
+  const isKeyless = context.snapshot.parts.some(({ identity }) => identity?.length === 0);
+  return context.root.virtual.length > 0 && (isKeyless || hasFullIdentity(context));
+}
+
 /** The findings' SQL can be run in this order while the table is being written. */
 export function identityFindings(context: TableContext): OriginFinding[] {
   const { root, publication } = context;
   const findings: OriginFinding[] = [];
   const name = qualifiedName(context.table);
   const rejects = `PostgreSQL rejects updates of ${name} with REPLICA IDENTITY FULL`;
-  if (publication?.lacks_generated && root.has_generated && needsFullIdentity(context)) {
-    const problem = `${rejects} while publication ${publication.name} omits its generated columns`;
-    const fix = `ALTER PUBLICATION ${publication.name} SET (${generatedOption});`;
-    findings.push(requirement(problem, fix));
+  const sqlName = quoteTable(context.table);
+  if (publication?.lacks_generated && needsFullIdentity(context)) {
+    findings.push(omissionFinding(publication.name, sqlName, root.has_generated));
+  }
+  if (root.virtual.length > 0 && hasFullIdentity(context)) {
+    findings.push(virtualFinding(sqlName, root.virtual));
   }
   const partial = root.narrow.map(quoted).join(", ");
   if (partial !== "" && hasFullIdentity(context)) {
     const problem = `${rejects} while publication ${partial} omits columns`;
     findings.push(requirement(problem, `-- make ${partial} publish all columns of the table`));
   }
-  const precondition =
-    partial === "" ? "" : `-- once ${partial} publishes all columns of the table: `;
+  const conditions = root.virtual.map(
+    (column) => `the generated column ${quoted(column)} is STORED`,
+  );
+  if (partial !== "") conditions.push(`${partial} publishes all columns of the table`);
+  const precondition = conditions.length === 0 ? "" : `-- once ${conditions.join(" and ")}: `;
   for (const { table, problem, isRequired } of missingIdentities(context)) {
     const fix = `${precondition}ALTER TABLE ${table} REPLICA IDENTITY FULL;`;
     findings.push({ problem, cure: fix, isRequired });

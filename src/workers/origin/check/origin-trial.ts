@@ -5,7 +5,8 @@
 import type { ClientConfig, PoolClient } from "pg";
 import { connectionConfig, type Database, describeDbError } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
-import { sqlStateOf } from "../../postgres/server-errors.js";
+import { isStatementPoolingError, sqlStateOf } from "../../postgres/server-errors.js";
+import { inspectSession } from "../../postgres/session-settings.js";
 import type { MappedTable, OriginSettings } from "../origin-options.js";
 import { mayHideRows } from "../row-security.js";
 import { fenceTablesSql } from "../sources/fence.js";
@@ -31,18 +32,14 @@ const timeoutsSql =
 export async function replicationFindings(deps: DryRunDeps): Promise<OriginFinding[]> {
   const { pg, database, url } = deps;
   const findings: OriginFinding[] = [];
-  if (await database.isPooled()) {
-    const problem =
-      "the connection goes through a pooler, which does not support logical replication";
-    return [
-      requirement(problem, "-- set postgres to the database server itself, not to its pooler"),
-    ];
-  }
   const config = { ...connectionConfig(url), replication: "database" } as ClientConfig;
   const client = new pg.Client({ ...config, query_timeout: slotMsMax });
   client.on("error", () => undefined);
   try {
     await client.connect();
+    // This fails if a pooler has put a shared session in place of the replication connection.
+    await client.query("IDENTIFY_SYSTEM");
+    await inspectSession(client);
     const slot = quoted(`holdfast_check_${process.pid}`);
     await client.query(
       `CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput NOEXPORT_SNAPSHOT`,
@@ -59,7 +56,9 @@ export async function replicationFindings(deps: DryRunDeps): Promise<OriginFindi
       findings.push(recommendation(problem, fix));
     } else {
       const reason = describeDbError(error);
-      const fix = "-- the worker needs a direct connection to the server with replication=database";
+      const fix = (await database.isPooled())
+        ? "-- set postgres to the database server itself, or use PgBouncer 1.23 or later"
+        : "-- the worker needs a direct connection to the server with replication=database";
       findings.push(requirement(`cannot start logical replication: ${reason}`, fix));
     }
   }
@@ -209,9 +208,15 @@ async function tryRow(
   written: ReadonlySet<string> | undefined,
 ): Promise<OriginFinding[]> {
   const name = quoteTable(table);
-  const readError = await errorOfDryRun(database, (client) => {
-    return client.query(`SELECT FROM ${name} LIMIT 1`);
-  });
+  const readSql = `SELECT FROM ${name} LIMIT 1`;
+  let readError = await errorOfDryRun(database, (client) => client.query(readSql));
+  if (isStatementPoolingError(readError)) {
+    // Loads need no transaction.
+    readError = await database.rows(readSql, [], AbortSignal.timeout(statementMsMax)).then(
+      () => undefined,
+      (error: unknown) => error,
+    );
+  }
   if (readError !== undefined) return [findingFor(`read ${name}`, readError)];
   for (const { namespace, key, value } of table.mappings) {
     if (key === undefined || written?.has(namespace) !== true) continue;
@@ -230,6 +235,7 @@ function findingFor(what: string, error: unknown): OriginFinding {
   const reason = error instanceof Error ? error.message : String(error);
   const isTransient = /^(?:40|53|55|57)/.test(sqlStateOf(error) ?? "");
   const problem = `the worker's role cannot ${what}: ${reason}`;
+  if (isStatementPoolingError(error)) return requirement(problem, "-- use pool_mode = transaction");
   return isTransient
     ? recommendation(problem, "-- this may be temporary; run the check again later")
     : requirement(problem, "-- change the table or the mapping");

@@ -7,6 +7,8 @@ import { querySchema } from "../catalogue.js";
 import { taggedColumnsSql } from "../cdc/relations.js";
 import { isSameTable, type OriginSettings } from "../origin-options.js";
 import { type OriginFinding, quoted, quoteTable, recommendation, requirement } from "./finding.js";
+import { createPublicationSql, omissionFinding, virtualFinding } from "./generated-findings.js";
+import { publicationOf } from "./table-facts.js";
 
 type TableRow = {
   readonly schema: string;
@@ -22,6 +24,8 @@ type TableRow = {
   readonly tagged: readonly string[];
   /** REPLICA IDENTITY FULL blocks updates while a publication omits a column. */
   readonly mayBeFull: boolean;
+  /** Its virtual generated columns, if it has REPLICA IDENTITY FULL. */
+  readonly unpublishable: readonly string[];
 };
 
 const allTablesSql = `
@@ -34,6 +38,8 @@ const allTablesSql = `
       WHERE indrelid = c.oid AND indimmediate AND CASE relreplident
         WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END) END AS identity,
     ARRAY(SELECT name FROM (${taggedColumnsSql}) t) AS tagged,
+    ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND attgenerated = 'v'
+      AND NOT attisdropped AND relreplident = 'f') AS unpublishable,
     NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> ''
         AND current_setting('server_version_num')::int >= 180000)
       AND NOT EXISTS (SELECT FROM pg_publication_rel r WHERE to_jsonb(r) ->> 'prattrs' IS NOT NULL
@@ -47,24 +53,30 @@ const allTablesSql = `
 export async function queryFindings(
   database: Database,
   { publication, queries }: Pick<OriginSettings, "publication" | "queries">,
+  version: number,
 ): Promise<readonly OriginFinding[]> {
   if (queries === undefined) return [];
   const tables = await database.rows<TableRow>(allTablesSql);
-  if (queries === "all") {
-    const findings = await publicationFindings(database, publication, tables);
-    return [...findings, ...tables.flatMap(oldValueFindings)];
-  }
+  const isCached = (one: TableRow): boolean => queries === "all" || queries.some(isSameTable(one));
+  const roots = new Set(tables.filter(isCached).map(({ oid }) => oid));
+  const cached = tables.filter(({ root }) => roots.has(root));
   // The publication is checked for listed and mapped tables together.
-  const roots = new Set(
-    tables.filter((one) => queries.some(isSameTable(one))).map(({ oid }) => oid),
-  );
-  return tables.filter(({ root }) => roots.has(root)).flatMap(oldValueFindings);
+  const findings =
+    queries === "all" ? await publicationFindings(database, publication, tables, version) : [];
+  findings.push(...cached.flatMap(oldValueFindings));
+  const fixes = new Set(findings.map(({ cure }) => cure));
+  const full = cached.find((one) => one.identity === null || fixes.has(fullIdentitySql(one)));
+  if (full && (await publicationOf(database, publication))?.lacks_generated) {
+    findings.unshift(omissionFinding(quoted(publication), quoteTable(full), false));
+  }
+  return findings;
 }
 
 async function publicationFindings(
   database: Database,
   publication: string,
   tables: readonly TableRow[],
+  version: number,
 ): Promise<OriginFinding[]> {
   const catalogue = await querySchema(database, { publication, tables: [], queries: "all" });
   const parts = new Map(catalogue.tables.map((one) => [one.oid, one.parts]));
@@ -75,11 +87,14 @@ async function publicationFindings(
   const unsafe = new Set(
     tables.flatMap((one) => {
       const isSafe = one.isPartitioned ? one.hasPrimaryKey : !isKeyless(one) || one.mayBeFull;
-      return isSafe ? [] : one.oid;
+      return isSafe && one.unpublishable.length === 0 ? [] : one.oid;
     }),
   );
   const findings = tables.flatMap((one) => {
     const name = quoteTable(one);
+    if (one.unpublishable.length > 0) {
+      return { ...virtualFinding(name, one.unpublishable), isRequired: published.has(one.oid) };
+    }
     if (published.has(one.oid) && isKeyless(one)) {
       const problem = `${name} has no primary key, so PostgreSQL rejects its updates and deletes`;
       return requirement(
@@ -102,9 +117,7 @@ async function publicationFindings(
   });
   const list = missing.map(quoteTable).join(", ");
   if (!isPresent) {
-    // FOR ALL TABLES would include later tables that have no primary key.
-    const what = `${list && `FOR TABLE ${list} `}WITH (publish_via_partition_root = true)`;
-    const fix = `CREATE PUBLICATION ${quoted(publication)} ${what};`;
+    const fix = createPublicationSql(publication, missing.map(quoteTable), version);
     // A user who applies only the required fixes must not publish a table without a replica
     // identity.
     const first = findings.map((one) => ({ ...one, isRequired: !one.cure.startsWith("--") }));

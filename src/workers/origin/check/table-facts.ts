@@ -25,6 +25,8 @@ export type RootTable = {
   readonly has_generated: boolean;
   /** Generated columns that this server cannot publish. */
   readonly unlogged: readonly string[];
+  /** Virtual generated columns, which are incompatible with REPLICA IDENTITY FULL. */
+  readonly virtual: readonly string[];
   /** Other publications with column lists, which are incompatible with REPLICA IDENTITY FULL. */
   readonly narrow: readonly string[];
 };
@@ -54,7 +56,7 @@ export function plain(name: string): string {
 
 const missingTable: RootTable = {
   ...{ kind: null, is_full: null, published: null, listed: null },
-  ...{ has_generated: false, unlogged: [], narrow: [] },
+  ...{ has_generated: false, unlogged: [], virtual: [], narrow: [] },
 };
 
 /**
@@ -69,7 +71,7 @@ const rootTableSql = `
     SELECT oid FROM top UNION SELECT unnest($4::oid[])
     UNION SELECT relid FROM top CROSS JOIN LATERAL pg_partition_ancestors(top.oid) a (relid)
   ), generated AS (
-    SELECT attrelid, attname, attgenerated = 's'
+    SELECT attrelid, attname, attgenerated, attgenerated = 's'
       AND current_setting('server_version_num')::int >= 180000 AS "isLogged" FROM pg_attribute
     WHERE attrelid IN (SELECT oid FROM family) AND attgenerated <> '' AND NOT attisdropped
   ), publication AS (
@@ -95,6 +97,7 @@ const rootTableSql = `
     EXISTS (SELECT FROM generated WHERE "isLogged") AS has_generated,
     ARRAY(SELECT attname::text FROM generated
       WHERE attrelid = top.oid AND NOT "isLogged") AS unlogged,
+    ARRAY(SELECT DISTINCT attname::text FROM generated WHERE attgenerated = 'v') AS virtual,
     ARRAY(SELECT pubname::text FROM publication p WHERE pubname <> $3 AND (pubupdate OR pubdelete)
       AND (EXISTS (SELECT FROM entry WHERE prpubid = p.oid AND list IS NOT NULL)
         OR generated = 'n' AND EXISTS (SELECT FROM generated WHERE "isLogged")

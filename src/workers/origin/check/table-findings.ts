@@ -6,7 +6,8 @@ import type { Database } from "../../postgres/database.js";
 import { querySchema } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 import { type OriginFinding, quoted, quoteTable, requirement } from "./finding.js";
-import { generatedOption, identityFindings, needsFullIdentity } from "./identity-findings.js";
+import { createPublicationSql } from "./generated-findings.js";
+import { identityFindings, isUnpublishable, needsFullIdentity } from "./identity-findings.js";
 import {
   mappedColumns,
   publicationOf,
@@ -22,6 +23,7 @@ const rootOption = "publish_via_partition_root = true";
 export async function tableFindings(
   database: Database,
   { publication, tables }: TableSettings,
+  version: number,
 ): Promise<readonly OriginFinding[]> {
   const pubSql = quoted(publication);
   const existing = await publicationOf(database, publication);
@@ -29,7 +31,6 @@ export async function tableFindings(
   const first: OriginFinding[] = [];
   const last: OriginFinding[] = [];
   const present: string[] = [];
-  let hasGenerated = false;
   for (const [at, table] of tables.entries()) {
     const snapshot = snapshots[at];
     if (snapshot === undefined) continue;
@@ -40,22 +41,20 @@ export async function tableFindings(
       root,
       publication: existing && { name: pubSql, ...existing },
     };
-    hasGenerated ||= root.has_generated;
     const problem = missingTableFinding(context);
     if (problem !== undefined) {
       last.push(problem);
       continue;
     }
-    present.push(quoteTable(table));
     first.push(...partialFindings(context), ...identityFindings(context));
+    if (isUnpublishable(context)) continue;
+    present.push(quoteTable(table));
     // An unlogged table cannot be in a publication.
     (existing === undefined ? first : last).push(...unloggedFindings(context));
     last.push(...publishedFindings(context));
   }
   if (existing === undefined) {
-    const options = hasGenerated ? `${rootOption}, ${generatedOption}` : rootOption;
-    const all = present.length === 0 ? "" : `FOR TABLE ${present.join(", ")} `;
-    const fix = `CREATE PUBLICATION ${pubSql} ${all}WITH (${options});`;
+    const fix = createPublicationSql(publication, present, version);
     first.push(requirement(`publication ${publication} does not exist`, fix));
   } else if (!existing.complete) {
     const fix = `ALTER PUBLICATION ${pubSql} SET (publish = 'insert, update, delete, truncate');`;
@@ -63,13 +62,7 @@ export async function tableFindings(
       requirement(`publication ${publication} does not publish all kinds of changes`, fix),
     );
   }
-  // Several tables may need the same setting of the publication.
-  const fixes = new Set<string>();
-  return [...first, ...last].filter(({ cure }) => {
-    const isNew = cure.startsWith("--") || !fixes.has(cure);
-    fixes.add(cure);
-    return isNew;
-  });
+  return [...first, ...last];
 }
 
 function missingTableFinding({ table, snapshot, root }: TableContext): OriginFinding | undefined {
