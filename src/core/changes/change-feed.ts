@@ -27,6 +27,8 @@ type Transaction = {
   end: LogPosition | undefined;
   /** The last batch that contains one of its targets; 0 if none. */
   batch: number;
+  /** The last batch that contained all its targets so far; 0 if none. */
+  wholeBatch: number;
 };
 
 export type ChangeFeedOptions = {
@@ -167,8 +169,9 @@ export class ChangeFeed {
   /**
    * Records a change in the last transaction. `add` adds its targets, and may be called several
    * times.
+   * @param isInput whether loaders may build the transaction's other targets from these items
    */
-  change(namespace: string, add: (to: Targets) => void): void {
+  change(namespace: string, add: (to: Targets) => void, isInput = false): void {
     const transaction = this.#transactions.at(-1);
     if (transaction === undefined || transaction.end !== undefined) return;
     if (transaction.covered.has(namespace)) return;
@@ -193,6 +196,8 @@ export class ChangeFeed {
       return;
     }
     if (transaction.isVisible) {
+      if (transaction.batch === 0) transaction.wholeBatch = this.#openBatch.id;
+      if (isInput) this.#repeatTargets(transaction);
       add(this.#openBatch.targets);
       // The target may have been in the batch already.
       if (this.#openBatch.targets.size > 0) transaction.batch = this.#openBatch.id;
@@ -280,6 +285,7 @@ export class ChangeFeed {
       retained,
       end,
       batch: 0,
+      wholeBatch: 0,
       ...seen,
     });
   }
@@ -302,6 +308,15 @@ export class ChangeFeed {
     for (const { targets } of this.#fullBatches) targets.addNamespace(namespace);
     this.#openBatch.targets.addNamespace(namespace);
     transaction.batch = this.#openBatch.id;
+  }
+
+  /** The items that an earlier batch has removed may have been loaded again from an old input. */
+  #repeatTargets(transaction: Transaction): void {
+    const { id, targets } = this.#openBatch;
+    if (transaction.wholeBatch === id) return;
+    transaction.wholeBatch = id;
+    if (transaction.named !== undefined) targets.addAll(transaction.named);
+    for (const namespace of transaction.covered) targets.addNamespace(namespace);
   }
 
   #send(targets: Targets): number {

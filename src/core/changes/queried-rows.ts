@@ -61,7 +61,7 @@ export class QueriedRows {
       return;
     }
     const { namespace, any, columns, tagOf } = this.table;
-    feed.change(namespace, (to) => {
+    this.#change(feed, (to) => {
       to.addTag(namespace, any);
       if (this.table.key.length > 0) for (const key of keys) this.#add(to, tagOf(key as string[]));
       for (const column of columns) for (const row of rows) this.#addValue(to, column, row);
@@ -71,10 +71,15 @@ export class QueriedRows {
   /** Handles a change that may affect every row. */
   invalidateAll(feed: ChangeFeed): void {
     const { namespace, any, all } = this.table;
-    feed.change(namespace, (to) => {
+    this.#change(feed, (to) => {
       to.addTag(namespace, any);
       to.addTag(namespace, all);
     });
+  }
+
+  /** Query results are inputs of loaders. */
+  #change(feed: ChangeFeed, add: (to: Targets) => void): void {
+    feed.change(this.table.namespace, add, true);
   }
 
   #addValue(to: Targets, { name, all, tagOf }: QueriedColumn, row: Row): void {

@@ -8,6 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { isAccessError } from "../access-errors.js";
 import { failureOf } from "../call/call-failure.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
+import { queriesNamespace } from "../query-board.js";
 import type { LoadCalls, LoadHost, LoadQuery } from "./load-calls.js";
 import { type Claim, type NearValue, nearClaim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
@@ -183,7 +184,8 @@ export class Claims<Value> {
     const local = await this.#localCopy(request, cached);
     if (local === undefined) return primary;
     this.#abandon(request, primary);
-    return local;
+    // An untagged value would be stored even if it was built from an old query result.
+    return this.#host.name === queriesNamespace ? undefined : local;
   }
 
   /**

@@ -9,6 +9,7 @@ import { whenAborted } from "../call-options.js";
 import { checkedArray, copyKey, type Key, slotOfKey } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 import { nextTick } from "../next-tick.js";
+import { queriesNamespace } from "../query-board.js";
 import { isMutable } from "../stored-form.js";
 import { Claims } from "./claims.js";
 import { isDeclined } from "./declined-load.js";
@@ -159,7 +160,7 @@ export class Loads<Value> {
 
   /** Records that a loader reads the cache, and returns the settings for that read. */
   #nestedSettings(outer: RunningLoader, settings: LoadSettings<Value>): LoadSettings<Value> {
-    const freshMs = outer.beginRead();
+    const freshMs = outer.beginRead(this.#host.name === queriesNamespace);
     return freshMs === 0 || this.#fallback.isOpen ? settings : { ...settings, freshMs };
   }
 

@@ -102,14 +102,16 @@ export class RunningLoader {
   /**
    * Records a read of the cache. Returns how many milliseconds it may spend on getting a fresh
    * value from the primary, or 0 if it should behave like any other read.
+   * @param isQuery CDC invalidates untagged values too, so every loader needs a fresh query result
    */
-  beginRead(): number {
+  beginRead(isQuery = false): number {
     // ⚑ read-makes-derived
     if (this.inputs.state === "none") this.inputs.state = "valid";
-    if (!this.verifiesInputs) return 0;
+    if (!this.verifiesInputs && !isQuery) return 0;
     // The loader needs time to finish with a stale value.
     const remainingMs = this.#deadline - this.#charge(0);
-    const waitMs = Math.min(this.#waitMsMax, this.#freshBudgetMs, remainingMs / 3);
+    const limitMs = Math.min(this.#waitMsMax, remainingMs / 3);
+    const waitMs = isQuery ? Math.max(1, limitMs) : Math.min(limitMs, this.#freshBudgetMs);
     // Rounded, because only callers with equal timeouts share a request.
     return waitMs < 1 ? 0 : 2 ** Math.floor(Math.log2(waitMs));
   }

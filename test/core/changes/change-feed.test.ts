@@ -223,3 +223,15 @@ it("parses and formats LSNs like PostgreSQL", () => {
   expect(parseLsn("16/B374D848")).toBe(0x16_b374_d848n);
   expect(formatLsn(0x16_0000_00ffn)).toBe("16/FF");
 });
+
+it("repeats a transaction's keys if the queries behind them come in a later batch", () => {
+  const feed = new ChangeFeed({ from: 10n, replicas: 0 });
+  feed.begin(7, 99n);
+  feed.change("users", (to) => to.addKey("users", "a"));
+  feed.onSnapshot(snapshotAt(9));
+  expect(keysOf(feed.take())).toEqual(["a"]);
+  feed.change("users", (to) => to.addKey("users", "b"));
+  expect(keysOf(feed.take())).toEqual(["b"]);
+  feed.change("queries", (to) => to.addTag("queries", "teams"), true);
+  expect(keysOf(feed.take())).toEqual(["a", "b"]);
+});

@@ -260,9 +260,9 @@ class LogStream {
         const positions = await Promise.all(replicas.map((_one, at) => this.#replayedBy(at)));
         return positions.every((one) => one !== undefined && one >= position);
       },
-      clear: async (suspect) => {
-        await this.#deps.queries?.raiseWatermark();
-        await clear(suspect, signal);
+      clear: (suspect) => {
+        const send = (targets: typeof suspect): Promise<void> => clear(targets, signal);
+        return this.#deps.queries?.clear(suspect, send) ?? send(suspect);
       },
       queryTagsOf: (table) => this.#deps.queries?.board.tagsOf(table) ?? [],
       onFollowing: (gap) => onFollowing(feed, gap),

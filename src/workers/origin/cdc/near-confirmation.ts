@@ -7,6 +7,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { LogPosition } from "../../../core/changes/log-position.js";
 import { failureOf } from "../../../sdk/call/call-failure.js";
+import { within } from "../../../sdk/load/within.js";
 
 export type NearConfirmationDeps = {
   /** Invalidates with `wait: "all"`. */
@@ -43,6 +44,8 @@ export class NearConfirmation {
   /** Counts invalidations that did not wait for near caches; the first is the previous worker's. */
   #unconfirmed = 1;
   #isWaiting = false;
+  /** The latest request, and until when {@link awaitApplied} waits for it. */
+  #latest = { done: Promise.resolve(true), until: 0 };
   /** Open only at the start of a request. */
   #queue: Queue | undefined;
 
@@ -58,6 +61,16 @@ export class NearConfirmation {
     if (await this.#sendToAll(tags)) return;
     await sendInSync();
     this.#unconfirmed++;
+  }
+
+  /** Waits briefly until near caches have what was sent so far. A slow request ends the wait. */
+  async awaitApplied(): Promise<void> {
+    // The running request may have begun before the last invalidation.
+    for (let requests = 0; requests < 2 && this.#unconfirmed > 0; requests++) {
+      this.onInvalidated(this.#invalidated);
+      const { done, until } = this.#latest;
+      if (!(await within(Math.max(0, until - performance.now()), done))) return;
+    }
   }
 
   /** Every {@link send} for changes up to the position has resolved. */
@@ -97,7 +110,12 @@ export class NearConfirmation {
     });
   }
 
-  async #confirm(tags: readonly string[]): Promise<boolean> {
+  #confirm(tags: readonly string[]): Promise<boolean> {
+    this.#latest = { done: this.#runRequest(tags), until: performance.now() + hedgeMs };
+    return this.#latest.done;
+  }
+
+  async #runRequest(tags: readonly string[]): Promise<boolean> {
     this.#isWaiting = true;
     const [position, count] = [this.#invalidated, this.#unconfirmed];
     this.#queue = { tags: [], callers: [] };

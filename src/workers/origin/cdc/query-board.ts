@@ -189,7 +189,7 @@ export class QueryBoard {
       else
         tables[name] = settled.has(name) ? this.#entryOf(relation, snapshot, feed) : newTableReason;
     }
-    const schemaVersion = hashOf([catalogue.text, views]);
+    const schemaVersion = hashOf([catalogue.text, views, relations.map(({ access }) => access)]);
     const hasReplicas = isStandby || settings.replicas.length > 0;
     const standby = isStandby ? { followsStandby: true } : {};
     const fields = { schemaVersion, hasReplicas, ...standby, tables, uncached, views, writers };
@@ -197,12 +197,13 @@ export class QueryBoard {
   }
 
   #entryOf(relation: Relation, snapshot: SchemaSnapshot, feed: ChangeFeed): TrackedTable | string {
-    const { name, changes, security, unique } = relation;
+    const { name, changes, security, unique, access } = relation;
     const { unread } = this.#deps;
     if (unread.stateOf(name) !== "active") return pausedReason;
     const { oid, columns, key, shape, labels } = snapshot;
+    const definition = [oid, columns, key, shape, labels, access];
     return {
-      version: hashOf([this.epoch, unread.generationOf(name), oid, columns, key, shape, labels]),
+      version: hashOf([this.epoch, unread.generationOf(name), definition]),
       key: keyOf(snapshot),
       columns: relation.columns.filter(([column]) => this.#trackColumn(name, column, feed)),
       changes,

@@ -23,6 +23,7 @@ import {
 import { type Database, describeDbError } from "../../postgres/database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { NearConfirmation } from "./near-confirmation.js";
+import { afterQueries } from "./queries-first.js";
 import { QueryBoard, tableOfFeedNamespace } from "./query-board.js";
 import { boardTtlMs, QueryHeartbeat, visibleEndQuery } from "./query-heartbeat.js";
 import { QueryWatermark } from "./query-watermark.js";
@@ -60,6 +61,7 @@ export class QueryInvalidator implements Disposable {
   #confirmed: LogPosition = 0n;
   #published: LogPosition = 0n;
   #publishedAt = 0;
+  #tagsSent: Promise<void> = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
   #isStarted = false;
   #hasTakenOver = false;
@@ -126,14 +128,32 @@ export class QueryInvalidator implements Disposable {
         tags.push(...(targets.isWhole ? tableWideTags(this.#databaseId, table) : targets.tags));
       }
     }
-    await Promise.all([this.#deps.invalidate(mapped, signal), this.#sendTags(tags, end, signal)]);
+    // An earlier batch may have the queries of the same transaction.
+    const sent = Promise.all([this.#tagsSent, this.#sendTags(tags, end, signal)]).then(
+      () => undefined,
+    );
+    this.#tagsSent = sent.catch(() => undefined);
+    if (mapped.size === 0) return sent;
+    const applied = sent.then(() => this.#near.awaitApplied());
+    await afterQueries(applied, () => this.#deps.invalidate(mapped, signal));
+  }
+
+  /** Invalidates what a schema change or a gap in the WAL may have affected. */
+  async clear(suspect: Targets, send: (targets: Targets) => Promise<void>): Promise<void> {
+    await this.#raiseWatermark();
+    const [mapped, queries] = [new Targets(), new Targets()];
+    for (const [namespace, targets] of suspect.entries()) {
+      (namespace === queriesNamespace ? queries : mapped).addEntry(namespace, targets);
+    }
+    if (mapped.size === 0 || queries.size === 0) return send(suspect);
+    await afterQueries(send(queries), () => send(mapped));
   }
 
   /**
    * Raises the watermark to the end of the WAL, for changes that no batch covers: schema changes,
    * changes to paused tables, and those before this worker started.
    */
-  async raiseWatermark(): Promise<void> {
+  async #raiseWatermark(): Promise<void> {
     const [row] = await this.#deps.database.rows<{ at: string }>(visibleEndQuery);
     await this.#watermark.raise(parseLsn(`${row?.at}`));
   }
@@ -173,7 +193,7 @@ export class QueryInvalidator implements Disposable {
   async #prepareFor({ tables, hasReplicas }: Board): Promise<void> {
     this.#hasReplicas = hasReplicas;
     const { signal } = this.#abort;
-    await this.raiseWatermark();
+    await this.#raiseWatermark();
     // The namespace may not have existed before.
     await this.#watermark.renew();
     if (this.#hasTakenOver) return;

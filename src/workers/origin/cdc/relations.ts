@@ -14,6 +14,8 @@ export type Relation = Pick<TrackedTable, "columns" | "changes"> & {
   readonly name: string;
   readonly unique: readonly string[];
   readonly security: Pick<TrackedTable, "guards" | "calls" | "exemptOwner">;
+  /** What decides who sees its rows, besides its policies: roles, and the views that read it. */
+  readonly access: readonly string[];
   /** Undefined if the relation is not a view. */
   readonly view: ViewParts | undefined;
   /**
@@ -36,6 +38,8 @@ type RelationRow = {
   /** For a view: the tables and views that it reads. */
   readonly sources: readonly string[];
   readonly definition: string | null;
+  /** A view's owner and options or, with row-level security, a hash of the roles. */
+  readonly access: string | null;
   /** The functions that a view or the policies call. */
   readonly calls: readonly string[];
   /** Whether a write may change other tables through triggers, rules or inheritance. */
@@ -109,6 +113,11 @@ const relationsSql = String.raw`
       WHERE ev_class = c.oid AND ev_type = '1' AND t.oid <> c.oid) AS sources,
     (SELECT left(md5(ev_action::text), 8) FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '1')
       AS definition,
+    CASE WHEN c.relkind = 'v' THEN concat_ws(' ', c.oid, c.relowner, c.reloptions)
+      WHEN c.relrowsecurity THEN (SELECT md5(string_agg(fact, ',' ORDER BY fact)) FROM (
+        SELECT m::text FROM pg_auth_members m
+        UNION ALL SELECT (oid, rolsuper, rolbypassrls, rolinherit)::text FROM pg_roles
+          WHERE rolsuper OR rolbypassrls OR NOT rolinherit) AS roles (fact)) END AS access,
     COALESCE(called.names, '{}') AS calls,
     EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'D')
       OR c.relhasrules OR c.relkind = 'r' AND c.relhassubclass
@@ -129,6 +138,7 @@ const reasonByKind: Readonly<Record<string, string>> = {
 export async function relationsOf(database: Database): Promise<readonly Relation[]> {
   const rows = await database.rows<RelationRow>(relationsSql);
   const byName = new Map(rows.map((one) => [one.name, one]));
+  const access = accessByName(byName);
   return rows.map((row) => {
     const { name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls } = row;
     const problem = isPart ? partitionReason : reasonByKind[kind];
@@ -145,12 +155,27 @@ export async function relationsOf(database: Database): Promise<readonly Relation
       name,
       problem,
       view,
+      access: access.get(name) ?? [],
       changes: affectedTablesOf(name, byName),
       columns: row.columns.map(([column, type]): KeyColumn => [column, type]),
       unique: row.columns.flatMap(([column, , isUnique]) => (isUnique ? column : [])),
       security,
     };
   });
+}
+
+/** A view's options go to its tables, since released adapters compute a view's version too. */
+function accessByName(byName: ReadonlyMap<string, RelationRow>): Map<string, string[]> {
+  const all = new Map([...byName.keys()].map((name) => [name, [] as string[]]));
+  for (const { name, access } of byName.values()) {
+    if (access === null) continue;
+    const reached = new Set([name]);
+    for (const one of reached) {
+      all.get(one)?.push(access);
+      for (const source of byName.get(one)?.sources ?? []) reached.add(source);
+    }
+  }
+  return all;
 }
 
 /** The names of user-defined functions that a query may call, and that may write. */

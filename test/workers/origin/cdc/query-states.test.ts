@@ -8,6 +8,7 @@ import { CacheError } from "../../../../src/model/cache-error.js";
 import type { SetOptions } from "../../../../src/sdk/index.js";
 import { type Heartbeat, heartbeatKey, type Watermark } from "../../../../src/sdk/query-board.js";
 import { NearConfirmation } from "../../../../src/workers/origin/cdc/near-confirmation.js";
+import { afterQueries } from "../../../../src/workers/origin/cdc/queries-first.js";
 import {
   QueryHeartbeat,
   type QueryHeartbeatDeps,
@@ -112,6 +113,34 @@ it("continues invalidating while a near cache is frozen, but confirms nothing to
   expect(confirmed).toEqual([1n]);
   barrier?.resolve();
   await eventually(() => expect(confirmed).toEqual([1n, 3n]));
+});
+
+it.each([
+  [10, 0],
+  [5000, 1],
+])("invalidates mapped items after queries that take %i ms", async (ms, early) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const sendMapped = vi.fn(async () => undefined);
+  void afterQueries(new Promise((resolve) => setTimeout(resolve, ms)), sendMapped);
+  await vi.advanceTimersByTimeAsync(ms - 1);
+  expect(sendMapped).toHaveBeenCalledTimes(early);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(sendMapped).toHaveBeenCalledTimes(early + 1);
+});
+
+it.each([true, false])("waits briefly for near caches (frozen: %s)", async (isFrozen) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { near, request } = nearCaches([]);
+  await near.send(["tag"], async () => undefined);
+  const onApplied = vi.fn();
+  void near.awaitApplied().then(onApplied);
+  await vi.advanceTimersByTimeAsync(100);
+  expect(onApplied).not.toHaveBeenCalled();
+  if (!isFrozen) (await request(0))?.resolve();
+  await vi.advanceTimersByTimeAsync(isFrozen ? 100 : 0);
+  expect(onApplied).toHaveBeenCalled();
 });
 
 it("combines invalidations, and confirms only what near caches have applied", async () => {
