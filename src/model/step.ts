@@ -41,6 +41,8 @@ export type StepItem = {
   readonly bytes: number;
   /** The recent access frequency, 0 to 15. */
   readonly frequency: number;
+  /** Whether it is a write-behind row that may lack columns. Reading its `value` throws. */
+  readonly isPartialRow?: boolean;
 };
 
 /** Milliseconds, no expiry, or the default of the namespace. */

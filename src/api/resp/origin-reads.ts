@@ -82,11 +82,14 @@ export function readThrough(read: OriginRead): MaybeAsync<Reply> {
   const acceptsPartial = read.hasPartialRows && !needsWholeRow(command);
   const needsStep = keys.length !== 1 || onUntracked !== undefined || !read.isUse;
   if (!needsStep && !acceptsPartial) return fromLoads(0);
+  const mayBePartial = read.hasPartialRows && !acceptsPartial;
+  const counting = [exists, ...keys];
+  // The command would fail on a partial row. A second reply is still needed to show success.
+  const commands = [counting, mayBePartial ? counting : args];
   // Cached keys of one slot are still read atomically, and tracked.
-  return andThen(read.step([[exists, ...keys], args]), ([found = null, reply]) => {
+  return andThen(read.step(commands), ([found = null, reply]) => {
     if (reply === undefined) return found;
     const cached = Number(textOf(encodedBytes(found)).slice(1));
-    const mayBePartial = read.hasPartialRows && !acceptsPartial;
     return cached === keys.length && !mayBePartial ? reply : fromLoads(cached);
   });
 }

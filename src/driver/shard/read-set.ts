@@ -86,7 +86,8 @@ export class ReadSet {
     }
     const { version, expiresAt, bytes, frequency, tags } = item;
     const hasPages = pages !== undefined;
-    const value = hasPages || bytes <= eagerBytesMax ? item.value : undefined;
+    const isEager = hasPages || (bytes <= eagerBytesMax && !item.isPartialRow);
+    const value = isEager ? item.value : undefined;
     return { kind: "item", version, expiresAt, bytes, frequency, tags, hasPages, value };
   }
 

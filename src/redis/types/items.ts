@@ -235,6 +235,7 @@ export class Items {
   }
 
   kind(key: Uint8Array): ValueKind | "none" {
+    if (this.#items.get(key)?.isPartialRow) return "string";
     const value = this.#value(key);
     return value === undefined ? "none" : kindOf(value);
   }
@@ -560,10 +561,10 @@ function decodedFormOf<Inline>(collection: Elements<unknown>): Inline {
 }
 
 /** The shard time at which a key expires; 0 means never. */
-function keyExpiryOf({ value, expiresAt }: StepItem): number {
-  return expiresWithElements(value)
-    ? (decodeOrThrow(decodePaged, value).keyExpiresAt ?? 0)
-    : expiresAt;
+function keyExpiryOf(item: StepItem): number {
+  return !item.isPartialRow && expiresWithElements(item.value)
+    ? (decodeOrThrow(decodePaged, item.value).keyExpiresAt ?? 0)
+    : item.expiresAt;
 }
 
 /** Clamps a TTL, since Redis allows longer ones than an item supports. */

@@ -115,6 +115,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
       JSON.stringify({ doc: { b: 0.1 + 0.2, a: [1e-7, 1e21, '"1.0\\'] } }),
       JSON.stringify({ taxes: ["1.5", null], prices: [["1"], [2]], days: [new Date(0)] }),
       '{"code":"ABCDEF01-0000-4000-8000-00000000000A","doc":null}',
+      '{"span":"PT90M","naive":"2030-01-01T10:30"}',
     ];
     const others = [
       ...['{"price":1.555}', '{"tax":1.239}', '{"weight":1.23456789012}', '{"taxes":[1.239]}'],
@@ -418,6 +419,12 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     expect(await items.getMany(["1", "3"])).toEqual([expected[0], '{"name":"Grace"}']);
     expect(await items.getOrLoad("1", () => "unused")).toBe(expected[0]);
     expect(await items.get("1", { readMode: "any" })).toBe(expected[0]);
+    const inScript = (key: string) => redis.eval_ro("return redis.pcall('GET', KEYS[1])", 1, key);
+    await expect(inScript("1")).rejects.toThrow("only partly cached");
+    await expect(redis.multi().get("1").exec()).rejects.toThrow("only partly cached");
+    expect(await inScript("2")).toBe(row(2, "Grace", "London", "1"));
+    const facts = await Promise.all([redis.type("1"), redis.exists("1"), redis.ttl("1")]);
+    expect(facts).toEqual(["string", 1, expect.any(Number)]);
     await redis.readonly();
     await eventually(async () => {
       expect(await redis.mget("1", "9", "1")).toEqual([expected[0], null, expected[0]]);

@@ -3,8 +3,10 @@
 // large value. Hot path: bench:mix.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
+import { CacheError } from "../../../model/cache-error.js";
 import type { GroupChange, PageRef, rareFields } from "../../../model/data-record.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
+import { columnStateOf } from "../../../model/pending-changes.js";
 import type { StepItem } from "../../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import { type Extras, noExtras } from "../item/item-extras.js";
@@ -12,6 +14,9 @@ import { unflushedRow } from "../item-reads.js";
 import type { Decision, Target } from "./decision.js";
 import { renewedStamp } from "./renewal.js";
 import type { DraftPages } from "./step-pages.js";
+
+const partialRowMessage =
+  "the row is only partly cached until its flush; retry, or GET it outside a transaction or script";
 
 export class Draft implements StepItem {
   readonly key: Uint8Array;
@@ -57,6 +62,7 @@ export class Draft implements StepItem {
   get value(): Uint8Array {
     if (this.#value !== undefined) return this.#value;
     const { state, namespace } = this.#decision;
+    if (this.isPartialRow) throw new CacheError("ORIGIN_BUSY", partialRowMessage);
     if (!state.dirty.isEmpty) this.#value = unflushedRow(state, namespace, this.target.live)?.value;
     if (this.#value !== undefined) return this.#value;
     const { items } = state;
@@ -67,6 +73,17 @@ export class Draft implements StepItem {
     else if (this.#isRead) this.#value = source.subarray(start, start + length);
     else this.#value = pooledCopy(source, start, start + length);
     return this.#value;
+  }
+
+  /** A step cannot wait for the origin's other columns. */
+  get isPartialRow(): boolean {
+    const { state, namespace } = this.#decision;
+    const pending = state.dirty.isEmpty
+      ? undefined
+      : state.dirty.get(namespace.id, this.key)?.pending;
+    if (pending === undefined) return false;
+    if (columnStateOf(pending) === "set-aside") return true;
+    return unflushedRow(state, namespace, this.target.live)?.partialId !== undefined;
   }
 
   get version(): Sequence {

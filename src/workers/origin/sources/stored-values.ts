@@ -2,11 +2,11 @@
 // Nothing here rounds or predicts PostgreSQL's parsing, so an unknown spelling costs a cache miss.
 
 import { isDeepStrictEqual } from "node:util";
+import { exactDuration, exactTime } from "./exact-times.js";
 import type { Column } from "./table-columns.js";
 
 const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const decimal = /^"?(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,9}))?"?$/;
-const isoTime = /^"(\d{4}-\d\d-\d\d)(?:[T ]([\d:]{8})(?:\.(\d+))?(?:Z|([+-]\d\d)(:\d\d)?)?)?"$/;
 
 /** Both values are JSON text. */
 export function isStoredAsGiven(given: string, stored: string, kind: Column["kind"]): boolean {
@@ -28,18 +28,11 @@ function exactNumber(json: string): string {
   return digits === "" ? "0" : `${sign}${digits.replace(/^0+/, "")}e${scale}`;
 }
 
-/** An instant with all its digits. Without a zone it is in UTC, as in the worker's sessions. */
-function exactTime(json: string): string {
-  const [, day, time = "00:00:00", fraction = "0", hours = "+00", minutes = ":00"] =
-    isoTime.exec(json) ?? [];
-  const ms = day === undefined ? Number.NaN : Date.parse(`${day}T${time}${hours}${minutes}`);
-  return Number.isNaN(ms) ? json : `${ms}+${exactNumber(`0.${fraction}`)}`;
-}
-
 /** The canonical form of a JSON string or number. Only text keeps its quotes. */
 function exactScalar(json: string, kind: Column["kind"]): string {
   if (kind === "number" || !json.startsWith('"')) return exactNumber(json);
-  if (kind === "time") return exactTime(json);
+  if (kind === "time") return exactTime(json.slice(1, -1)) ?? json;
+  if (kind === "duration") return exactDuration(json.slice(1, -1)) ?? json;
   return kind === "uuid" ? json.toLowerCase() : json;
 }
 

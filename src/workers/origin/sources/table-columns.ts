@@ -12,7 +12,7 @@ export type Column = {
   /** Its type in SQL, without a length or scale. */
   readonly type: string;
   /** The category of its type, of a domain's base type, or of an array's elements. */
-  readonly kind: "number" | "time" | "uuid" | "other";
+  readonly kind: "number" | "time" | "duration" | "uuid" | "other";
   /** Whether the type is a domain, which may have its own constraints. */
   readonly isDomain: boolean;
   /** Whether rows record the transaction that wrote them. False for views. */
@@ -29,6 +29,7 @@ export async function columnsOf(
        attgenerated <> '' OR attidentity = 'a' AS "isComputed", attidentity = 'a' AS "isNumbered",
        format_type(atttypid, -1) AS type, t.typtype = 'd' AS "isDomain",
        CASE WHEN e.typcategory = 'N' THEN 'number' WHEN e.typcategory = 'D' THEN 'time'
+         WHEN e.typcategory = 'T' THEN 'duration'
          WHEN e.typoutput = 'uuid_out'::regproc THEN 'uuid' ELSE 'other' END AS kind,
        c.relkind IN ('r', 'p') AS "isStored"
      FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid
