@@ -9,6 +9,7 @@ import { changesText, dryRunText } from "../output/changes.js";
 import { readText } from "../saved-file.js";
 import type { Call, RegisterVerb } from "../verb.js";
 import { addExportRdb } from "./export-rdb.js";
+import { warnOfInheritedOutage } from "./outage-warning.js";
 
 type FileFlags = { readonly file: string; readonly prune?: boolean; readonly force?: boolean };
 type ApplyFlags = FileFlags & { readonly dryRun?: boolean; readonly wait?: boolean };
@@ -70,6 +71,9 @@ async function diffPolicy(context: Context, { options }: Call<FileFlags>): Promi
 async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Promise<ExitCode> {
   const { policy, changes } = await preview(context, options);
   const { colours, client } = context;
+  for (const { name, fields } of changes) {
+    warnOfInheritedOutage(context, name, fields.find((one) => one.name === "trusted_outage")?.to);
+  }
   if (options.dryRun) {
     return context.emit({ dryRun: true, changes }, () => dryRunText(colours, changes));
   }

@@ -15197,6 +15197,9 @@ export namespace cache {
             /** With `one_slot`: the slot that stores all keys of the namespace. */
             homeSlot?: (number|null)|undefined;
 
+            /** The eviction policy if it spares some items: none, or a volatile one. Older nodes omit it. */
+            eviction?: (string|null)|undefined;
+
             /**
              * Creates a new NamespaceSummary instance using the specified properties.
              * @param [properties] Properties to set
@@ -15264,6 +15267,9 @@ export namespace cache {
 
                 /** With `one_slot`: the slot that stores all keys of the namespace. */
                 homeSlot?: (number|null)|undefined;
+
+                /** The eviction policy if it spares some items: none, or a volatile one. Older nodes omit it. */
+                eviction?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -22292,6 +22292,7 @@ export const cache = $root.cache = (() => {
             NamespaceSummary.prototype.ttlMaxMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             NamespaceSummary.prototype.origin = null;
             NamespaceSummary.prototype.homeSlot = null;
+            NamespaceSummary.prototype.eviction = null;
 
             let $oneOfFields;
 
@@ -22304,6 +22305,12 @@ export const cache = $root.cache = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(NamespaceSummary.prototype, "_homeSlot", {
                 get: $util.oneOfGetter($oneOfFields = ["homeSlot"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceSummary.prototype, "_eviction", {
+                get: $util.oneOfGetter($oneOfFields = ["eviction"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -22340,6 +22347,8 @@ export const cache = $root.cache = (() => {
                     $root.cache.v1.OriginSummary.encode(message.origin, writer.uint32(82).fork(), _depth + 1).ldelim();
                 if (message.homeSlot != null && $Object.hasOwnProperty.call(message, "homeSlot"))
                     writer.uint32(88).uint32(message.homeSlot);
+                if (message.eviction != null && $Object.hasOwnProperty.call(message, "eviction"))
+                    writer.uint32(98).string(message.eviction);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22463,6 +22472,13 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.homeSlot = reader.uint32();
                             message._homeSlot = "homeSlot";
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            message.eviction = reader.stringVerify();
+                            message._eviction = "eviction";
                             continue;
                         }
                     }

@@ -285,7 +285,8 @@ export class CacheError extends Error {
   readonly retryable: boolean;
   /**
    * Set if the client will remove the cached copies of the call's keys or tags once the cache is
-   * available. The call itself is not repeated.
+   * available. The call itself is not repeated. Not set if the namespace's eviction policy is known
+   * to prevent the removal.
    */
   declare readonly queued?: true;
   readonly #details: unknown;

@@ -348,25 +348,31 @@ export async function invalidateEach<Namespace>(
         if (error.code !== "UNKNOWN_NAMESPACE") errors.push(error);
       }
       // During an outage, the remaining namespaces have to be queued too.
-      if (errors.some(({ queued }) => !queued)) return;
+      if (!errors.every(isInQueue)) return;
     }
   };
   await Promise.all(Array.from({ length: limits.invalidateConcurrency }, work));
   if (errors.length === 0) return mergeReceipts(receipts);
   const failure = partialFailureError(errors, receipts.length > 0) as CacheError;
-  throw errors.every(({ queued }) => queued) ? asQueued(failure) : failure;
+  const isPromised = errors.every(({ queued }) => queued);
+  throw errors.every(isInQueue) ? asQueued(failure, isPromised) : failure;
 }
 
-/** A copy of the error with `queued` set. Calls that fail together share the original. */
-export function asQueued({
-  code,
-  message,
-  outcome,
-  details,
-  cause,
-  stack,
-}: CacheError): CacheError {
-  const error = new CacheError(code, message, { outcome, details, cause, queued: true });
+/** The errors of queued calls, including those whose replay will be refused. */
+const queuedErrors = new WeakSet<CacheError>();
+
+function isInQueue(error: CacheError): boolean {
+  return error.queued === true || queuedErrors.has(error);
+}
+
+/**
+ * A copy of the error for a queued call. Calls that fail together share the original.
+ * @param queued whether to promise the application that the replay takes effect
+ */
+export function asQueued(original: CacheError, queued: boolean): CacheError {
+  const { code, message, outcome, details, cause, stack } = original;
+  const error = new CacheError(code, message, { outcome, details, cause, queued });
+  queuedErrors.add(error);
   return Object.assign(error, { stack });
 }
 

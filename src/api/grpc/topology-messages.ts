@@ -10,7 +10,7 @@ import {
 import { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import { loadedTtlRange } from "../../model/loaded-ttl.js";
-import type { NamespaceConfig } from "../../model/namespace-config.js";
+import { isUnevictable, type NamespaceConfig } from "../../model/namespace-config.js";
 import { namespaceTagOf } from "../../model/one-slot.js";
 import {
   followersOf,
@@ -71,6 +71,7 @@ function namespaceSummary(record: NamespaceRecord): cache.v1.NamespaceSummary.$P
     droppable: isDroppable(config),
     ttlNegativeMs: config.ttlNegativeMs,
     ...originSummary(config),
+    ...(isUnevictable(config) && { eviction: config.eviction }),
     ...(config.oneSlot && { homeSlot: slotOf(namespaceTagOf(record.id)) }),
   };
   const link = config.link === "none" ? "" : config.link;

@@ -14,6 +14,8 @@ export type OriginRules = {
 export type NamespaceRules = {
   /** Whether every item can be reloaded from its origin. */
   readonly droppable: boolean;
+  /** The setting `eviction`, if it is `none` or volatile. Nodes up to 0.7.0 do not report it. */
+  readonly eviction?: string;
   /** The TTL of negative entries; 0 disables them. */
   readonly negativeMs: number;
   /** The setting `link`; absent if the namespace is not linked. */
@@ -40,13 +42,15 @@ export function updateRules(
   if (changed.length + removed.length === 0) return before;
   const rules = new Map(before);
   for (const name of removed) rules.delete(name);
-  for (const { name, droppable, ttlNegativeMs, link, ttlMaxMs, origin, homeSlot } of changed) {
+  for (const summary of changed) {
+    const { name, droppable, eviction, ttlNegativeMs, link, ttlMaxMs, origin, homeSlot } = summary;
     if (ttlNegativeMs === undefined || ttlNegativeMs === null) continue;
     const optional = { ...(link ? { link } : {}), ...(ttlMaxMs ? { ttlMaxMs } : {}) };
     rules.set(name ?? "", {
       droppable: droppable ?? false,
       negativeMs: ttlNegativeMs,
       ...optional,
+      ...(eviction && { eviction }),
       ...(typeof homeSlot === "number" && { homeSlot }),
       ...(origin && { origin: originRulesOf(origin) }),
     });

@@ -26,6 +26,7 @@ import {
 } from "../invalidator.js";
 import { byteName, copyKey, type Key } from "../item-fields.js";
 import type { Fallback } from "../load/fallback.js";
+import type { NamespaceRules } from "../map/namespace-rules.js";
 import type { Receipt } from "../receipt.js";
 import { hasCondition, type SetOptions } from "../set-fields.js";
 import { type HeldCall, HeldCalls, type Obstacle } from "./held-calls.js";
@@ -282,7 +283,7 @@ export class Outages implements CallGate {
   #queue(terms: Terms, names: readonly string[], error: CacheError): CacheError {
     this.replayer.add(terms, names);
     this.#publish();
-    return asQueued(error);
+    return asQueued(error, !refusesReplay(this.#deps.router.map.rules.get(terms.namespace), terms));
   }
 
   #onRecovery(): void {
@@ -308,6 +309,13 @@ export class Outages implements CallGate {
     this.#status = status;
     if (status !== previous) onStatus({ status, previous, error: this.#connecting?.error });
   }
+}
+
+/** Whether the eviction policy makes nodes refuse the replay, whatever the items are. */
+function refusesReplay(rules: NamespaceRules | undefined, { kind }: Terms): boolean {
+  if (rules?.eviction !== undefined) return rules.eviction === "none" || kind === "tags";
+  // Older nodes report only this, which has one other cause.
+  return rules?.droppable === false && rules.origin?.writePolicy !== "write_behind";
 }
 
 /** A call that is bound to fail pauses first, so that a retry loop does not spin. */

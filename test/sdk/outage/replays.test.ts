@@ -226,3 +226,23 @@ it("calls a load stale if its fill gets no response", async () => {
   expect(onStatus.mock.calls).toEqual([["STALE", "unanswered"]]);
   await recover(client);
 });
+
+it.each([
+  ["none", false, false],
+  ["volatile-lru", true, false],
+  ["lru", true, true],
+])("promises only the replays that eviction=%s can allow", async (eviction, ofKey, ofTag) => {
+  await secure.admin.admin.createNamespace(eviction, { max_bytes: "1mb", eviction });
+  await using client = await connectLazily();
+  const dropped: unknown[] = [];
+  client.on("invalidationDropped", ({ keys, tags }) => dropped.push(...keys, ...tags));
+  await recover(client);
+  const items = client.namespace(eviction, { codec: text });
+  await items.set("key", "old", { ttl: "1h" });
+  await port.set("refuse");
+  expect(await isQueued(items.delete("key", briefly))).toBe(ofKey);
+  expect(await isQueued(items.invalidateTags(["tag"], briefly))).toBe(ofTag);
+  await recover(client);
+  await client.close();
+  expect(["key", "tag"].map((name) => !dropped.includes(name))).toEqual([ofKey, ofTag]);
+});
