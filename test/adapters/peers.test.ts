@@ -8,9 +8,9 @@ it.each([
   ["newer", "test/adapters/drizzle test/adapters/kysely test/adapters/query/"],
   ["older", "test/adapters/drizzle test/adapters/query/"],
   ["older", "test/adapters/next"],
-])("passes with the %s peers: %s", { timeout: 1_800_000 }, async (PEERS, files) => {
+])("passes with the %s peers: %s", async (PEERS, files) => {
   const args = ["node_modules/vitest/vitest.mjs", "run", "--maxWorkers=1", ...files.split(" ")];
-  const options = { cwd: repoRoot, env: { ...process.env, PEERS }, timeout: 1_700_000 };
+  const options = { cwd: repoRoot, env: { ...process.env, PEERS }, timeout: 590_000 };
   const failure = await new Promise((resolve) =>
     execFile(process.execPath, args, options, resolve),
   );

@@ -286,7 +286,11 @@ export const portsAreTypes: Rule = (file) => {
 const forbiddenPatterns: readonly (readonly [RegExp, string])[] = [
   [/(?<![\w.$}~-])\/(?:home|root|Users|work|workspace)\/\w/, "a path of one machine"],
   [/^(?:<{7}|>{7}) /m, "a leftover of a merge"],
-  [/"resolved"\s*:|_auth[T]oken|\bregistry\.[a-z]+\.[a-z]+/, "where packages were fetched from"],
+  // A workspace is resolved to the name of its folder.
+  [
+    /"resolved"\s*:(?! "\w+")|_auth[T]oken|\bregistry\.[a-z]+\.[a-z]+/,
+    "where packages were fetched from",
+  ],
 ];
 
 /** No text file may contain machine-specific strings or conflict markers. */

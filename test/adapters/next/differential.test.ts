@@ -75,6 +75,8 @@ afterAll(async () => {
 it("serves what the built-in cache serves, through random changes and revalidations", async () => {
   const [ours, theirs] = await Promise.all([serve(ourFolder), serve(theirFolder)]);
   const paths = ["/draft", "/story/built", "/story/new", "/tag/local", "/tag/remote", "/tag/data"];
+  await untilStored(() => ours("/tag/data"), 0);
+  await theirs("/tag/data");
   const random = new Random(1);
   let hits = 0;
   for (let edition = 0; edition < 80; edition++) {
@@ -96,6 +98,9 @@ it("serves what the built-in cache serves, through random changes and revalidati
 
 it("gives a new deployment its own pages, and keeps a published page after a flush", async () => {
   const [first, second] = await Promise.all([serve(ourFolder), serve(ourFolder, "second")]);
+  setEdition(99);
+  // An instance that is still connecting stores no render.
+  await untilStored(() => first("/draft"), 99);
   setEdition(100);
   await first("/api/publish");
   await untilStored(() => first("/draft"), 100);

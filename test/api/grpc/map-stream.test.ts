@@ -99,7 +99,7 @@ describe("a stream of changes", () => {
     const now = cluster.create("pages", { ttlNegativeMs: 0 });
     const all = new Map([
       ["default", defaults],
-      ["carts", { ...defaults, droppable: false }],
+      ["carts", { ...defaults, droppable: false, eviction: "none" }],
       ["pages", { ...defaults, negativeMs: 0 }],
     ]);
     expect(stream.next(now)?.rules).toEqual(all);

@@ -207,14 +207,15 @@ describe.skipIf(isPostgresMissing)("a worker for cached queries", () => {
     const options = { cache: node.address, postgres: url, queries: true };
     const fixes = async () => (await checkOrigin(options)).map(({ cure }) => cure);
     const first = await fixes();
-    expect(first).toEqual([
+    // check.test.ts covers the option for PostgreSQL 18.
+    expect(first.map((fix) => fix.replace(", publish_generated_columns = stored", ""))).toEqual([
       'ALTER TABLE "public"."b" REPLICA IDENTITY FULL;',
       'CREATE PUBLICATION "holdfast" FOR TABLE "public"."a", "public"."b" ' +
         "WITH (publish_via_partition_root = true);",
     ]);
     for (const fix of first) await client.query(fix);
     expect(await fixes()).toEqual([]);
-    await client.query("DROP PUBLICATION holdfast; CREATE PUBLICATION holdfast FOR TABLE b");
+    await client.query("ALTER PUBLICATION holdfast DROP TABLE a");
     expect(await fixes()).toEqual(['ALTER PUBLICATION "holdfast" ADD TABLE "public"."a";']);
     await client.query(`CREATE TABLE c (id int PRIMARY KEY DEFERRABLE);
       CREATE TABLE d (id int) PARTITION BY LIST (id); CREATE TABLE d1 PARTITION OF d DEFAULT`);
