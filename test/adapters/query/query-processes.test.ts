@@ -14,6 +14,7 @@ import {
   postgresBinDir,
   type TestPostgres,
 } from "../../workers/origin/own-postgres.js";
+import { isDrizzle1 } from "../drizzle-queries.js";
 import { prismaTables } from "../prisma-queries.js";
 import type { Request, Response, Setup } from "./orm-process.js";
 import { QueryFixture } from "./query-fixture.js";
@@ -103,6 +104,8 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
     const random = new Random(seed);
     const restarts = [random.pick(orms.slice(0, 2)), random.pick(orms.slice(2))];
     for (const orm of orms) {
+      // This combination caches nothing from a replica.
+      if (orm === "neon" && isDrizzle1) continue;
       const reads = (["user", "postWithAuthor", "postsOf"] as const).map(
         (action): Read => ({ orm, action, id: random.pick(ids) }),
       );

@@ -97,7 +97,7 @@ describe("a stream of changes", () => {
     expect(stream.next(cluster.topology)?.rules).toEqual(new Map([["default", defaults]]));
     stream.next(cluster.create("carts", { eviction: "none" }));
     const now = cluster.create("pages", { ttlNegativeMs: 0 });
-    const all = new Map([
+    const all = new Map<string, object>([
       ["default", defaults],
       ["carts", { ...defaults, droppable: false, eviction: "none" }],
       ["pages", { ...defaults, negativeMs: 0 }],
