@@ -2,6 +2,7 @@
 // invalidations once their commits are visible, and advances the confirmed WAL position as the
 // cache acknowledges them.
 
+import { EarlyTargets } from "./early-targets.js";
 import { isVisibleIn, type LogPosition, type Snapshot } from "./log-position.js";
 import { ReplicaWait } from "./replica-wait.js";
 import { Targets } from "./targets.js";
@@ -27,8 +28,8 @@ type Transaction = {
   end: LogPosition | undefined;
   /** The last batch that contains one of its targets; 0 if none. */
   batch: number;
-  /** The last batch that contained all its targets so far; 0 if none. */
-  wholeBatch: number;
+  /** The first such batch, as of its last change. */
+  firstBatch: number;
 };
 
 export type ChangeFeedOptions = {
@@ -59,6 +60,8 @@ export class ChangeFeed {
   #hiddenCount = 0;
   /** The item counts of the namespaces that the last transaction changes. */
   readonly #itemCounts = new Map<string, number>();
+  /** Belongs to the transaction that is being read. */
+  #early = new EarlyTargets();
   #awaitedItems: string | undefined;
   /** All batches up to this id are acknowledged. Later acknowledged ones are in `#ackedAhead`. */
   #ackedThrough = 0;
@@ -186,22 +189,19 @@ export class ChangeFeed {
       if (named.additions === before) return;
       if (named.size > seenMax) transaction.named = undefined;
     }
+    this.#trackOrder(transaction, add, isInput);
     const count = 1 + (transaction.counts.get(namespace) ?? 0);
     transaction.counts.set(namespace, count);
     const items = this.#itemCounts.get(namespace);
     if (items === undefined && count >= coveredMin) this.#awaitedItems ??= namespace;
     // At this point, invalidating individual keys has cost as much as reloading everything.
     if (items !== undefined && count >= items) {
+      if (!isInput) this.#early.add((to) => to.addNamespace(namespace));
       this.#cover(transaction, namespace);
       return;
     }
     if (transaction.isVisible) {
-      if (transaction.batch === 0) transaction.wholeBatch = this.#openBatch.id;
-      if (isInput) this.#repeatTargets(transaction);
-      add(this.#openBatch.targets);
-      // The target may have been in the batch already.
-      if (this.#openBatch.targets.size > 0) transaction.batch = this.#openBatch.id;
-      this.#closeIfFull();
+      this.#addToBatch(transaction, add);
       return;
     }
     const before = transaction.hidden.size;
@@ -215,6 +215,8 @@ export class ChangeFeed {
     if (transaction !== undefined && transaction.end === undefined) {
       transaction.end = end;
       transaction.named = undefined;
+      for (const add of this.#early.additions()) this.#addToBatch(transaction, add);
+      this.#early = new EarlyTargets();
     }
     this.#readPosition = end;
     this.#advanceConfirmed();
@@ -285,7 +287,7 @@ export class ChangeFeed {
       retained,
       end,
       batch: 0,
-      wholeBatch: 0,
+      firstBatch: 0,
       ...seen,
     });
   }
@@ -310,13 +312,18 @@ export class ChangeFeed {
     transaction.batch = this.#openBatch.id;
   }
 
-  /** The items that an earlier batch has removed may have been loaded again from an old input. */
-  #repeatTargets(transaction: Transaction): void {
-    const { id, targets } = this.#openBatch;
-    if (transaction.wholeBatch === id) return;
-    transaction.wholeBatch = id;
-    if (transaction.named !== undefined) targets.addAll(transaction.named);
-    for (const namespace of transaction.covered) targets.addNamespace(namespace);
+  #trackOrder(transaction: Transaction, add: (to: Targets) => void, isInput: boolean): void {
+    transaction.firstBatch ||= transaction.batch;
+    const { firstBatch } = transaction;
+    if (!isInput) this.#early.add(add);
+    else if (firstBatch !== 0 && firstBatch !== this.#openBatch.id) this.#early.onLateInput();
+  }
+
+  #addToBatch(transaction: Transaction, add: (to: Targets) => void): void {
+    add(this.#openBatch.targets);
+    // The target may have been in the batch already.
+    if (this.#openBatch.targets.size > 0) transaction.batch = this.#openBatch.id;
+    this.#closeIfFull();
   }
 
   #send(targets: Targets): number {

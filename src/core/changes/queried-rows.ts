@@ -48,6 +48,8 @@ export class QueriedRows {
   }
 
   onChange(feed: ChangeFeed, change: RowChange): void {
+    // Another tag would needlessly repeat the mapped keys of a large transaction.
+    if (this.isCovered(feed)) return;
     if (this.#transaction !== feed.transaction) this.#count = 0;
     this.#transaction = feed.transaction;
     this.#count++;

@@ -7,6 +7,7 @@ import {
   parseLsn,
   parseSnapshot,
 } from "../../../src/core/changes/log-position.js";
+import { Targets } from "../../../src/core/changes/targets.js";
 
 const snapshotAt = (next: number, ...running: number[]) =>
   parseSnapshot(`${Math.min(next, ...running)}:${next}:${running.join(",")}`);
@@ -224,14 +225,26 @@ it("parses and formats LSNs like PostgreSQL", () => {
   expect(formatLsn(0x16_0000_00ffn)).toBe("16/FF");
 });
 
-it("repeats a transaction's keys if the queries behind them come in a later batch", () => {
+it.each([2, 5000, 30_000, 100_001])("repeats the %i keys that precede a query's tag", (count) => {
   const feed = new ChangeFeed({ from: 10n, replicas: 0 });
+  const drain = () => {
+    const all = new Targets();
+    for (let batch = feed.take(); batch !== undefined; batch = feed.take()) {
+      expect(feed.confirmed).toBe(10n);
+      all.addAll(batch.targets);
+      feed.acknowledge(batch);
+    }
+    const users = new Map(all.entries()).get("users");
+    return users?.isWhole ? "all" : users?.keys.size;
+  };
   feed.begin(7, 99n);
-  feed.change("users", (to) => to.addKey("users", "a"));
   feed.onSnapshot(snapshotAt(9));
-  expect(keysOf(feed.take())).toEqual(["a"]);
-  feed.change("users", (to) => to.addKey("users", "b"));
-  expect(keysOf(feed.take())).toEqual(["b"]);
+  for (let key = 0; key < count; key++) feed.change("users", (to) => to.addKey("users", `${key}`));
+  expect(drain()).toBe(count);
   feed.change("queries", (to) => to.addTag("queries", "teams"), true);
-  expect(keysOf(feed.take())).toEqual(["a", "b"]);
+  feed.change("users", (to) => to.addKey("users", "later"));
+  drain();
+  feed.commit(100n);
+  expect(drain()).toBe(count > 100_000 ? "all" : count);
+  expect(feed.confirmed).toBe(100n);
 });
