@@ -2,43 +2,32 @@
 // time it is decoded, so the store hides expired entries, and remembers the live ones that it
 // returns. Removing their expiry instead would break `getRaw`, on which cache-manager relies.
 
-export type Caller = "read" | "application" | "either";
-
-/** How long a custom decoder is assumed to run. */
-const decodingMsMax = 60_000;
-const recentMax = 100_000;
-
 /** The expiry of the entries that Keyv may be decoding, by key. */
 export class ReturnedEntries {
-  readonly #mayYield: boolean;
   /** Keyv's own decoder ends within the turn of the event loop, however long it takes. */
   readonly #inThisTurn = new Map<string, number>();
-  readonly #recent = new Map<string, number>();
-
-  /** @param mayYield whether decoding may wait for I/O, as decompression does */
-  constructor(mayYield: boolean) {
-    this.#mayYield = mayYield;
-  }
 
   add(key: string, expires: number): void {
     if (this.#inThisTurn.size === 0) setImmediate(() => this.#inThisTurn.clear());
     this.#inThisTurn.set(key, Math.min(expires, this.#inThisTurn.get(key) ?? expires));
-    if (!this.#mayYield || expires > Date.now() + decodingMsMax) return;
-    this.#recent.delete(key);
-    this.#recent.set(key, expires);
-    for (const [oldest, at] of this.#recent) {
-      if (this.#recent.size <= recentMax && Date.now() < at + decodingMsMax) break;
-      this.#recent.delete(oldest);
-    }
   }
 
-  /** Who may be calling `delete` for this key now. */
-  callerOfDelete(key: string): Caller {
-    const now = Date.now();
-    if ((this.#inThisTurn.get(key) ?? now) < now) return "read";
-    const expiredMs = now - (this.#recent.get(key) ?? now);
-    return expiredMs > 0 && expiredMs < decodingMsMax ? "either" : "application";
+  hasExpired(key: string): boolean {
+    return (this.#inThisTurn.get(key) ?? Number.POSITIVE_INFINITY) < Date.now();
   }
+}
+
+/** The frames must be adjacent, since an application's hook may delete during a read. */
+const deleteInRead =
+  / Keyv\.delete(?:Many)? .*\n.* Keyv\.(?:get|getMany|getRaw|getManyRaw|iterator|function_) /;
+
+/**
+ * Whether one of Keyv's reads made the call. After a decoder has waited for I/O, only the stack
+ * distinguishes its delete from the application's. An unknown stack counts as the application's.
+ */
+export function isCalledByRead(call: Error): boolean {
+  const stack = String(call.stack);
+  return deleteInRead.test(stack) || stack.includes(".decodeWithExpire ");
 }
 
 /** Keyv checks the expiry a moment after the store has. */

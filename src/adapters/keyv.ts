@@ -8,10 +8,11 @@ import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
 import { batchSizeMax, keyBatches } from "./key-range.js";
+import { bridgeEntry, clearedKey } from "./keyv-clear.js";
 import {
-  type Caller,
   customExpiryOf,
   expiryOf,
+  isCalledByRead,
   ReturnedEntries,
   unlessExpired,
 } from "./keyv-expiry.js";
@@ -51,7 +52,7 @@ export type KeyvItem = {
 /** The result of `setMany`, typed to satisfy both Keyv 5 (void) and Keyv 6 (booleans). */
 export type SetManyResult = Promise<void> & Promise<boolean[]>;
 
-type Deletion = { readonly name: string; readonly caller: Caller };
+type Deletion = { readonly name: string; readonly hasExpired: boolean; readonly call: Error };
 
 /**
  * A Keyv storage adapter: `new Keyv({ store: new KeyvHoldfast(cache) })`. Each Keyv instance needs
@@ -60,18 +61,16 @@ type Deletion = { readonly name: string; readonly caller: Caller };
 export class KeyvHoldfast extends EventEmitter {
   /** Claims the Redis dialect, because Keyv 5 iterates only over stores whose dialect it knows. */
   readonly opts: Record<string, unknown> = { dialect: "redis" };
-  /** The Keyv namespace, which Keyv sets. */
+  /** Set by Keyv 5. If it is defined earlier, Keyv 6 leaves prefixing to the store. */
   declare namespace?: string | undefined;
   readonly #source: ItemSource<unknown>;
   readonly #throwOnErrors: boolean;
   readonly #deserialize: KeyvHoldfastOptions["deserialize"];
   /** Keyv hides the errors of its store unless the application listens for them. */
   readonly #warnIfDenied: (error: unknown) => void;
-  readonly #returned: ReturnedEntries;
+  readonly #returned = new ReturnedEntries();
   readonly #wantsKeyv5Keys: boolean;
   #keyv6Instances = 0;
-  /** Such entries have no tag, since write-behind would reject it. */
-  #hasKeyv6Keys = false;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option has the wrong type */
   constructor(cache: CacheSource, options: KeyvHoldfastOptions = {}) {
@@ -85,7 +84,6 @@ export class KeyvHoldfast extends EventEmitter {
     }
     this.#wantsKeyv5Keys = keyv5Keys;
     this.#deserialize = deserialize;
-    this.#returned = new ReturnedEntries(deserialize !== undefined);
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
     this.#warnIfDenied = accessWarner(namespace);
     this.#throwOnErrors = options.throwOnErrors ?? false;
@@ -97,13 +95,12 @@ export class KeyvHoldfast extends EventEmitter {
    */
   get capabilities(): undefined {
     this.#keyv6Instances++;
-    if (!Object.hasOwn(this, "namespace")) this.#defineNamespace();
+    if (this.#wantsKeyv5Keys && !Object.hasOwn(this, "namespace")) this.#defineNamespace();
     return undefined;
   }
 
-  /** Unless its store has this property, Keyv 6 clears a namespace by deleting each key. */
+  /** Takes over prefixing from Keyv 6. */
   #defineNamespace(): void {
-    this.#hasKeyv6Keys = !this.#wantsKeyv5Keys;
     let namespace: string | undefined;
     const set = (name: string | undefined): void => {
       if (this.#keyv6Instances > 1 && name !== namespace) {
@@ -138,7 +135,7 @@ export class KeyvHoldfast extends EventEmitter {
    * @param ttl milliseconds; 0 or less invalidates the key. Default: the namespace's `ttl_default`
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
-    const tags = this.namespace && !this.#hasKeyv6Keys ? [tagOf(this.namespace)] : [];
+    const tags = this.namespace ? [tagOf(this.namespace)] : [];
     // Some libraries pass null.
     if (typeof ttl === "number" && ttl <= 0) {
       await this.#run((items) => items.invalidateKeys([this.#prefixKey(key)]));
@@ -169,13 +166,17 @@ export class KeyvHoldfast extends EventEmitter {
 
   /** Deletes an item. Returns whether it existed. */
   async delete(key: string): Promise<boolean> {
-    return this.#delete(this.#deletionOf(key));
+    const cleared = clearedKey(key);
+    if (cleared === undefined) return this.#delete(this.#deletionOf(key, new Error("delete")));
+    await this.#run((items) => items.invalidateKeys([cleared]));
+    return true;
   }
 
   /** Deletes many items. Returns whether any of them existed; Keyv 6 gets one result per key. */
   deleteMany(keys: string[]): Promise<boolean>;
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
-    const deletions = keys.map((key) => this.#deletionOf(key));
+    const call = new Error("deleteMany");
+    const deletions = keys.map((key) => this.#deletionOf(key, call));
     const existed = await this.#inBatches(deletions, (one) => this.#delete(one));
     return this.#keyv6Instances > 0 ? existed : existed.some(Boolean);
   }
@@ -198,12 +199,10 @@ export class KeyvHoldfast extends EventEmitter {
       return;
     }
     await this.#run(async (items) => {
-      if (!this.#hasKeyv6Keys) {
-        await items.invalidateTags([tagOf(namespace)]);
-        // Only the entries that an origin has loaded lack the tag.
-        if (items.rules?.origin === undefined) return;
-      }
-      for await (const keys of keyBatches(items, this.#prefixOf(namespace))) {
+      await items.invalidateTags([tagOf(namespace)]);
+      // Only the entries that an origin has loaded lack the tag.
+      if (items.rules?.origin === undefined) return;
+      for await (const keys of keyBatches(items, prefixOf(namespace))) {
         await items.invalidateKeys(keys);
       }
     });
@@ -221,34 +220,34 @@ export class KeyvHoldfast extends EventEmitter {
     namespace = this.namespace,
   ): AsyncGenerator<[string, Value], void, undefined> {
     const items: NamespaceClient<unknown> = await this.#source.items();
-    const prefix = this.#prefixOf(namespace);
-    // Keyv 5 removes the prefix itself.
-    const keyStart = this.#keyv6Instances > 0 ? prefix.length : 0;
+    const prefix = prefixOf(namespace);
+    const hasNamespace = Object.hasOwn(this, "namespace");
+    // An application's bridge does not read `capabilities`, but every bridge listens for errors.
+    const isBridged = !hasNamespace && prefix !== "" && this.listenerCount("error") > 0;
+    // Keyv removes the prefix if it has added it.
+    const keyStart = hasNamespace && this.#keyv6Instances > 0 ? prefix.length : 0;
     for await (const keys of keyBatches(items, prefix)) {
       const names = keys.filter((key) => typeof key === "string");
       const values = await items.getMany(names);
       for (const [index, name] of names.entries()) {
         const [value] = await this.#withoutExpired<Value>(items, [name], [values[index]]);
-        if (value !== undefined) yield [name.slice(keyStart), value];
+        if (value === undefined) continue;
+        yield isBridged ? bridgeEntry<Value>(name, value) : [name.slice(keyStart), value];
       }
     }
   }
 
   /** Must be called in the same turn of the event loop as `delete` or `deleteMany`. */
-  #deletionOf(key: string): Deletion {
+  #deletionOf(key: string, call: Error): Deletion {
     const name = this.#prefixKey(key);
-    const caller = this.#returned.callerOfDelete(name);
-    if (caller !== "application" || this.#keyv6Instances > 0) return { name, caller };
     // Keyv 5's `getManyRaw` prefixes the keys that it deletes twice.
-    const once = name.slice(this.#prefixOf(this.namespace).length);
-    return { name, caller: this.#returned.callerOfDelete(once) };
+    const once = name.slice(prefixOf(this.namespace).length);
+    return { name, call, hasExpired: [name, once].some((one) => this.#returned.hasExpired(one)) };
   }
 
-  #delete({ name, caller }: Deletion): Promise<boolean> {
+  #delete({ name, hasExpired, call }: Deletion): Promise<boolean> {
     return this.#run(async (items) => {
-      if (caller === "read") return false;
-      // An expired row may stay, since no read returns it. A newer entry may not.
-      if (caller === "either" && (await this.#read(items, [name]))[0] === undefined) return false;
+      if (deletesRows(items) && (hasExpired || isCalledByRead(call))) return false;
       return items.delete(name);
     });
   }
@@ -261,7 +260,7 @@ export class KeyvHoldfast extends EventEmitter {
   }
 
   async #withoutExpired<Value>(
-    { rules }: NamespaceClient<unknown>,
+    items: NamespaceClient<unknown>,
     names: readonly string[],
     entries: readonly unknown[],
   ): Promise<(Value | undefined)[]> {
@@ -270,11 +269,10 @@ export class KeyvHoldfast extends EventEmitter {
       deserialize === undefined
         ? entries.map(expiryOf)
         : await Promise.all(entries.map((stored) => customExpiryOf(stored, deserialize)));
-    const deletesRows = (rules?.origin?.writePolicy ?? "cache") !== "cache";
     return names.map((name, index) => {
       const expires = expiries[index];
       const value = unlessExpired<Value>(entries[index], expires);
-      if (deletesRows && value !== undefined && typeof expires === "number") {
+      if (deletesRows(items) && value !== undefined && typeof expires === "number") {
         this.#returned.add(name, expires);
       }
       return value;
@@ -283,13 +281,8 @@ export class KeyvHoldfast extends EventEmitter {
 
   /** Keyv 5 adds the prefix itself, unless configured not to. */
   #prefixKey(key: string): string {
-    const prefix = this.#prefixOf(this.namespace);
-    return !this.#hasKeyv6Keys && key.startsWith(prefix) ? key : `${prefix}${key}`;
-  }
-
-  #prefixOf(namespace: string | undefined): string {
-    if (!namespace) return "";
-    return this.#hasKeyv6Keys ? `${namespace}::` : `${namespace}:`;
+    const prefix = prefixOf(this.namespace);
+    return key.startsWith(prefix) ? key : `${prefix}${key}`;
   }
 
   /** Runs a function on each element, with limited concurrency. */
@@ -319,6 +312,14 @@ export class KeyvHoldfast extends EventEmitter {
     // Without a listener, the event itself would throw.
     if (this.listenerCount("error") > 0) this.emit("error", error);
   }
+}
+
+function deletesRows({ rules }: NamespaceClient<unknown>): boolean {
+  return (rules?.origin?.writePolicy ?? "cache") !== "cache";
+}
+
+function prefixOf(namespace: string | undefined): string {
+  return namespace ? `${namespace}:` : "";
 }
 
 /** The tag of a Keyv namespace's items, so that one invalidation clears it regardless of size. */

@@ -3,6 +3,7 @@ import { createRequire } from "node:module";
 import { Keyv } from "keyv";
 import * as vitest from "vitest";
 import { KeyvHoldfast } from "../../src/adapters/keyv.js";
+import { NamespaceClient } from "../../src/sdk/namespace-client.js";
 import { FakeCache } from "../../src/sdk/testing.js";
 import { importFramework } from "../frameworks/frameworks.js";
 
@@ -10,9 +11,8 @@ const { describe, expect, it } = vitest;
 type Suite = (runner: typeof vitest, keyv: typeof Keyv, store: () => KeyvHoldfast) => void;
 const suites =
   await importFramework<Record<"default" | "keyvIteratorTests", Suite>>("@keyv/test-suite");
-const Keyv6: typeof Keyv = createRequire(new URL("../frameworks/newer/", import.meta.url))(
-  "keyv",
-).Keyv;
+const newer = createRequire(new URL("../frameworks/newer/", import.meta.url))("keyv");
+const Keyv6: typeof Keyv = newer.Keyv;
 
 describe("Keyv's adapter suite", () => {
   const cache = new FakeCache();
@@ -51,8 +51,33 @@ it.each([5, 6])("shares the changes of Keyv %i with keyv5Keys", async (version) 
   expect(await writer.has("a:1")).toBe(false);
 });
 
-it("does not mix the namespaces of two Keyv 6 instances that are given one store", () => {
-  const store = new KeyvHoldfast(new FakeCache());
+describe.each(["::", ":"])("Keyv 6 with the separator %s", (separator) => {
+  it.each([false, true])("shares a store between namespaces (own bridge: %s)", async (isOwn) => {
+    const deletes = vitest.vi.spyOn(NamespaceClient.prototype, "delete");
+    vitest.onTestFinished(() => deletes.mockRestore());
+    const cache = new FakeCache();
+    const store = new KeyvHoldfast(cache);
+    const open = async (namespace: string) => {
+      await new KeyvHoldfast(cache).set(`${namespace}${separator}1`, `{"value":"${namespace}"}`);
+      const keyv = new Keyv6({
+        store: isOwn ? new newer.KeyvBridgeAdapter(store) : store,
+        namespace,
+      });
+      keyv.store.namespaceSeparator = separator;
+      expect(await keyv.get("1")).toBe(namespace);
+      return keyv;
+    };
+    const [users, posts] = [await open("users"), await open("posts")];
+    await users.clear();
+    expect([await users.get("1"), await posts.get("1")]).toEqual([undefined, "posts"]);
+    expect(deletes).not.toHaveBeenCalled();
+    for await (const [key] of posts.iterator?.("posts") ?? []) await posts.delete(key);
+    expect(deletes.mock.calls.map(([key]) => key)).toEqual([`posts${separator}1`]);
+  });
+});
+
+it("does not mix the namespaces of two Keyv 6 instances on one store with keyv5Keys", () => {
+  const store = new KeyvHoldfast(new FakeCache(), { keyv5Keys: true });
   new Keyv6({ store, namespace: "users" });
   expect(() => new Keyv6({ store, namespace: "posts" })).toThrow("belongs to another Keyv");
 });

@@ -151,7 +151,7 @@ describe("with write-through", () => {
       return JSON.parse(stored);
     };
     const cache = new FakeCache();
-    const store = new KeyvHoldfast(cache, { deserialize: mayYield ? JSON.parse : undefined });
+    const store = new KeyvHoldfast(cache);
     const keyv = new Keyv({ store, namespace: "n", ...serializer(JSON.stringify, parse) });
     return { keyv, clock, deletes, items: cache.namespace("default", { codec: text }) };
   }
@@ -176,9 +176,29 @@ describe("with write-through", () => {
     ])("keeps a row that expires during %s", async (_name, read) => {
       const { keyv, clock, deletes } = start(mayYield);
       await keyv.set("a", 1, 10_000);
-      clock.decodingMs = 20_000;
+      clock.decodingMs = 3_600_000;
       await read(keyv);
       expect(deletes).not.toHaveBeenCalled();
+    });
+
+    it("keeps a row that is rewritten while its expired predecessor is decoded", async () => {
+      const { keyv, clock, items } = start(mayYield);
+      await keyv.set("a", 1, 10_000);
+      clock.decodingMs = 20_000;
+      const read = keyv.get("a");
+      await new Promise(setImmediate);
+      await items.set(keyIn("n", "a"), '{"value":2}');
+      expect([await read, await keyv.get("a")]).toEqual([undefined, 2]);
+    });
+
+    it("deletes an expired row for an application's own get method", async () => {
+      const { keyv, clock } = start(mayYield);
+      await keyv.set("a", 1, 10_000);
+      await keyv.get("a");
+      await new Promise(setImmediate);
+      clock.now += 20_000;
+      const tokens = { get: async () => await keyv.delete("a") };
+      expect(await tokens.get()).toBe(true);
     });
 
     it("reports the expiry, and deletes what the application asks for", async () => {

@@ -14,6 +14,8 @@ type Meta = {
 };
 type Manifest = {
   readonly config?: { readonly deploymentId?: string };
+  readonly preview?: { readonly previewModeId?: string };
+  readonly previewModeId?: string;
   readonly notFoundRoutes?: readonly string[];
 };
 
@@ -44,6 +46,7 @@ function readManifest(serverDistDir: string, name: string): Manifest {
 export class BuildFiles {
   readonly #folder: string;
   #cache: FileCache | null | undefined;
+  #token: string | undefined;
   #notFound: ReadonlySet<string> | undefined;
 
   /** @param serverDistDir the build's `server` directory */
@@ -56,6 +59,14 @@ export class BuildFiles {
     if (this.#cache === undefined) this.#cache = this.#open();
     // The file cache rejects entry kinds that builds never contain, and keys outside its directory.
     return (await this.#cache?.get(key, context).catch(() => undefined)) ?? undefined;
+  }
+
+  /** The secret with which `res.revalidate()` requests a page. Its file varies by version. */
+  get revalidationToken(): string | undefined {
+    this.#token ??=
+      readManifest(this.#folder, "server/preview-props.json").previewModeId ??
+      readManifest(this.#folder, "prerender-manifest.json").preview?.previewModeId;
+    return this.#token;
   }
 
   /** Whether `getStaticProps` returned `notFound` for this page during the build. */

@@ -73,6 +73,10 @@ export class BuiltPages {
     return { content: { value, cacheControl }, tags, renderMs: 0, ageMs, isStale };
   }
 
+  isRevalidationToken(token: unknown): boolean {
+    return token !== undefined && token === this.#files.revalidationToken;
+  }
+
   wasNotFound(key: string): boolean {
     return this.#files.wasNotFound(key);
   }

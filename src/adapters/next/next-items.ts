@@ -92,6 +92,8 @@ export type Candidate = {
 
 /** The prefix of the tags that Next.js derives from paths. */
 const pathTag = "_N_T_";
+/** In the revalidation queue, this prefix marks the name of an entry instead of a tag. */
+const entryMarker = "\0entry:";
 /** This tag is never invalidated, so only a namespace invalidation rejects its guard. */
 const namespaceTag = "next:namespace";
 /** {@link NextItems.refreshStamp} reuses a stamp that is younger than this. */
@@ -109,9 +111,16 @@ export class NextItems {
 
   constructor(cache: CacheSource, { namespace = "default" }: NextOptions) {
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
-    this.#queue = new RevalidationQueue(async (tags, durations) => {
+    this.#queue = new RevalidationQueue(async (queued, durations) => {
+      const tags = queued.filter((one) => !one.startsWith(entryMarker));
+      const keys = queued
+        .filter((one) => one.startsWith(entryMarker))
+        .map((one) => one.slice(entryMarker.length))
+        .map((name) => keyOf(slotPrefix(name), name));
       try {
-        await applyRevalidation(await this.#source.copies(), tags, durations);
+        const items = await this.#source.copies();
+        if (tags.length > 0) await applyRevalidation(items, tags, durations);
+        if (keys.length > 0) await items.invalidateKeys(keys, callTimeout);
       } catch (error) {
         this.#warn("revalidate tags", error);
         throw error;
@@ -157,6 +166,7 @@ export class NextItems {
   ): Promise<Read<Content>> {
     const prefix = slotPrefix(name);
     const result = await this.attempt(`read ${name}`, async (items) => {
+      if (!(await this.#queue.areApplied([entryMarker + name]))) return { item: undefined };
       const [lookup, stamp] = await Promise.all([
         items.lookup(keyOf(prefix, name), callTimeout),
         this.#takeStamp(items, prefix),
@@ -186,18 +196,19 @@ export class NextItems {
   /**
    * Stores an entry, unless one of its tags has expired since its render began.
    * @param start undefined means Next.js has rendered it without a read
+   * @returns false if the write, or the read before it, has failed
    */
   async write<Content>(
     name: string,
     newEntry: NewEntry<Content>,
     start: RenderStart | undefined,
-  ): Promise<void> {
-    if (start !== undefined && start.stamp === undefined) return;
+  ): Promise<boolean> {
+    if (start !== undefined && start.stamp === undefined) return false;
     const { expire, content, tags, beganAt } = newEntry;
     const prefix = slotPrefix(name);
     const key = keyOf(prefix, name);
     const ttlMs = Math.min(entryMsMax, Math.ceil((expire ?? Number.POSITIVE_INFINITY) * 1000));
-    await this.attempt(`store ${name}`, async (items) => {
+    const isDone = await this.attempt(`store ${name}`, async (items) => {
       const stamp = start?.stamp ?? (await this.#takeStamp(items, prefix));
       const baseline =
         start === undefined
@@ -205,7 +216,7 @@ export class NextItems {
           : { prefix, stamp, ttlMs };
       if (baseline === undefined) {
         await items.invalidateKeys([key], { local: true, ...callTimeout });
-        return;
+        return true;
       }
       const renderMs = Math.max(0, Math.ceil(nowMs() - beganAt));
       const storedBaseline = { ...baseline, stamp: stripClusterMark(baseline.stamp) };
@@ -224,7 +235,14 @@ export class NextItems {
         ...callTimeout,
       });
       await Promise.all([...guards, entry]);
+      return true;
     });
+    return isDone === true;
+  }
+
+  /** Invalidates one entry, with the retries of {@link revalidate}. */
+  expire(name: string): Promise<void> {
+    return this.revalidate([entryMarker + name]);
   }
 
   /** The baseline of a render that followed no read; undefined means its result may be outdated. */

@@ -18,6 +18,8 @@ import { type CacheControl, type Content, type RouteContent, tagsOf } from "./ro
 export type HandlerContext = {
   /** The build's `server` directory. */
   readonly serverDistDir?: string | undefined;
+  /** The request's headers, which identify `res.revalidate()`. */
+  readonly _requestHeaders?: Readonly<Record<string, unknown>> | undefined;
 };
 
 type ReadContext = {
@@ -87,8 +89,8 @@ export function createCacheHandler(
   const items = new NextItems(cache, options);
   const builds = new Builds(items);
   return class HoldfastCacheHandler extends RequestHandler {
-    constructor({ serverDistDir }: HandlerContext = {}) {
-      super(items, builds.get(serverDistDir));
+    constructor({ serverDistDir, _requestHeaders }: HandlerContext = {}) {
+      super(items, builds.get(serverDistDir), _requestHeaders?.["x-prerender-revalidate"]);
     }
   };
 }
@@ -97,11 +99,13 @@ export function createCacheHandler(
 class RequestHandler implements RouteCacheHandler {
   readonly #items: NextItems;
   readonly #build: BuiltPages | undefined;
+  readonly #isOnDemand: boolean;
   readonly #renders = new Map<string, Renders>();
   /** No render of this request begins earlier. */
   readonly #createdAt = nowMs();
 
-  constructor(items: NextItems, build: BuiltPages | undefined) {
+  constructor(items: NextItems, build: BuiltPages | undefined, token: unknown) {
+    this.#isOnDemand = build?.isRevalidationToken(token) ?? false;
     this.#items = items;
     this.#build = build;
     void items.refreshStamp();
@@ -140,9 +144,11 @@ class RequestHandler implements RouteCacheHandler {
       beganAt: start?.at ?? this.#createdAt,
       expire: cacheControl?.expire,
     };
-    await this.#items.write<RouteContent>(name, written, start);
+    const isWritten = await this.#items.write<RouteContent>(name, written, start);
+    if (isData) return;
+    if (!isWritten && this.#isOnDemand) await this.#items.expire(name);
     // A page that was rendered only because the cluster was unavailable replaces nothing.
-    if (isData || (start !== undefined && start.stamp === undefined)) return;
+    else if (start !== undefined && start.stamp === undefined) return;
     await this.#build?.replace(key, context);
   }
 

@@ -99,6 +99,27 @@ describe("the page and data cache handler", () => {
     expect(await handler.get("/other")).toBeNull();
   });
 
+  it.each(["read", "write"])("delivers res.revalidate() after its %s has failed", async (step) => {
+    const context = contextOf("on-demand");
+    const manifest = JSON.stringify({ preview: { previewModeId: "secret" } });
+    writeFileSync(join(folder, "on-demand/prerender-manifest.json"), manifest);
+    const cache = new FakeCache();
+    const [One, Two] = [createCacheHandler(cache), createCacheHandler(cache)];
+    for (const token of ["wrong", "secret"]) {
+      const handler = new One({ ...context, _requestHeaders: { "x-prerender-revalidate": token } });
+      await handler.get(`/${token}`);
+      await handler.set(`/${token}`, page("old"));
+      if (step === "read") cache.refuse("NO_PRIMARY");
+      await handler.get(`/${token}`);
+      cache.refuse("NO_PRIMARY");
+      await handler.set(`/${token}`, page("new"));
+      cache.refuse(undefined);
+    }
+    expect(await new One(context).get("/secret")).toBeNull();
+    await eventually(async () => expect(await new Two(context).get("/secret")).toBeNull());
+    expect(await new Two(context).get("/wrong")).toMatchObject({ value: page("old") });
+  });
+
   it("drops the old page and warns when the new one is too large", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
     const { one, two } = instances();
