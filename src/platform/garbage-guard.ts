@@ -102,21 +102,31 @@ export function guardAgainstGarbage(memoryBytes: number): void {
   });
 }
 
-/**
- * Returns a function that a worker thread calls between jobs. Near the container's limit, the
- * garbage of one script would otherwise make the next one fail.
- */
-export function threadCollector(): () => void {
-  let collect: Heap["collect"] | undefined;
-  const usedBytes = (): number => {
+let collectInThread: Heap["collect"] | undefined;
+
+/** Measures and frees the memory of the calling thread. */
+export const threadMemory = {
+  spareBytes: (): number => spareMemory(),
+  usedBytes(): number {
     const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
     return heap + buffers;
-  };
+  },
+  collect(): void {
+    collectInThread ??= exposeCollector();
+    collectInThread("full");
+  },
+};
+
+/**
+ * Returns a function that a worker thread calls between jobs. Near the container's limit, the
+ * garbage of one script would otherwise hide the growth of the next one.
+ */
+export function threadCollector(): () => void {
+  const { usedBytes, collect } = threadMemory;
   let liveBytes = usedBytes();
   return () => {
     if (usedBytes() - liveBytes < growthBytes.thread || spareMemory() >= reserveBytes) return;
-    collect ??= exposeCollector();
-    collect("full");
+    collect();
     liveBytes = usedBytes();
   };
 }

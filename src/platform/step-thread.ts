@@ -127,7 +127,8 @@ class StepThread {
     const worker = new Worker(this.#program, {
       workerData: { port: workerPort, sent: received, received: sent } satisfies LinkDeps,
       transferList: [workerPort],
-      resourceLimits: { maxOldGenerationSizeMb: this.#heapMbMax },
+      // A large young generation would stay resident after a runaway script.
+      resourceLimits: { maxOldGenerationSizeMb: this.#heapMbMax, maxYoungGenerationSizeMb: 12 },
       execArgv: [],
     });
     const thread = { worker, port, link: new SyncChannel({ port, sent, received }) };

@@ -6,7 +6,7 @@ import { scriptCommandError } from "../api/resp/all-commands.js";
 import { Random } from "../base/random.js";
 import { bytes, counter, flag, message, struct, text } from "../base/shape.js";
 import type { StepProgram } from "../model/step.js";
-import { spareMemory } from "../platform/default-memory.js";
+import { threadMemory } from "../platform/garbage-guard.js";
 import { type Query, StepThreads } from "../platform/step-thread.js";
 import { systemClock } from "../platform/system-clock.js";
 import { threadCpuMs } from "../platform/thread-time.js";
@@ -49,7 +49,7 @@ function programFor(
   subscribers: Subscribers,
 ): StepProgram {
   return createStepProgram({
-    clock: { ...systemClock, cpuMs: threadCpuMs, spareBytes: spareMemory },
+    clock: { ...systemClock, cpuMs: threadCpuMs, memory: threadMemory },
     random: new Random(randomBytes(4).readUInt32LE()),
     refusal: scriptCommandError,
     subscribers,

@@ -5,8 +5,17 @@ export type ScriptClock = {
   now(): number;
   /** The CPU time of this thread. It is expensive to read. */
   cpuMs(): number;
-  /** The bytes by which the process can still grow. It is expensive to read. */
-  spareBytes?(): number;
+  readonly memory?: ScriptMemory;
+};
+
+/** All of these are expensive to call. */
+export type ScriptMemory = {
+  /** The bytes by which the process can still grow. */
+  spareBytes(): number;
+  /** The heap and buffers of this thread, including garbage. */
+  usedBytes(): number;
+  /** Frees this thread's garbage. */
+  collect(): void;
 };
 
 /** A script has exceeded a resource limit. */
@@ -39,15 +48,12 @@ const mib = 1024 * 1024;
 /** The string bytes between checks of the process's memory. */
 const pollBytes = 4 * mib;
 /**
- * With less than `spare` bytes free, a script fails once the process has grown by `growth`, or the
- * script has created `strings` bytes. The allocator keeps what an earlier script has freed, so
- * growth alone would let each repetition take a little more, and spare memory alone would stop
- * harmless scripts too.
+ * With less than `spare` bytes free, a script fails if it holds `held` bytes. The process's growth
+ * would not identify such a script, since it includes garbage and the work of other threads.
+ * Garbage is collected when the thread has grown by `suspect` bytes. Beyond `certain`, that would
+ * itself take too much time and memory.
  */
-const shortages = [
-  { spare: 64 * mib, growth: 8 * mib, strings: 32 * mib },
-  { spare: 32 * mib, growth: mib, strings: 4 * mib },
-];
+const shortage = { spare: 64 * mib, held: 16 * mib, suspect: 24 * mib, certain: 128 * mib };
 
 export class ScriptBudget {
   readonly #instructionsMax: number;
@@ -58,7 +64,7 @@ export class ScriptBudget {
   #nextCheck: number;
   #cpuMsAtStart: number | undefined;
   #uncheckedBytes = 0;
-  #spareBytesAtStart: number | undefined;
+  #leastUsedBytes = Number.POSITIVE_INFINITY;
   /** Never cleared once set, since a script may catch errors. */
   exceeded: ScriptLimitError | undefined;
   /** Whether earlier scripts have used up the limit, so that this one might succeed by itself. */
@@ -132,15 +138,20 @@ export class ScriptBudget {
 
   #checkMemory(neededBytes: number): void {
     this.#uncheckedBytes = 0;
-    const spare = this.#clock.spareBytes?.();
-    if (spare === undefined) return;
-    this.#spareBytesAtStart ??= spare;
-    const left = spare - neededBytes;
-    const growth = this.#spareBytesAtStart - left;
-    const isTooLarge = shortages.some(
-      (one) => left < one.spare && (growth >= one.growth || this.#bytes >= one.strings),
-    );
-    if (!isTooLarge) return;
+    const { memory } = this.#clock;
+    if (memory === undefined) return;
+    const growth = (): number => {
+      const used = memory.usedBytes();
+      this.#leastUsedBytes = Math.min(this.#leastUsedBytes, used);
+      return used - this.#leastUsedBytes + neededBytes;
+    };
+    const withGarbage = growth();
+    if (withGarbage < shortage.suspect && neededBytes < shortage.held) return;
+    // The allocator may keep what a large script frees, and later scripts need room beside that.
+    const reserve = Math.max(shortage.spare, Math.min(2 * withGarbage, shortage.certain));
+    if (memory.spareBytes() - neededBytes >= reserve) return;
+    if (withGarbage < shortage.certain) memory.collect();
+    if (growth() < shortage.held) return;
     this.#exceed("came too close to the memory limit of the node's container");
   }
 

@@ -3,19 +3,36 @@
 import { describe, expect, it } from "vitest";
 import { digestOf } from "../../../src/api/resp/script-store.js";
 import { fromUtf8 } from "../../../src/base/bytes.js";
-import { ScriptBudget } from "../../../src/redis/lua/budget.js";
+import { ScriptBudget, type ScriptMemory } from "../../../src/redis/lua/budget.js";
 import { checkScript, runScript } from "../../../src/redis/lua/run-script.js";
 import { sample } from "../../../src/redis/types/random-elements.js";
 import { SmallMembers } from "../../../src/redis/types/small-collections.js";
 import { WorkMeter } from "../../../src/redis/types/work.js";
 import { frozenEnv } from "../step-world.js";
 
-const run = (text: string, spareBytes = () => Number.MAX_VALUE) => {
+/** A thread that gains `kept` live bytes and `dropped` bytes of garbage between measurements. */
+function memoryWith(spare: number, { kept = 0, dropped = 0 } = {}): ScriptMemory {
+  let live = 50e6;
+  let garbage = 0;
+  return {
+    spareBytes: () => spare,
+    usedBytes() {
+      live += kept;
+      garbage += dropped;
+      return live + garbage;
+    },
+    collect() {
+      garbage = 0;
+    },
+  };
+}
+
+const run = (text: string, memory = memoryWith(1e9)) => {
   const source = Buffer.from(text);
   const host = {
     permits: () => 0,
     call: () => null,
-    budget: new ScriptBudget({ ...frozenEnv().clock, spareBytes }),
+    budget: new ScriptBudget({ ...frozenEnv().clock, memory }),
     random: frozenEnv().random,
   };
   return runScript({ source, sha: digestOf(source), keys: [], args: [] }, host);
@@ -76,17 +93,15 @@ describe("a script", () => {
     expect(() => run("table.insert(server, 1)")).toThrow("readonly table");
   });
 
-  it("is stopped near the memory limit, unless the process has not grown", () => {
+  it("is stopped near the memory limit only if it holds much memory itself", () => {
     const text = `local page = ('x'):rep(1e5)
       for i = 1, 200 do pcall(function() return page .. i end) end return 1`;
-    const shrinkingFrom = (bytes: number) => {
-      let checks = 0;
-      return () => bytes - 5e6 * checks++;
-    };
-    expect(() => run(text, shrinkingFrom(70e6))).toThrow(/memory limit .* has had no effect/);
-    expect(run(text, shrinkingFrom(1e9))).toBe(1);
-    expect(run(text, () => 50e6)).toBe(1);
-    expect(() => run(text, () => 20e6)).toThrow("memory limit");
+    const runaway = { kept: 20e6 };
+    expect(() => run(text, memoryWith(50e6, runaway))).toThrow(/memory limit .* has had no effect/);
+    expect(() => run(text, memoryWith(120e6, { kept: 50e6 }))).toThrow("memory limit");
+    expect(run(text, memoryWith(1e9, runaway))).toBe(1);
+    expect(run(text, memoryWith(1e6, { kept: 2e6 }))).toBe(1);
+    expect(run(text, memoryWith(1e6, { kept: 2e6, dropped: 20e6 }))).toBe(1);
   });
 
   it.each([
@@ -98,7 +113,7 @@ describe("a script", () => {
     "('x'):rep(#t):gsub('.', t[1])",
   ])("is stopped before %s has built a result that does not fit", (call) => {
     const text = `local t = { ('x'):rep(1e6) } for i = 2, 40 do t[i] = t[1] end return ${call}`;
-    expect(() => run(text, () => 80e6)).toThrow("memory limit");
+    expect(() => run(text, memoryWith(80e6))).toThrow("memory limit");
   });
 
   it("keeps the variables of closures, whatever reuses their stack slots", () => {
