@@ -42,6 +42,8 @@ export type AdminOperation = {
   readonly replies: { readonly index: number; readonly value: number }[];
   /** The result of a read; undefined if the namespace does not exist. */
   seen: ObservedNamespace | undefined;
+  /** Whether a leader confirmed the read, which must then be linearizable. */
+  isConfirmed?: boolean;
   attempts: number;
 };
 
@@ -84,6 +86,15 @@ export class AdminHistory {
   recordVersion(version: NamespaceVersion): void {
     this.#versions.push(version);
   }
+}
+
+export function configWithMark(mark: number): Record<string, string> {
+  return { max_staleness_ms: String(mark), max_bytes: "1mb" };
+}
+
+/** Whether an error comes from the state machine, and so reflects its state at that index. */
+export function isStateError({ f }: AdminAction, code: string): boolean {
+  return f !== "set" && (code === "NAMESPACE_EXISTS" || code === "UNKNOWN_NAMESPACE");
 }
 
 export function adminText(operation: AdminOperation): string {

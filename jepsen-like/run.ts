@@ -10,7 +10,13 @@ import {
 import { type CommandResult, finish } from "./command/print.js";
 import { HistoryFileError } from "./history-file.js";
 import { defaultScenario, simScenarios, type World } from "./scenarios/registry.js";
-import { protocolScenario, scenarioOf, scenarios, seedsPerCycle } from "./scenarios/scenarios.js";
+import {
+  isLive,
+  protocolScenario,
+  scenarioOf,
+  scenarios,
+  seedsPerCycle,
+} from "./scenarios/scenarios.js";
 import { combineOutcomes } from "./verdict.js";
 
 async function main(): Promise<number> {
@@ -46,6 +52,11 @@ async function run(options: Options): Promise<number> {
   const scenario = scenarioOf(requested)?.name ?? requested;
   const names = scenariosOf(options.world).map(({ name }) => name);
   if (!names.includes(scenario)) {
+    if (simScenarios().some(({ name }) => name === scenario)) {
+      throw new UsageError(
+        `${scenario} is only simulated: npm run chaos -- --scenario ${scenario}`,
+      );
+    }
     throw new UsageError(`--scenario must be one of ${names.join(", ")}, not "${scenario}"`);
   }
   if (scenario === protocolScenario.name) return finish(await protocols(options), options.json);
@@ -76,7 +87,7 @@ async function protocols(options: Options): Promise<CommandResult> {
 type Listed = { readonly name: string; readonly summary: string };
 
 function scenariosOf(world: World): readonly Listed[] {
-  return world === "sim" ? simScenarios() : [...scenarios, protocolScenario];
+  return world === "sim" ? simScenarios() : [...scenarios.filter(isLive), protocolScenario];
 }
 
 function listText(rows: readonly Listed[]): string {

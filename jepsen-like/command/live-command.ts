@@ -4,6 +4,7 @@ import { takeCheckCounts } from "../invariants/violation.js";
 import { runPage } from "../report/run-page.js";
 import { HarnessFailure, type LiveReport } from "../scenarios/live/live-report.js";
 import { runLive } from "../scenarios/live/run-live.js";
+import { faultGaps } from "../scenarios/scenarios.js";
 import { hasPassed, type RunOutcome, sumOf } from "../verdict.js";
 import { makeParentDir, readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
@@ -46,7 +47,7 @@ export async function liveCommand(options: Options, scenario: string): Promise<n
     faults: sumOf(report.faults),
     checks: takeCheckCounts(),
     failedBy: report.failures.map(({ invariant }) => invariant),
-    gaps: ok === 0 ? ["no operation succeeded"] : [],
+    gaps: ok === 0 ? ["no operation succeeded"] : faultGaps(scenario, report.faults),
   };
   if (page !== undefined && history !== undefined) {
     const failures = report.failures.map(({ invariant: by, message }) => ({ by, message }));
@@ -89,6 +90,7 @@ function liveText(report: LiveReport, outcome: RunOutcome, verbose: boolean): st
     `live ${scenario}, seed ${seed}: ${seconds} s, ` +
       `${ok} operations ok, ${fail} failed, ${info} indeterminate`,
     ...faultLines(report.faults),
+    ...(sumOf(report.changes) === 0 ? [] : [`changes: ${countsText(report.changes)}`]),
     ...guaranteeLines(outcome, verbose),
     "",
     ...(verbose ? counters : []),

@@ -9,6 +9,7 @@ import {
 } from "../scenarios/availability.js";
 import { addCoverage, type Coverage } from "../scenarios/coverage.js";
 import { faultNames } from "../scenarios/faults.js";
+import { faultGaps } from "../scenarios/scenarios.js";
 import { addCounts, type RunOutcome, sumOf } from "../verdict.js";
 
 export type Failure = {
@@ -60,7 +61,10 @@ export class Totals {
       faults: sumOf(this.faults),
       checks: this.checks,
       failedBy: this.failures.map(({ invariant }) => invariant),
-      gaps: missing.length === 0 ? [] : [`required events never occurred: ${missing.join(", ")}`],
+      gaps:
+        missing.length === 0
+          ? faultGaps(this.scenario, this.faults)
+          : [`required events never occurred: ${missing.join(", ")}`],
     };
   }
 

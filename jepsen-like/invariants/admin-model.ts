@@ -21,14 +21,14 @@ type NamespaceEvent = AdminOperation | { readonly atEnd: ObservedNamespace | und
 
 const absent: NamespaceState = { version: 0, generation: 0, mark: 0 };
 
-/** Models one namespace under create, set, flush and drop. Reads may be stale and are ignored. */
+/** Models one namespace under create, set, flush, drop and the reads that a leader confirmed. */
 const namespaceModel: Model<NamespaceState, NamespaceEvent> = {
   initial: absent,
   text: (state) => JSON.stringify(state),
-  isRead: (event) => "atEnd" in event || event.code !== "",
+  isRead: (event) => "atEnd" in event || event.code !== "" || event.action.f === "read",
   isBlind: () => false,
   name: (event) => JSON.stringify("atEnd" in event ? event : event.action),
-  step: (state, event) => ("atEnd" in event ? atEnd(state, event.atEnd) : step(state, event)),
+  step: (state, event) => ("atEnd" in event ? matching(state, event.atEnd) : step(state, event)),
 };
 
 function step(state: NamespaceState, operation: AdminOperation): NamespaceState | undefined {
@@ -50,6 +50,7 @@ function step(state: NamespaceState, operation: AdminOperation): NamespaceState 
     case "drop":
       return exists ? absent : undefined;
     case "read":
+      return matching(state, operation.seen);
     case "hand-over":
       return state;
   }
@@ -60,7 +61,7 @@ function mayEqual(version: NamespaceState["version"], expected: number): boolean
   return expected === 0 || typeof version === "string" || version === expected;
 }
 
-function atEnd(
+function matching(
   state: NamespaceState,
   seen: ObservedNamespace | undefined,
 ): NamespaceState | undefined {
@@ -84,7 +85,7 @@ export function checkAdminHistory(history: AdminHistory, end: AdminEnd): void {
   const names = new Map<string, AdminOperation[]>();
   for (const operation of history.operations) {
     const { action } = operation;
-    if (action.f === "hand-over" || action.f === "read") continue;
+    if (action.f === "hand-over" || (action.f === "read" && !operation.isConfirmed)) continue;
     const existing = names.get(action.name);
     if (existing === undefined) names.set(action.name, [operation]);
     else existing.push(operation);

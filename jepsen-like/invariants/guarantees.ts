@@ -19,6 +19,7 @@ const checkers: Readonly<Record<Exclude<InvariantName, `I${number}`>, string>> =
   deadline: "SDK calls end by their deadline",
   livelock: "no process works without end",
   tables: "the results kept for retries stay within their age and memory limits",
+  growth: "a node's memory, file descriptors and disk use level off",
   crash: "no process exits without a fault",
   conservation: "a job is queued or was delivered, once",
   order: "a connection's commands run in order and once; WATCH loses no update",

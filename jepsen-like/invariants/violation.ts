@@ -37,6 +37,8 @@ export type InvariantName =
   | "livelock"
   /** Tables outside the memory for items exceed their bounds. */
   | "tables"
+  /** Memory, file descriptors or disk use keep rising in a soak test. */
+  | "growth"
   /** A process exited without an injected fault. */
   | "crash";
 

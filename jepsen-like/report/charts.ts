@@ -2,6 +2,7 @@
 // of fault has its own row, so labels cannot overlap however many faults coincide.
 
 import type { Ending, Timing } from "../history.js";
+import { type Resource, type ResourceSeries, resources } from "../invariants/growth.js";
 import { escapeHtml } from "./page.js";
 import type { RunData } from "./run-data.js";
 
@@ -16,7 +17,9 @@ const labelLengthMax = 33;
 /** In drawing order: the rarer outcomes lie on top. */
 const endings: readonly Ending[] = ["ok", "fail", "info"];
 
-export function chartsSvg(run: RunData, operations: readonly Timing[]): string {
+type Timeline = Pick<RunData, "from" | "to" | "faults" | "illegalAt">;
+
+export function chartsSvg(run: Timeline, operations: readonly Timing[]): string {
   const names = [...new Set(run.faults.map(({ name }) => name))];
   const latencyTop = titleHeight;
   const throughputTop = latencyTop + plotHeight + axisHeight + titleHeight;
@@ -34,7 +37,31 @@ export function chartsSvg(run: RunData, operations: readonly Timing[]): string {
   ].join("\n");
 }
 
-function faultRow(run: RunData, name: string, top: number): string[] {
+/** One plot for each resource, with a line for each node. */
+export function resourcesSvg(series: ResourceSeries): string {
+  const all = [...series.values()].flat();
+  const run = { from: 0, to: Math.max(1, ...all.map(({ at }) => at)), faults: [], illegalAt: null };
+  const height = titleHeight + plotHeight + axisHeight;
+  const plots = (Object.keys(resources) as Resource[]).map((resource, row) => {
+    const top = titleHeight + row * height;
+    const { yOf, shapes } = linearAxis(
+      all.map((sample) => sample[resource]),
+      top,
+    );
+    const lines = [...series].flatMap(([node, samples], at) => {
+      const points = samples.map((one) => `${xOf(run, one.at)} ${yOf(one[resource])}`);
+      const colour = `hsl(${(360 * at) / series.size} 65% 45%)`;
+      const y = top + at * rowHeight;
+      const path = `<path class="rate" stroke="${colour}" d="M80 ${y}h30M${points.join("L")}"/>`;
+      return [path, text("end", 74, y + 3, node)];
+    });
+    return [...frame(run, resources[resource].title, top), ...shapes, ...lines].join("\n");
+  });
+  const box = `viewBox="0 0 ${width} ${plots.length * height}"`;
+  return `<svg id="resources" ${box} role="img" aria-label="Resources">${plots.join("")}</svg>`;
+}
+
+function faultRow(run: Timeline, name: string, top: number): string[] {
   const bars = run.faults
     .filter((fault) => fault.name === name)
     .map((fault) => {
@@ -46,7 +73,7 @@ function faultRow(run: RunData, name: string, top: number): string[] {
 }
 
 /** The title, fault bands, time axis and first violation of a plot. */
-function frame(run: RunData, title: string, top: number): string[] {
+function frame(run: Timeline, title: string, top: number): string[] {
   const bottom = top + plotHeight;
   const vertical = (kind: string, at: number): string =>
     `<path class="${kind}" d="M${xOf(run, at)} ${top}V${bottom}"/>`;
@@ -69,7 +96,7 @@ function frame(run: RunData, title: string, top: number): string[] {
 }
 
 /** One point per operation at its start, on a logarithmic scale. */
-function latencyPoints(run: RunData, operations: readonly Timing[], top: number): string[] {
+function latencyPoints(run: Timeline, operations: readonly Timing[], top: number): string[] {
   const powerOf = (one: Timing): number => Math.log10(Math.max(one.endedAt - one.invokedAt, 0.01));
   const powers = operations.map(powerOf).filter(Number.isFinite);
   const low = Math.floor(powers.reduce((a, b) => Math.min(a, b), powers[0] ?? 0));
@@ -94,7 +121,7 @@ function latencyPoints(run: RunData, operations: readonly Timing[], top: number)
 }
 
 /** Operations count when they end, and those without an end when they start. */
-function throughputLines(run: RunData, operations: readonly Timing[], top: number): string[] {
+function throughputLines(run: Timeline, operations: readonly Timing[], top: number): string[] {
   // Clients act in bursts, which shorter buckets would show as outages.
   const buckets = Math.max(5, Math.min(60, Math.round((run.to - run.from) / 500)));
   const bucketMs = (run.to - run.from) / buckets;
@@ -107,12 +134,10 @@ function throughputLines(run: RunData, operations: readonly Timing[], top: numbe
     }
     return { ending, rates };
   });
-  const peak = Math.max(...series.flatMap(({ rates }) => rates)) || 1;
-  const step = roundUp(peak / 5);
-  const steps = Math.ceil(peak / step);
-  const yOf = (rate: number): number => Math.round(top + plotHeight * (1 - rate / step / steps));
-  const shapes: string[] = [];
-  for (let i = 0; i <= steps; i++) shapes.push(...level(String(tidy(i * step)), yOf(i * step)));
+  const { yOf, shapes } = linearAxis(
+    series.flatMap(({ rates }) => rates),
+    top,
+  );
   for (const { ending, rates } of series) {
     if (rates.every((rate) => rate === 0)) continue;
     const points = rates.map(
@@ -123,11 +148,21 @@ function throughputLines(run: RunData, operations: readonly Timing[], top: numbe
   return shapes;
 }
 
-function xOf({ from, to }: RunData, at: number): number {
+function linearAxis(values: readonly number[], top: number) {
+  const peak = Math.max(0, ...values) || 1;
+  const step = roundUp(peak / 5);
+  const steps = Math.ceil(peak / step);
+  const yOf = (value: number): number => Math.round(top + plotHeight * (1 - value / step / steps));
+  const shapes: string[] = [];
+  for (let i = 0; i <= steps; i++) shapes.push(...level(String(tidy(i * step)), yOf(i * step)));
+  return { yOf, shapes };
+}
+
+function xOf({ from, to }: Timeline, at: number): number {
   return Math.round(left + ((Math.min(at, to) - from) / (to - from)) * (right - left));
 }
 
-function spanOf(run: RunData, { at, until }: RunData["faults"][number]): string {
+function spanOf(run: Timeline, { at, until }: RunData["faults"][number]): string {
   const x = xOf(run, at);
   return `x="${x}" width="${Math.max(2, xOf(run, until ?? run.to) - x)}"`;
 }

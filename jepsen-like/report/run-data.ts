@@ -4,6 +4,7 @@
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
 import { type History, type Operation, operationText, type Timing } from "../history.js";
+import type { ResourceSeries } from "../invariants/growth.js";
 import type { EpochEvent, FaultEvent, RunEvent, ServingEvent } from "../run-events.js";
 import { aftermathMs, type Gap, gapsOf } from "../scenarios/availability.js";
 import { type Quantiles, quantilesOf } from "../scenarios/live/availability.js";
@@ -15,6 +16,8 @@ export type ReportInput = {
   readonly events: readonly RunEvent[];
   /** Operations outside the history, which appear only in the charts. */
   readonly calls?: readonly Timing[];
+  /** The samples of a soak test, which may cover more time than the history. */
+  readonly resources?: ResourceSeries;
   readonly outcome: RunOutcome;
   /** The failures of the run. */
   readonly failures: readonly {

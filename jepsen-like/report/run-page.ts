@@ -3,7 +3,7 @@
 
 import { guarantees, labelOf } from "../invariants/guarantees.js";
 import { counted, guaranteeResults, hasPassed, verdictText } from "../verdict.js";
-import { chartsSvg } from "./charts.js";
+import { chartsSvg, resourcesSvg } from "./charts.js";
 import { escapeHtml, pageText, tableHtml, verdictHtml } from "./page.js";
 import { availabilityOfRun, type ReportInput, type RunData, runData } from "./run-data.js";
 
@@ -19,6 +19,7 @@ export function runPage(run: ReportInput): string {
     verdictHtml(hasPassed(run.outcome), verdictText(run.outcome)),
     offenderHtml(data),
     ...run.failures.map(failureHtml),
+    ...(run.resources === undefined ? [] : ["<h2>Resources</h2>", resourcesSvg(run.resources)]),
     "<h2>Latency and throughput</h2>",
     timings.length === 0
       ? "<p>This run recorded no history of individual operations.</p>"

@@ -11,12 +11,12 @@ export class OperatorWorkload {
   /** The last observed version of each namespace. */
   readonly #versions = new Map<string, number>();
 
+  /** @param shards the number of shards to hand over; 0 for no handovers */
   constructor(shards: number) {
     this.#shards = shards;
   }
 
-  next(random: Random): AdminAction {
-    const name = random.pick(operatorNamespaces);
+  next(random: Random, name = random.pick(operatorNamespaces)): AdminAction {
     const draw = random.float();
     if (draw < 0.2) return { f: "create", name, mark: ++this.#marks };
     if (draw < 0.5) {
@@ -25,7 +25,7 @@ export class OperatorWorkload {
     }
     if (draw < 0.65) return { f: "flush", name };
     if (draw < 0.75) return { f: "drop", name };
-    if (draw < 0.9) return { f: "read", name };
+    if (draw < 0.9 || this.#shards === 0) return { f: "read", name };
     return { f: "hand-over", shard: random.between(0, this.#shards - 1) };
   }
 

@@ -1,7 +1,8 @@
 // The list of all scenarios that the simulator can run: random ones and scripted (directed) ones.
 
+import { Random } from "../../src/base/random.js";
 import { directedScenarios } from "./directed/all.js";
-import { faultNames } from "./faults.js";
+import { faultNames, regionFaultNames } from "./faults.js";
 import { type Plan, planOf, withAge, withDurable, withFullNodes } from "./plan.js";
 import { redisClientScenarios } from "./redis-clients/faults.js";
 import { withRegionLayout } from "./region-plan.js";
@@ -26,13 +27,21 @@ export function planOfScenario(scenario: Scenario, seed: number): Plan {
   const aged = scenario.isOld ? withAge(drawn) : drawn;
   const filled = scenario.isFull ? withFullNodes(aged) : aged;
   const placed = hasRegions ? withRegionLayout(filled) : filled;
-  const plan = scenario.isDurable ? withDurable(placed) : placed;
+  const plan = withDefiningFault(scenario, scenario.isDurable ? withDurable(placed) : placed);
   if (namespaces === undefined) return plan;
   const weights = workloadNamespaces.map(({ name }, index) =>
     namespaces.includes(name) ? (plan.workload.weights[index] ?? 1) : 0,
   );
   const { nestedWriters = 0 } = scenario;
   return { ...plan, loaders, nestedWriters, redisClients, workload: { ...plan.workload, weights } };
+}
+
+/** Makes the first fault one of those that define the scenario. */
+function withDefiningFault({ defining }: Scenario, plan: Plan): Plan {
+  const [first, ...rest] = plan.faults;
+  if (defining === undefined || first === undefined || defining.test(first.name)) return plan;
+  const names = [...faultNames, ...regionFaultNames].filter((name) => defining.test(name));
+  return { ...plan, faults: [{ ...first, name: new Random(plan.seed).pick(names) }, ...rest] };
 }
 
 /** The scenarios of the simulated world with their summaries: random ones, then directed ones. */

@@ -10,6 +10,10 @@ export type Scenario = {
   readonly namespaces?: readonly string[];
   /** Faults that may happen, by their names in either world; all of them when absent. */
   readonly faults?: RegExp;
+  /** Those of its faults that define it; default: all. A run without any of them does not pass. */
+  readonly defining?: RegExp;
+  /** Set if the live world lacks its faults. The options below, except `live`, imply this. */
+  readonly isSimulated?: boolean;
   /** Whether the simulated cluster spans regions, which fail as a whole beside other faults. */
   readonly hasRegions?: boolean;
   /**
@@ -112,6 +116,8 @@ export const scenarios: readonly Scenario[] = [
     name: "returns",
     summary: "nodes that stop and return, also with empty disks, and duplicate node IDs",
     faults: /return|wipe|rolling|pause-for-seconds|copy-machine|replace|restart-empty|isolate$/,
+    defining: /return|wipe|copy-machine|restart-empty/,
+    isSimulated: true,
   },
   {
     name: "pause",
@@ -120,30 +126,37 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "reshard-storm",
-    summary: "moves, drains and rebalances, cancelled midway, under crashes and pauses",
-    faults: /reshard|-shard|drain-node|kill|terminate|replace|restart|pause|stall|suspend/,
+    summary: "moves, splits, merges, drains and rebalances, interrupted by crashes and pauses",
+    faults:
+      /shard|drain-node|rebalance|policies|kill|terminate|replace|restart|pause|stall|suspend/,
+    defining: /shard|drain-node|rebalance/,
     live: large,
   },
   {
     name: "merges",
     summary: "simulated shards are merged and split in turn, over crashes, pauses and cut links",
     faults: /merge|^kill(-primary|-leader)?$|terminate|^restart|pause-primary|^isolate|hand-over$/,
+    defining: /merge/,
+    isSimulated: true,
   },
   {
     name: "membership",
     summary: "Raft membership changes under partitions and crashes",
-    faults: /change-voters|cut|isolate|split|partition|bridge|clog|kill|terminate|replace|restart/,
+    faults:
+      /change-voters|cut|isolate|split(?!-s)|partition|bridge|clog|kill|terminate|replace|restart/,
+    defining: /change-voters/,
     live: large,
   },
   {
     name: "partition",
     summary: "all workloads under cut links only",
-    faults: /cut|isolate|split|partition|bridge|clog|one-way|half-open/,
+    faults: /cut|isolate|split(?!-s)|partition|bridge|clog|one-way|half-open/,
   },
   {
     name: "regions",
     summary: "a cluster in three regions, which are cut off, slow or gone",
     faults: /kill|terminate|return|restart|pause|isolate|cut-one-way|hand-over$/,
+    defining: /region/,
     hasRegions: true,
   },
   {
@@ -179,6 +192,27 @@ export const seedsPerCycle = 8;
 
 /** `all` is another name for the swarm, for runs that use every fault in turn. */
 const otherNames: Readonly<Record<string, string>> = { all: "swarm" };
+
+/** Whether real processes can run it. */
+export function isLive(scenario: Scenario): boolean {
+  const { isSimulated, hasRegions, isFull, isOld, isDurable } = scenario;
+  const hasOwnClients = scenario.loaders ?? scenario.nestedWriters ?? scenario.redisClients;
+  return !(isSimulated || hasRegions || isFull || isOld || isDurable || hasOwnClients);
+}
+
+export function isDefining({ defining, faults }: Scenario, fault: string): boolean {
+  return (defining ?? faults)?.test(fault) ?? true;
+}
+
+/** Why a run with these counts of faults proves nothing about its scenario; empty if it does. */
+export function faultGaps(name: string, faults: Readonly<Record<string, number>>): string[] {
+  const scenario = scenarioOf(name);
+  if (scenario === undefined) return [];
+  const hasOne = Object.entries(faults).some(
+    ([one, count]) => count > 0 && isDefining(scenario, one),
+  );
+  return hasOne ? [] : [`none of the faults that define ${name} took effect`];
+}
 
 export function scenarioOf(name: string): Scenario | undefined {
   return scenarios.find((scenario) => scenario.name === (otherNames[name] ?? name));

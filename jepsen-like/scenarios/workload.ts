@@ -27,8 +27,11 @@ export const linearizableNamespaces: readonly string[] = workloadNamespaces
   .map(({ name }) => name);
 
 /** The config with which a namespace of the workload is created. */
-export function configOf({ name, kind, insync }: CheckedNamespace): Record<string, string> {
-  const common = { write_concern: insync ? "insync" : "async", max_bytes: "16mb" };
+export function configOf(
+  { name, kind, insync }: CheckedNamespace,
+  maxBytes = "16mb",
+): Record<string, string> {
+  const common = { write_concern: insync ? "insync" : "async", max_bytes: maxBytes };
   if (kind !== "small") return common;
   // Some evict and some refuse writes, so that both happen.
   if (name === "small") return { ...common, max_items: "4" };

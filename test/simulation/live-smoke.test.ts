@@ -1,6 +1,7 @@
 // A short live fault suite run: real processes are killed, paused and partitioned under load.
 // It checks correctness, not speed.
 import { expect, it } from "vitest";
+import { liveScenarioNamed } from "../../jepsen-like/scenarios/live/live-scenarios.js";
 import { runLive } from "../../jepsen-like/scenarios/live/run-live.js";
 import { repetitions } from "../support/repetitions.js";
 
@@ -31,4 +32,24 @@ it("survives a kill, a pause and a partition of real processes", async () => {
   ]);
   expect(coverage["failover"]).toBeGreaterThan(0);
   expect(operations.ok).toBeGreaterThan(100);
+});
+
+it("reshards real processes while operators change policies", async () => {
+  const nemeses = [
+    "split-shard",
+    "merge-shards",
+    "move-shard-under-fault",
+    "flip-policies",
+  ] as const;
+  const scenario = { ...liveScenarioNamed("reshard-storm"), nodes: 3, shards: 3 };
+  const { failures, changes, coverage } = await runLive(
+    { scenario: "reshard-storm", seconds: 0, completesRound: true, seed, log: console.info },
+    { ...scenario, nemeses, defining: nemeses },
+  );
+  expect(failures).toEqual([]);
+  // On a busy machine, a change may also be aborted.
+  const kinds = Object.keys(changes).map((result) => result.split(" ")[0]);
+  expect(kinds).toEqual(expect.arrayContaining(["split", "merge"]));
+  expect(changes["policy change done"]).toBeGreaterThan(0);
+  expect(coverage["policyReads"]).toBeGreaterThan(0);
 });

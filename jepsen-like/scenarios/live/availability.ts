@@ -15,6 +15,8 @@ export type Episode = {
   readonly wholeAt: number;
   /** The shards whose primaries were victims, with their epochs before the fault. */
   readonly hit: ReadonlyMap<number, number>;
+  /** If shards were split or merged: the number of shard IDs that existed throughout. */
+  readonly shardCount?: number;
 };
 
 /** The effect of a kind of nemesis on availability. */
@@ -62,12 +64,16 @@ export function availabilityOf(
     const times = ours.flatMap((episode) => failoverTimes(shards, episode));
     if (!planned.test(name)) all.push(...times);
     const gaps = ours.flatMap((episode) =>
-      [...shards.values()].map((oks) => longestGap(oks, episode.from, episode.wholeAt)),
+      [...shards]
+        .filter(([id]) => exists(id, episode))
+        .map(([, oks]) => longestGap(oks, episode.from, episode.wholeAt)),
     );
     const longestGapMs = Math.round(Math.max(0, ...gaps));
     return { name, episodes: ours.length, longestGapMs, failovers: quantilesOf(times) };
   });
-  const byShard = [...shards].sort(([a], [b]) => a - b);
+  const byShard = [...shards]
+    .filter(([id]) => episodes.every((one) => exists(id, one)))
+    .sort(([a], [b]) => a - b);
   return {
     nemeses,
     failovers: quantilesOf(all),
@@ -78,6 +84,10 @@ export function availabilityOf(
       }),
     ),
   };
+}
+
+function exists(shard: number, { shardCount }: Episode): boolean {
+  return shardCount === undefined || shard < shardCount;
 }
 
 /** Nearest-rank quantiles; undefined for an empty list. */

@@ -8,6 +8,7 @@ import {
   type NemesisContext,
   noVictim,
   type Outcome,
+  restartable,
   shardsOf,
   shuffled,
   somePrimary,
@@ -16,7 +17,7 @@ import {
 export const controlNemeses = {
   "hand-over": async (context) => handOver(context, await somePrimary(context)),
   "hand-over-and-kill": async (context) =>
-    faultInHandOver(context, await somePrimary(context), {
+    faultInHandOver(context, restartable([await somePrimary(context)])[0], {
       begin: (node) => node.kill(),
       end: async (node) => node.revive(),
     }),

@@ -4,12 +4,14 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { demand } from "../../invariants/violation.js";
 import type { LiveNode } from "../../world/live/live-node.js";
-import { anyNode, type Nemesis, type NemesisContext, type Outcome } from "./nemesis.js";
+import { anyRestartable, type Nemesis, type NemesisContext, type Outcome } from "./nemesis.js";
 
 export const diskNemeses = {
-  "disk-full": async (context) => diskFull(context, anyNode(context)),
-  "store-bit-flip": async (context) => damageStore(context, anyNode(context), flipBit(context)),
-  "store-truncate": async (context) => damageStore(context, anyNode(context), truncate(context)),
+  "disk-full": async (context) => diskFull(context, anyRestartable(context)),
+  "store-bit-flip": async (context) =>
+    damageStore(context, anyRestartable(context), flipBit(context)),
+  "store-truncate": async (context) =>
+    damageStore(context, anyRestartable(context), truncate(context)),
 } as const satisfies Record<string, Nemesis>;
 
 /** Milliseconds within which a node must have started or refused to. */

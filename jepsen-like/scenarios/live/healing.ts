@@ -1,5 +1,6 @@
 // Waits until a live cluster is fully replicated, after its start and after each fault.
 
+import { setTimeout as delay } from "node:timers/promises";
 import { demand } from "../../invariants/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 import { HarnessFailure } from "./live-report.js";
@@ -8,6 +9,7 @@ import { HarnessFailure } from "./live-report.js";
 const waitMsMax = 90_000;
 /** After this time, the run logs what the cluster still lacks. */
 const quietMs = 5000;
+const pollMs = 200;
 
 export async function boot(cluster: LiveCluster): Promise<void> {
   const missing = await cluster.untilHealthy(waitMsMax);
@@ -33,4 +35,29 @@ export async function heal(
   demand(end === undefined, "crash", () => {
     return `${end?.node} ended by itself (${end?.how}) around ${after}\n${output()}`;
   });
+}
+
+/** Waits until no operation is in progress, and `holds`. @throws {Violation} if one is stuck */
+export async function untilSettled(
+  { operator }: LiveCluster,
+  holds: () => Promise<boolean> = async () => true,
+): Promise<void> {
+  for (const deadline = performance.now() + waitMsMax; ; await delay(pollMs)) {
+    const running = await operator.operations(false);
+    if (running?.length === 0 && (await holds())) return;
+    demand(
+      performance.now() < deadline,
+      "I22",
+      () => `a change is stuck: ${JSON.stringify(running)}`,
+    );
+  }
+}
+
+/** Repeats an idempotent command until it succeeds. @throws {Violation} if it never does */
+export async function retryCachectl(cluster: LiveCluster, ...args: string[]): Promise<void> {
+  for (const deadline = performance.now() + waitMsMax; ; await delay(pollMs)) {
+    const { code, output } = await cluster.runCachectl(...args);
+    if (code === 0) return;
+    demand(performance.now() < deadline, "I22", () => `cachectl ${args.join(" ")}: ${output}`);
+  }
 }

@@ -22,6 +22,8 @@ export type LiveReport = {
   readonly seedsPerMinute: number;
   /** Nemeses that took place. */
   readonly faults: Readonly<Record<string, number>>;
+  /** Changes of the control plane, by kind and result. */
+  readonly changes: Readonly<Record<string, number>>;
   /** Nemeses that were skipped, and why: `name: why` → count. */
   readonly skipped: Readonly<Record<string, number>>;
   readonly indeterminate: Readonly<Record<string, number>>;

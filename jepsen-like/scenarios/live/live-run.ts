@@ -9,9 +9,11 @@ import { History } from "../../history.js";
 import type { CutOff } from "../../invariants/cut-off.js";
 import { demand } from "../../invariants/violation.js";
 import type { FaultEvent } from "../../run-events.js";
+import { addCounts } from "../../verdict.js";
 import { ClusterWatch } from "../../world/live/cluster-watch.js";
 import { type ClientWorld, LiveClient, type Routing } from "../../world/live/live-client.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
+import { RacingOperators } from "../../world/live/racing-operators.js";
 import { SdkClient } from "../../world/live/sdk-client.js";
 import type { Intent } from "../../world/sim/sim-client.js";
 import { configOf, MixedWorkload, workloadNamespaces } from "../workload.js";
@@ -19,7 +21,7 @@ import type { Episode } from "./availability.js";
 import { boot, heal } from "./healing.js";
 import { HarnessFailure, type LiveOptions } from "./live-report.js";
 import { type LiveScenario, type NemesisName, nemeses } from "./live-scenarios.js";
-import { Linearizable, OneOf, RotatingKeys, ShardProbe } from "./live-workloads.js";
+import { hashTagIn, Linearizable, OneOf, RotatingKeys, ShardProbe } from "./live-workloads.js";
 import { type Installed, type Probes, type RegisterContext, shuffled } from "./nemesis.js";
 
 /** Milliseconds for which clients keep their keys, and the number of keys in each namespace. */
@@ -59,6 +61,7 @@ export class LiveRun {
   readonly episodes: Episode[] = [];
   readonly cutOffs: CutOff[] = [];
   readonly faults: Record<string, number> = {};
+  readonly changes: Record<string, number> = {};
   readonly skipped: Record<string, number> = {};
   readonly indeterminate: Record<string, number> = {};
   readonly events: FaultEvent[] = [];
@@ -74,6 +77,8 @@ export class LiveRun {
   /** Clients besides the steady ones: of probes, and for the final reads. */
   readonly #temporary = new Set<LiveClient>();
   readonly #sessions: SdkClient[] = [];
+  readonly #operators: RacingOperators | undefined;
+  readonly #probedTags = new Set<string>();
   #aborted = false;
   readonly #workload: MixedWorkload;
   #values = 0;
@@ -85,6 +90,9 @@ export class LiveRun {
     this.#options = options;
     this.#random = new Random(options.seed);
     this.watch = new ClusterWatch(cluster.operator, () => this.now());
+    if (scenario.nemeses.some((name) => name.startsWith("flip-policies"))) {
+      this.#operators = new RacingOperators(cluster, this.#random.fork(), () => this.now());
+    }
     const weights = workloadNamespaces.map(({ name }) =>
       scenario.namespaces.includes(name) ? 1 : 0,
     );
@@ -99,12 +107,16 @@ export class LiveRun {
   /** @throws {Violation} when the cluster does not heal */
   async run(): Promise<void> {
     await this.#boot();
-    this.watch.start();
     this.#startClients();
+    await this.#followMap();
+    this.#log(`${this.#cluster.nodes.size} nodes serve ${this.shards.length} shards`);
+    this.watch.start(this.shards);
+    this.#operators?.start();
     await this.#startSessions();
     await this.#nemeses();
     if (this.episodes.length === 0) throw new HarnessFailure("no nemesis was ever installed");
     await Promise.all([...this.#clients, ...this.#sessions].map((client) => client.stop()));
+    await this.#checkOperators();
     await this.#finalReads();
     await this.#heal("the end");
     if (!(await this.watch.stop())) throw new HarnessFailure("no node tells its history");
@@ -116,7 +128,11 @@ export class LiveRun {
     this.#aborted = true;
     const clients = [...this.#clients, ...this.#temporary];
     const all = [...clients, ...this.#sessions];
-    await Promise.allSettled([this.watch.stop(), ...all.map((client) => client.stop())]);
+    await Promise.allSettled([
+      this.watch.stop(),
+      this.#operators?.stop(),
+      ...all.map((client) => client.stop()),
+    ]);
     for (const client of clients) client[Symbol.dispose]();
     await Promise.allSettled(this.#sessions.map((client) => client[Symbol.asyncDispose]()));
   }
@@ -125,12 +141,11 @@ export class LiveRun {
     const cluster = this.#cluster;
     await boot(cluster);
     for (const namespace of workloadNamespaces) {
-      await cluster.operator.createNamespace(namespace.name, configOf(namespace));
+      await cluster.operator.createNamespace(
+        namespace.name,
+        configOf(namespace, this.#scenario.namespaceBytes),
+      );
     }
-    const shards = await cluster.operator.shards();
-    if (shards === undefined) throw new HarnessFailure("no node tells its shards");
-    this.shards = shards;
-    this.#log(`${cluster.nodes.size} nodes serve ${shards.length} shards`);
   }
 
   #startClients(): void {
@@ -150,10 +165,22 @@ export class LiveRun {
       });
       this.#clients.push(client);
     }
-    for (const shard of this.shards) {
+    for (const client of this.#clients) client.start();
+  }
+
+  /** Reads the shard map, and starts a probe for each shard that has none. */
+  async #followMap(): Promise<void> {
+    const shards = await this.#cluster.operator.shards();
+    if (shards === undefined) throw new HarnessFailure("no node reports the shards");
+    this.shards = shards;
+    for (const shard of shards) {
+      // One half of a split shard, and a merged one, keep the hash tag of a predecessor.
+      const tag = hashTagIn(shard.slots);
+      if (this.#probedTags.has(tag)) continue;
+      this.#probedTags.add(tag);
       const client = new LiveClient({
         world: this.#world(),
-        id: probeIds + Number(shard.id),
+        id: probeIds + this.#probedTags.size,
         random: this.#random.fork(),
         workload: this.#probeOf(shard),
         routing: "map",
@@ -161,8 +188,8 @@ export class LiveRun {
         attemptMs: probeAttemptMs,
       });
       this.#clients.push(client);
+      client.start();
     }
-    for (const client of this.#clients) client.start();
   }
 
   async #startSessions(): Promise<void> {
@@ -218,11 +245,15 @@ export class LiveRun {
 
   async #nemeses(): Promise<void> {
     const endsAt = this.now() + this.#options.seconds * 1000;
+    const { nemeses: all, defining } = this.#scenario;
+    const others = all.filter((name) => !defining.includes(name));
     let left: NemesisName[] = [];
     await delay(warmUpMs);
-    const turnsMin = this.#options.completesRound ? this.#scenario.nemeses.length : 0;
-    for (let turn = 0; (this.now() < endsAt || turn < turnsMin) && !this.#aborted; turn++) {
-      if (left.length === 0) left = shuffled(this.#random, this.#scenario.nemeses);
+    const needsTurn = (turn: number): boolean =>
+      turn < all.length && (this.#options.completesRound === true || this.episodes.length === 0);
+    for (let turn = 0; (this.now() < endsAt || needsTurn(turn)) && !this.#aborted; turn++) {
+      if (left.length === 0)
+        left = [others, defining].flatMap((some) => shuffled(this.#random, some));
       const name = left.pop();
       if (name !== undefined) await this.#nemesis(name);
       const [shortest, longest] = calmMs;
@@ -251,6 +282,7 @@ export class LiveRun {
       this[outcome.kind][row] = (this[outcome.kind][row] ?? 0) + 1;
       this.#log(`${outcome.kind} ${row}`);
       await this.#heal(name);
+      await this.#followMap();
       return;
     }
     const installedAt = this.now();
@@ -267,7 +299,11 @@ export class LiveRun {
     this.faults[name] = (this.faults[name] ?? 0) + 1;
     const hit = new Map(outcome.victims.flatMap((victim) => led.get(victim) ?? []).map(idAndEpoch));
     const wholeAt = this.now();
-    this.episodes.push({ name, whom: outcome.whom, from, undoneAt, wholeAt, hit });
+    const shardsBefore = this.shards.length;
+    await this.#followMap();
+    const shardCount = Math.min(shardsBefore, this.shards.length);
+    this.episodes.push({ name, whom: outcome.whom, from, undoneAt, wholeAt, hit, shardCount });
+    if (outcome.change !== undefined) addCounts(this.changes, { [outcome.change]: 1 });
     this.#log(
       `${name} ${outcome.whom}: ${Math.round(undoneAt - from)} ms, ` +
         `whole after another ${Math.round(wholeAt - undoneAt)} ms`,
@@ -303,6 +339,17 @@ export class LiveRun {
 
   #heal(after: string): Promise<void> {
     return heal(this.#cluster, after, (line) => this.#log(line));
+  }
+
+  async #checkOperators(): Promise<void> {
+    if (this.#operators === undefined) return;
+    await this.#operators.stop();
+    const { operations } = this.#operators.history;
+    this.changes["policy change done"] = operations.filter(
+      ({ replies }) => replies.length > 0,
+    ).length;
+    this.counts["policyReads"] = operations.filter(({ isConfirmed }) => isConfirmed).length;
+    await this.#operators.check();
   }
 
   /** Reads every key that was ever written and cannot have expired or been evicted. */

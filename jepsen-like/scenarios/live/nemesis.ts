@@ -30,6 +30,8 @@ export type Installed = {
   readonly kind: "installed";
   /** Nodes, links or shards, as text. */
   readonly whom: string;
+  /** A change of the control plane and its result, for the summary: "split done". */
+  readonly change?: string;
   /** Nodes whose shards must fail over or resume during the fault. */
   readonly victims: readonly string[];
   /** A node without any link to the others, or to the leader alone: its lease must run out. */
@@ -70,6 +72,15 @@ export async function somePrimary({
 
 export function anyNode({ cluster, random }: NemesisContext): LiveNode {
   return random.pick([...cluster.nodes.values()]);
+}
+
+/** The nodes whose processes a nemesis may end. */
+export function restartable(nodes: Iterable<LiveNode | undefined>): LiveNode[] {
+  return [...new Set(nodes)].flatMap((node) => (node?.isNeverRestarted === false ? node : []));
+}
+
+export function anyRestartable({ cluster, random }: NemesisContext): LiveNode {
+  return random.pick(restartable(cluster.nodes.values()));
 }
 
 export function othersThan({ cluster }: NemesisContext, names: readonly string[]): string[] {

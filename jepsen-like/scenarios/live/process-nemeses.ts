@@ -3,11 +3,12 @@
 
 import type { LiveNode } from "../../world/live/live-node.js";
 import {
-  anyNode,
+  anyRestartable,
   type Nemesis,
   type NemesisContext,
   noVictim,
   type Outcome,
+  restartable,
   shuffled,
   somePrimary,
 } from "./nemesis.js";
@@ -30,14 +31,14 @@ export const processNemeses = {
   "pause-1.5-leases": async (context) => pause(context, 1.5, await somePrimary(context)),
   "pause-5-leases": async (context) => pause(context, 5, await somePrimary(context)),
   "pause-leader": async (context) => pause(context, 1.5, await context.cluster.leader()),
-  "restart-empty": async (context) => restartEmpty(context, anyNode(context)),
+  "restart-empty": async (context) => restartEmpty(context, anyRestartable(context)),
 } as const satisfies Record<string, Nemesis>;
 
 export async function kill(
   { random, leaseMs, markStart }: NemesisContext,
   wanted: readonly (LiveNode | undefined)[],
 ): Promise<Outcome> {
-  const nodes = [...new Set(wanted.filter((node) => node !== undefined))];
+  const nodes = restartable(wanted);
   if (nodes.length === 0) return noVictim;
   markStart();
   await Promise.all(nodes.map((node) => node.kill()));
@@ -68,7 +69,7 @@ async function powerLoss({
   leaseMs,
   markStart,
 }: NemesisContext): Promise<Outcome> {
-  const nodes = [...cluster.nodes.values()];
+  const nodes = restartable(cluster.nodes.values());
   markStart();
   await Promise.all(nodes.map((node) => node.kill()));
   return {
@@ -86,7 +87,7 @@ export async function terminate(
   { markStart }: NemesisContext,
   node: LiveNode | undefined,
 ): Promise<Outcome> {
-  if (node === undefined) return noVictim;
+  if (node === undefined || node.isNeverRestarted) return noVictim;
   markStart();
   node.terminate();
   if (!(await node.ended(leaveMsMax))) {
@@ -105,7 +106,7 @@ export async function terminate(
 
 async function rollingRestart({ cluster, markStart }: NemesisContext): Promise<Outcome> {
   markStart();
-  for (const node of cluster.nodes.values()) {
+  for (const node of restartable(cluster.nodes.values())) {
     node.terminate();
     if (!(await node.ended(leaveMsMax))) await node.kill();
     node.revive();

@@ -9,9 +9,8 @@ import { impliedIn } from "../../implied.js";
 import { checkCutOff } from "../../invariants/cut-off.js";
 import { checkHistory } from "../../invariants/history-checks.js";
 import { Violation } from "../../invariants/violation.js";
-import { eventsPathOf, eventsText, type RunEvent } from "../../run-events.js";
+import { eventsPathOf, eventsText } from "../../run-events.js";
 import { LiveCluster } from "../../world/live/live-cluster.js";
-import { scenarioOf, scenarios } from "../scenarios.js";
 import { linearizableNamespaces, workloadNamespaces } from "../workload.js";
 import { availabilityOf } from "./availability.js";
 import {
@@ -21,23 +20,29 @@ import {
   type LiveReport,
 } from "./live-report.js";
 import { LiveRun } from "./live-run.js";
-import { liveScenarioOf } from "./live-scenarios.js";
+import { type LiveScenario, liveScenarioNamed } from "./live-scenarios.js";
 
-const leaseMs = 1000;
+export const leaseMs = 1000;
 /** Milliseconds that boot, the last heal and the final reads may take together. */
 const extraMsMax = 300_000;
 
 /** @throws {HarnessFailure} when the run itself failed and says nothing about the cluster */
-export async function runLive(options: LiveOptions): Promise<LiveReport> {
-  const named = scenarioOf(options.scenario);
-  if (named === undefined) {
-    const names = scenarios.map(({ name }) => name).join(", ");
-    throw new HarnessFailure(`no scenario "${options.scenario}"; there are ${names}`);
-  }
-  const scenario = liveScenarioOf(named);
+export async function runLive(
+  options: LiveOptions,
+  scenario = liveScenarioNamed(options.scenario),
+): Promise<LiveReport> {
   const { nodes, shards } = scenario;
   const { basePort } = options;
   await using cluster = await LiveCluster.start({ nodes, shards, leaseMs, basePort });
+  return await runOn(cluster, scenario, options);
+}
+
+/** Like {@link runLive}, on a running cluster that lacks the workload's namespaces. */
+export async function runOn(
+  cluster: LiveCluster,
+  scenario: LiveScenario,
+  options: LiveOptions,
+): Promise<LiveReport> {
   await using run = new LiveRun(cluster, scenario, options);
   const failures: LiveFailure[] = [];
   const runCheck = (check: () => void): void => {
@@ -58,7 +63,7 @@ export async function runLive(options: LiveOptions): Promise<LiveReport> {
     const { answered, refused } = checkCutOff(run.history, run.cutOffs);
     Object.assign(coverage, { probesAnswered: answered, probesRefused: refused });
   });
-  const events = eventsOf(run);
+  const events = [...run.events, ...run.watch.epochEvents()];
   if (options.history !== undefined) {
     const implied = impliedIn(run.history, events, linearizableNamespaces);
     writeFileSync(options.history, historyText(run.history, implied));
@@ -85,6 +90,7 @@ function reportOf(
     ...findings,
     seedsPerMinute: Math.round((60 / seconds) * 100) / 100,
     faults: run.faults,
+    changes: run.changes,
     skipped: run.skipped,
     indeterminate: run.indeterminate,
     availability: availabilityOf(operations, run.episodes),
@@ -94,18 +100,14 @@ function reportOf(
 }
 
 /** Facts that clients cannot see, as far as the cluster reports them. */
-function factsOf({ watch, shards, episodes }: LiveRun): Parameters<typeof checkHistory>[2] {
+function factsOf({ watch, episodes }: LiveRun): Parameters<typeof checkHistory>[2] {
   const longest = Math.max(0, ...episodes.map(({ from, wholeAt }) => wholeAt - from));
   return {
-    coldStarts: (_namespace, key) => {
-      const slot = slotOf(utf8(key));
-      const shard = shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
-      return shard === undefined ? [] : watch.coldStartsOf(Number(shard.id));
-    },
+    coldStarts: (_namespace, key) => watch.coldStartsOf(slotOf(utf8(key))),
     // No key is in use for longer than one outage and those adjacent to it.
     clockSlackMs: 2 * longest,
     losses: watch.losses.map(({ shard, toEpoch, keptThrough }) => {
-      return { shard, toEpoch, keptThrough } as never;
+      return { shard, toEpoch, keptThrough, slots: watch.slots.slotsAt(shard, toEpoch) } as never;
     }),
   };
 }
@@ -143,14 +145,6 @@ async function metricsOf(cluster: LiveCluster): Promise<Record<string, number>> 
     }
   }
   return sums;
-}
-
-function eventsOf(run: LiveRun): RunEvent[] {
-  const slotsOf = (id: number): readonly [number, number] => {
-    const slots = run.shards.find((shard) => Number(shard.id) === id)?.slots;
-    return [Number(slots?.lo ?? 0), Number(slots?.hi ?? 0)];
-  };
-  return [...run.events, ...run.watch.epochEvents(slotsOf)];
 }
 
 /** Converts a violation to a failure. Any other error is inconclusive. */

@@ -3,8 +3,10 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { cache } from "../../../src/gen/messages.js";
-import type { EpochEvent } from "../../run-events.js";
+import type { ShardView } from "../../../src/sdk/map/shard-view.js";
+import { coldStartsIn, type EpochEvent } from "../../run-events.js";
 import type { Operator } from "./operator.js";
+import { SlotHistory } from "./slot-history.js";
 
 /** A row of the cluster's history with the time of the run at which it was proposed. */
 export type WatchedRow = {
@@ -26,12 +28,17 @@ export type WatchedLoss = {
   readonly lostCount: number | undefined;
 };
 
+const epochKinds = ["failover", "hand-over", "hand-over-aborted", "cold-start", "split", "merge"];
 const pollMs = 1000;
 /** The rows' times are whole milliseconds of the wall clock. */
 const roundingMs = 2;
 
 export class ClusterWatch {
   readonly rows: WatchedRow[] = [];
+  slots = new SlotHistory([], 0);
+  /** The Raft index from which the cluster is watched, and its epochs at that time. */
+  #since = 0;
+  #initial: EpochEvent[] = [];
   readonly #losses = new Map<string, WatchedLoss>();
   readonly #operator: Operator;
   readonly #now: () => number;
@@ -45,7 +52,16 @@ export class ClusterWatch {
   }
 
   /** Starts polling once a second. */
-  start(): void {
+  start(shards: readonly ShardView[]): void {
+    this.#since = Math.max(...shards.map(({ epoch }) => epoch));
+    this.slots = new SlotHistory(
+      shards.map(({ slots }) => slots),
+      this.#since,
+    );
+    this.#initial = shards.map(({ id: shard, slots: { lo, hi }, epoch, primary }) => {
+      const owner = { shard, epoch, primary: primary?.node ?? "" };
+      return { kind: "epoch", at: 0, slots: [lo, hi], how: "install", ...owner };
+    });
     this.#running = this.#poll();
   }
 
@@ -60,10 +76,10 @@ export class ClusterWatch {
     return [...this.#losses.values()];
   }
 
-  /** When a shard started empty: at these times of the run at the latest. */
-  coldStartsOf(shard: number): number[] {
-    const rows = this.rows.filter((row) => row.kind === "cold-start" && row.shards.includes(shard));
-    return rows.map((row) => row.at - roundingMs);
+  /** When the shard of a slot started empty: at these times of the run at the latest. */
+  coldStartsOf(slot: number): number[] {
+    const rows = this.rows.filter(({ kind }) => kind === "cold-start");
+    return coldStartsIn(this.#epochEventsOf(rows), slot).map((at) => at - roundingMs);
   }
 
   /** Counts the events of a kind, once for each shard. */
@@ -73,37 +89,37 @@ export class ClusterWatch {
   }
 
   /** The beginnings of epochs, for the report. */
-  epochEvents(slotsOf: (shard: number) => readonly [number, number]): EpochEvent[] {
-    const kinds = ["install", "failover", "hand-over", "hand-over-aborted", "cold-start"];
-    const rows = this.rows.filter((row) => kinds.includes(row.kind));
-    return rows.flatMap(({ at, index, kind, to, shards }) =>
-      shards.map((shard) => ({
-        kind: "epoch" as const,
-        at,
-        shard,
-        slots: slotsOf(shard),
-        epoch: index,
-        primary: to,
-        how: kind,
-      })),
-    );
+  epochEvents(): EpochEvent[] {
+    return [...this.#initial, ...this.#epochEventsOf(this.rows)];
+  }
+
+  #epochEventsOf(rows: readonly WatchedRow[]): EpochEvent[] {
+    return rows.flatMap(({ at, index, kind: how, to: primary, shards }) => {
+      if (!epochKinds.includes(how)) return [];
+      // The second shard of a merge no longer exists.
+      return (how === "merge" ? shards.slice(0, 1) : shards).map((shard): EpochEvent => {
+        const { lo, hi } = this.slots.slotsAt(shard, index);
+        return { kind: "epoch", at, shard, slots: [lo, hi], epoch: index, primary, how };
+      });
+    });
   }
 
   /** Reads new rows. Returns false if no node responded. */
   async read(): Promise<boolean> {
-    const [rows, losses] = await Promise.all([
-      this.#operator.historyAfter(this.rows.at(-1)?.index ?? 0),
-      this.#operator.losses(),
-    ]);
+    const last = this.rows.at(-1)?.index ?? this.#since;
+    // In this order, each response explains the shard IDs of the previous one.
+    const losses = await this.#operator.losses();
+    const rows = await this.#operator.historyAfter(last);
+    const isResharded = rows?.some(({ kind }) => kind === "split" || kind === "merge");
+    const operations = isResharded ? await this.#operator.operations(true) : [];
+    if (losses === undefined || rows === undefined || operations === undefined) return false;
+    this.slots.apply(operations);
     const startedAt = Date.now() - this.#now();
-    const last = this.rows.at(-1)?.index ?? 0;
-    for (const row of rows ?? [])
-      if ((row.index ?? 0) > last) this.rows.push(rowOf(row, startedAt));
-    for (const message of losses ?? []) {
-      const loss = lossOf(message);
+    for (const row of rows) if ((row.index ?? 0) > last) this.rows.push(rowOf(row, startedAt));
+    for (const loss of losses.map(lossOf).filter(({ toEpoch }) => toEpoch > this.#since)) {
       this.#losses.set(`${loss.shard}/${loss.fromEpoch}/${loss.toEpoch}`, loss);
     }
-    return rows !== undefined && losses !== undefined;
+    return true;
   }
 
   async #poll(): Promise<void> {

@@ -1,6 +1,7 @@
 // A test client for real nodes. It runs one operation at a time, retries it with the same request
 // ID until it completes or times out, and records it in the history.
 
+import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
@@ -53,6 +54,8 @@ const mapMsMax = 300;
 
 export class LiveClient implements Disposable {
   readonly #options: LiveClientOptions;
+  /** Unique, since successive runs may share a cluster. */
+  readonly #clientId = randomUUID();
   readonly #pool = new ChannelPool();
   readonly #nodes: readonly string[];
   #stopped = new AbortController();
@@ -120,11 +123,11 @@ export class LiveClient implements Disposable {
   #identityFor(intent: Intent): Identity | undefined {
     if (!intent.identified || !wantsIdentity(intent.action.f)) return undefined;
     this.#requestSeq++;
-    const { id, random } = this.#options;
+    const { random } = this.#options;
     // A client may report its acknowledged requests late, but never too many.
     if (random.chance(0.7)) this.#ackedUpTo = this.#requestSeq - 1;
     return {
-      clientId: `client-${id}`,
+      clientId: this.#clientId,
       requestSeq: this.#requestSeq,
       ackedUpTo: this.#ackedUpTo,
     };

@@ -1,6 +1,8 @@
 // A cluster of real node processes with a proxy on every link between them, and everything that a
 // run does to it from outside.
 
+import { execFile } from "node:child_process";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterStatus } from "../../../src/sdk/admin/admin-view.js";
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
@@ -23,6 +25,7 @@ export type LiveClusterOptions = {
 };
 
 const memory = "512mb";
+const commandMsMax = 180_000;
 const pollMs = 50;
 /** The number of attempts to read the cluster's status or shards, for busy machines. */
 const attemptsMax = 5;
@@ -114,6 +117,22 @@ export class LiveCluster implements AsyncDisposable {
     return led;
   }
 
+  /** Runs the built `cachectl` as a process. The code is −1 if it hangs. */
+  runCachectl(...args: readonly string[]): Promise<{ code: number; output: string }> {
+    const program = join(this.#directory.path, "dist/cli/cachectl.js");
+    const endpoints = ["--endpoints", [...this.clientAddresses().values()].join()];
+    const options = { timeout: commandMsMax, killSignal: "SIGKILL", env: {} } as const;
+    return new Promise((resolve) => {
+      const child = execFile(
+        process.execPath,
+        [program, ...endpoints, ...args],
+        options,
+        (_, out, err) => resolve({ code: child.exitCode ?? -1, output: (out + err).trim() }),
+      );
+      this.#directory.noteProcess(child.pid);
+    });
+  }
+
   /** Undoes all faults of links and processes. */
   healAll(): void {
     this.network.heal();
@@ -162,10 +181,7 @@ export class LiveCluster implements AsyncDisposable {
   #missing(status: ClusterStatus | undefined): string | undefined {
     if (status === undefined) return "no node knows a leader";
     // The leader drains a node whose machine was busy; it is still a member.
-    const problem = problemOf(status, [...this.nodes.values()], ["ACTIVE", "DRAINING"]);
-    const { total } = status.shards;
-    if (problem !== undefined || total === this.options.shards) return problem;
-    return `${total} of ${this.options.shards} shards exist`;
+    return problemOf(status, [...this.nodes.values()], ["ACTIVE", "DRAINING"]);
   }
 }
 

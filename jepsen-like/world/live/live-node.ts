@@ -36,6 +36,8 @@ export type DiskFault = {
 
 export class LiveNode {
   readonly id: string;
+  /** Set for the node on which a soak test looks for leaks. */
+  isNeverRestarted = false;
   readonly #program: NodeProgram;
   readonly #directory: RunDirectory;
   #mayExit = false;
@@ -148,6 +150,14 @@ export class LiveNode {
     const path = join(this.dataDirectory, "node.disk");
     writeFileSync(`${path}.new`, JSON.stringify(fault));
     renameSync(`${path}.new`, path);
+  }
+
+  diskBytes(): number {
+    const paths = readdirSync(this.dataDirectory, { recursive: true, encoding: "utf8" });
+    const sizes = paths
+      .filter(isStored)
+      .map((path) => statSync(join(this.dataDirectory, path)).size);
+    return sizes.reduce((sum, size) => sum + size, 0);
   }
 
   /** Whether a file of its disk contains the text; the returned function caches the files. */

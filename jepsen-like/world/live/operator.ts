@@ -1,9 +1,11 @@
 // The test suite's admin client: reads and changes the cluster through its admin API, without
 // proxies, so that its own faults do not affect what it learns.
 
+import { randomUUID } from "node:crypto";
 import { runCachectl } from "../../../cli/program.js";
 import type { cache } from "../../../src/gen/messages.js";
 import { adminServiceDefinition as admin } from "../../../src/gen/services.js";
+import { CacheError } from "../../../src/model/cache-error.js";
 import {
   type ClusterStatus,
   clusterStatusOf,
@@ -19,6 +21,8 @@ import { shardViewOf } from "../../../src/sdk/map/wire-records.js";
 const requestMsMax = 1500;
 const changeMsMax = 3000;
 
+export type ClusterOperation = cache.v1.Operation.$Shape;
+
 /** Uses AdminService of whichever node responds. */
 export class Operator implements Disposable {
   readonly #pool = new ChannelPool();
@@ -32,12 +36,12 @@ export class Operator implements Disposable {
 
   /** The cluster as one node sees it. @throws {CacheError} when the node does not respond */
   async statusOf(node: string): Promise<ClusterStatus> {
-    return clusterStatusOf(await this.#call(node, admin.getStatus, {}, requestMsMax));
+    return clusterStatusOf(await this.call(node, admin.getStatus, {}, requestMsMax));
   }
 
   /** Raft as one node sees it. @throws {CacheError} when the node does not respond */
   async raftOf(node: string): Promise<RaftView> {
-    return raftViewOf(await this.#call(node, admin.raftStatus, {}, requestMsMax));
+    return raftViewOf(await this.call(node, admin.raftStatus, {}, requestMsMax));
   }
 
   /** The cluster as seen by a node that knows a leader; undefined when no such node responds. */
@@ -73,9 +77,25 @@ export class Operator implements Disposable {
     return (await this.#query(admin.listLosses, {}))?.losses;
   }
 
+  /** The operations, with or without finished ones; undefined unless a leader confirms them. */
+  async operations(
+    ended: boolean,
+    firstNode?: string,
+  ): Promise<readonly ClusterOperation[] | undefined> {
+    const reply = await this.#query(admin.listOperations, { ended }, firstNode);
+    return reply?.asOf?.confirmed ? reply.operations : undefined;
+  }
+
+  /** Deletes a namespace if it exists. @throws {CacheError} if it fails on every node */
+  async deleteNamespace(name: string): Promise<void> {
+    await this.#change(admin.deleteNamespace, { name }).catch((error: unknown) => {
+      if (!(error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE")) throw error;
+    });
+  }
+
   /** Creates a namespace, and returns its id. @throws {CacheError} if it fails on every node */
   async createNamespace(name: string, config: Readonly<Record<string, string>>): Promise<number> {
-    const request = { name, config: { ...config }, requestId: `create-${name}`, basisIndex: 0 };
+    const request = { name, config: { ...config }, requestId: randomUUID(), basisIndex: 0 };
     return (await this.#change(admin.createNamespace, request)).id;
   }
 
@@ -121,9 +141,10 @@ export class Operator implements Disposable {
   async #query<Request, Reply>(
     method: UnaryMethod<Request, Reply>,
     request: Request,
+    firstNode?: string,
   ): Promise<Reply | undefined> {
-    for (const node of this.#inTurn()) {
-      const reply = await this.#call(node, method, request, requestMsMax).catch(() => undefined);
+    for (const node of new Set([firstNode ?? [], this.#inTurn()].flat())) {
+      const reply = await this.call(node, method, request, requestMsMax).catch(() => undefined);
       if (reply !== undefined) return reply;
     }
     return undefined;
@@ -136,7 +157,7 @@ export class Operator implements Disposable {
     let last: unknown;
     for (const node of this.#inTurn()) {
       try {
-        return await this.#call(node, method, request, changeMsMax);
+        return await this.call(node, method, request, changeMsMax);
       } catch (error) {
         last = error;
       }
@@ -150,11 +171,12 @@ export class Operator implements Disposable {
     return [...nodes.slice(from), ...nodes.slice(0, from)];
   }
 
-  #call<Request, Reply>(
+  /** Sends one request to one node. @throws {CacheError} */
+  call<Request, Reply>(
     node: string,
     method: UnaryMethod<Request, Reply>,
     request: Request,
-    timeoutMs: number,
+    timeoutMs = changeMsMax,
   ): Promise<Reply> {
     const address = this.#addresses.get(node);
     if (address === undefined) throw new Error(`there is no node ${node}`);

@@ -118,9 +118,9 @@ async function sendInvalidation(
   };
   const reply = await callUnary(service.invalidate, request, target);
   const { DONE } = InvalidatedShard.Outcome;
-  const parts = reply.shards.map(({ shard = 0, sequence = 0, outcome }) => {
+  const parts = reply.shards.map(({ shard = 0, sequence = 0, outcome, slots }) => {
     demand(outcome === DONE, "I23", () => `a receipt is ok, but shard ${shard} ended ${outcome}`);
-    return { shard, sequence };
+    return { shard, sequence, ...(slots && { slots: { lo: slots.lo ?? 0, hi: slots.hi ?? 0 } }) };
   });
   return { ...nowhere, parts };
 }

@@ -4,7 +4,13 @@
 import type { Random } from "../../../src/base/random.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { AdminChangeOptions, ChangeResult } from "../../../src/service/admin/admin-service.js";
-import type { AdminAction, AdminHistory, AdminOperation } from "../../admin-history.js";
+import {
+  type AdminAction,
+  type AdminHistory,
+  type AdminOperation,
+  configWithMark,
+  isStateError,
+} from "../../admin-history.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, OperatorReply, SimListener } from "./sim-listener.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
@@ -25,9 +31,6 @@ export type SimOperatorOptions = {
 
 const operationMs = 4000;
 const retryPauseMs = 80;
-
-/** Errors from the state machine, which reflect its state at that index. */
-const definiteErrors = /^(?:NAMESPACE_EXISTS|UNKNOWN_NAMESPACE)$/;
 
 export class SimOperator {
   readonly #options: SimOperatorOptions;
@@ -123,7 +126,7 @@ export class SimOperator {
       // Another attempt's effect may be the reason for this refusal.
       this.#retry(run, true);
     } else {
-      const isDefinite = definiteErrors.test(code) && operation.action.f !== "set";
+      const isDefinite = isStateError(operation.action, code);
       this.#end(run, isDefinite ? "ok" : "fail", code);
     }
   }
@@ -210,10 +213,6 @@ function adminCall(
         return;
     }
   };
-}
-
-function configWithMark(mark: number): Record<string, string> {
-  return { max_staleness_ms: String(mark), max_bytes: "1mb" };
 }
 
 function attemptOf(changed: ChangeResult): Attempt {

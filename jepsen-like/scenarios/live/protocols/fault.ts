@@ -14,7 +14,12 @@ import type { Installed, NemesisContext, Outcome } from "../nemesis.js";
  */
 export type Roles = Readonly<Record<"primary" | "backup" | "spare", LiveNode>>;
 
-export type FaultContext = NemesisContext & Roles & { readonly round: Round };
+export type FaultContext = NemesisContext &
+  Roles & {
+    readonly round: Round;
+    /** A slot of the busiest shard. */
+    readonly slot: number;
+  };
 
 export type Fault = (
   context: FaultContext,

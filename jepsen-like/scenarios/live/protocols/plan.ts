@@ -4,13 +4,20 @@ import { Random } from "../../../../src/base/random.js";
 import { type WorkloadName, workloads } from "../../../protocols/run-round.js";
 import { seedsPerCycle } from "../../scenarios.js";
 import { shuffled } from "../nemesis.js";
+import { changeFaults } from "./change-faults.js";
 import { diskFaults } from "./disk-faults.js";
 import type { Roles } from "./fault.js";
 import { loadFaults } from "./load-faults.js";
 import { networkFaults } from "./network-faults.js";
 import { processFaults } from "./process-faults.js";
 
-export const faults = { ...networkFaults, ...processFaults, ...diskFaults, ...loadFaults } as const;
+export const faults = {
+  ...networkFaults,
+  ...processFaults,
+  ...diskFaults,
+  ...loadFaults,
+  ...changeFaults,
+} as const;
 
 export type FaultName = keyof typeof faults;
 

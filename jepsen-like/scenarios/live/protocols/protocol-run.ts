@@ -144,6 +144,7 @@ async function inject(
   const { outcome, ...facts } = await faults[name]({
     ...tools,
     ...roles,
+    slot: run.queueSlot,
     cluster,
     leaseMs,
     markStart,
