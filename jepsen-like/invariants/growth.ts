@@ -3,9 +3,12 @@
 
 import { demand } from "./violation.js";
 
-/** A rise counts from `step` on. The disk's exceeds the Raft log's size between two compactions. */
+/**
+ * A rise counts from `step` on. Resident memory creeps by less while new code paths are compiled,
+ * and the Raft log grows by less between two compactions.
+ */
 export const resources = {
-  memory: { title: "Resident memory (MiB)", step: 6, isPerProcess: true },
+  memory: { title: "Resident memory (MiB)", step: 16, isPerProcess: true },
   descriptors: { title: "Open file descriptors", step: 4, isPerProcess: true },
   disk: { title: "Data directory (MiB)", step: 10, isPerProcess: false },
 } as const;

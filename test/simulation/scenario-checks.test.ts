@@ -77,7 +77,7 @@ describe.each(["memory", "descriptors", "disk"])("a soak test's %s", (resource) 
   const garbage = (at: number) => 20 * (at % 7);
 
   it("fails on a leak that is smaller than its fluctuation, and plots it", () => {
-    const series = seriesOf((at) => garbage(at) + at / 3);
+    const series = seriesOf((at) => garbage(at) + at / 2);
     expect(() => checkGrowth(series)).toThrow(/^growth: n1/);
     expect(resourcesSvg(series).match(/class="rate"/g)).toHaveLength(3);
   });
