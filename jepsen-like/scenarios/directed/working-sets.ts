@@ -222,6 +222,23 @@ const freshWrites: Directed = {
   },
 };
 
+const hugeItems: Directed = {
+  name: "huge-items-read-once",
+  rule: "§C2 huge items are spared only while they are in use",
+  knobs: { ...knobs, shards: 1, nodeBytes: 4 * 1024 ** 2 },
+  script(stage) {
+    const [huge, small] = [new CacheAside(stage, 500_000), new CacheAside(stage, 16_000)];
+    small.create(["reports", "app"]);
+    for (const report of huge.newItems(["reports"], 5)) {
+      huge.write([report]);
+      huge.missing([report]);
+    }
+    const hot = small.newItems(["app"], 120);
+    for (let round = 0; round < 8; round++) small.load(hot);
+    requireFewLost(stage, small.load(hot), 0, "hot items");
+  },
+};
+
 export const workingSetScenarios: readonly Directed[] = [
   workingSet("working-set-turnover-in-seconds", 100),
   workingSet("working-set-turnover-in-minutes", 35_000),
@@ -236,4 +253,5 @@ export const workingSetScenarios: readonly Directed[] = [
   tenants,
   permanentKeys,
   freshWrites,
+  hugeItems,
 ];

@@ -91,6 +91,12 @@ export class IdleSample {
     this.#entries.delete(hash | 0);
   }
 
+  /** Whether a sampled item was used within the last turnover. */
+  isInUse(hash: number): boolean {
+    const entry = this.#entries.get(hash | 0);
+    return entry !== undefined && this.#clock.now - entry.usedAt < IdleClock.turnover;
+  }
+
   /** A backup sees only some reads, so its items may seem older than they are. */
   onPromoted(): void {
     const { now, neutralAge } = this.#clock;

@@ -282,7 +282,11 @@ export class Victims {
     if (this.#excluded?.has(item)) return false;
     const { items, memory } = state;
     const isHuge = this.#scope !== undefined && items.bytes(item) >= this.#scope.hugeBytes;
-    if (isHuge && memory.heat.isHot(items.computeHash(item))) return false;
+    if (isHuge) {
+      const hash = items.computeHash(item);
+      // By time alone, a few items that were each read once could take all the memory.
+      if (memory.heat.isHot(hash) && namespace.idle?.isInUse(hash) === true) return false;
+    }
     // ⚑ dirty-is-not-evicted
     const isDirty = state.isDirty(namespace, item);
     // An order yields such an item only during a policy change.
