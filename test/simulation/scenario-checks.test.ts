@@ -6,7 +6,10 @@ import { checkAdminHistory } from "../../jepsen-like/invariants/admin-model.js";
 import { checkGrowth, type ResourceSample } from "../../jepsen-like/invariants/growth.js";
 import { resourcesSvg } from "../../jepsen-like/report/charts.js";
 import { checkExitCode } from "../../jepsen-like/scenarios/live/change-nemeses.js";
-import { liveScenarioNamed } from "../../jepsen-like/scenarios/live/live-scenarios.js";
+import {
+  liveScenarioNamed,
+  liveScenarioOf,
+} from "../../jepsen-like/scenarios/live/live-scenarios.js";
 import { planOfScenario } from "../../jepsen-like/scenarios/registry.js";
 import { faultGaps, isDefining, isLive, scenarios } from "../../jepsen-like/scenarios/scenarios.js";
 import { SlotHistory } from "../../jepsen-like/world/live/slot-history.js";
@@ -16,7 +19,7 @@ it.each(scenarios)("$name has its defining faults in each world that offers it",
     const { faults } = planOfScenario(scenario, seed);
     expect(faults.some(({ name }) => isDefining(scenario, name))).toBe(true);
   }
-  if (isLive(scenario)) expect(liveScenarioNamed(scenario.name).defining).not.toEqual([]);
+  if (isLive(scenario)) expect(liveScenarioOf(scenario).defining).not.toEqual([]);
   else expect(() => liveScenarioNamed(scenario.name)).toThrow(/no live scenario/);
 });
 
