@@ -75,8 +75,8 @@ export class BenchCluster implements AsyncDisposable {
   }
 
   /** Starts another node, and waits until it is a member. */
-  async join(id: string): Promise<void> {
-    const { pid } = this.#launcher.join(id);
+  async join(id: string, fields: object = {}): Promise<void> {
+    const { pid } = this.#launcher.join(id, fields);
     await untilStatus(this.client, `has ${id}`, ({ nodes }) =>
       nodes.some((node) => node.id === id && node.pid === pid),
     );

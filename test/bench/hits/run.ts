@@ -63,7 +63,8 @@ const crash: Disturbance = (cluster) => [
 
 const addedNode: Disturbance = (cluster, peers) => [
   async () => {
-    await Promise.all([cluster.join("n4"), ...peers.map((peer) => peer.resize(4 / 3))]);
+    const joined = cluster.join("n4", { memory: nodeMemory });
+    await Promise.all([joined, ...peers.map((peer) => peer.resize(4 / 3))]);
     await untilServing(cluster, "n4");
   },
 ];
