@@ -6,6 +6,7 @@ import { after } from "../../../src/base/time.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import { slotOf } from "../../../src/model/slot.js";
+import { setRequest } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 export type Item = { readonly namespace: string; readonly key: Uint8Array };
@@ -46,19 +47,8 @@ export class CacheAside {
   }
 
   write(items: readonly Item[], ttl: number | "default" = "default"): void {
-    this.#send(items, (item) => ({
-      kind: "set",
-      value: this.#value,
-      ttl,
-      ttlJitterPct: undefined,
-      tags: [],
-      graceMs: undefined,
-      condition: { kind: "none" },
-      writeConcern: undefined,
-      loadStamp: undefined,
-      identity: undefined,
-      ...item,
-    }));
+    const request = { ...setRequest("", "", { ttl }), value: this.#value };
+    this.#send(items, (item) => ({ ...request, ...item }));
   }
 
   /** Reads items, and returns those that are absent. */

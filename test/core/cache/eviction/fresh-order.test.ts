@@ -2,7 +2,6 @@
 // learns from misses to keep it longer.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../../../src/base/random.js";
-import { ReadSamples } from "../../../../src/core/cache/eviction/read-samples.js";
 import { shardId } from "../../../../src/model/ids.js";
 import { PrimaryShards } from "../primary-shards.js";
 import { setRequest } from "../requests.js";
@@ -65,9 +64,11 @@ it.each([300, 2500])("learns from misses that are never reloaded, with %i items"
 });
 
 it("reports first reads to the other replicas even if the sample is full", () => {
-  const samples = new ReadSamples();
-  for (let hash = 0; hash < 10_000; hash++) samples.record(shardId(0), hash, 100, hash % 10 === 0);
-  const reported = samples.take().get(shardId(0)) ?? [];
-  expect(reported.filter((hash) => hash % 10 === 0)).toHaveLength(1000);
-  expect(samples.isEmpty).toBe(true);
+  const node = new PrimaryShards({ config: { maxBytes: 2 ** 30, maxItems: 2000 }, curves: false });
+  const keys = Array.from({ length: 1000 }, (_, at) => `key${at}`);
+  for (const key of keys) node.send(setRequest(key, value));
+  for (let times = 0; times < 10; times++) for (const key of keys) node.read(key);
+  const { reads } = node.engine;
+  expect(new Set(reads.take().get(shardId(0))).size).toBe(1000);
+  expect(reads.isEmpty).toBe(true);
 });
