@@ -11,14 +11,18 @@ import { makeScratch } from "../house/scratch.js";
 import { codeBlocks } from "./code-blocks.js";
 import { expectSection, table } from "./generated.js";
 
-it("names every invariant of the protocol", () => {
-  const ids = readFileSync("docs/internals/protocol.md", "utf8").match(/(?<=^\| \**)I\d+/gm);
-  expect(ids?.filter((id) => labelOf(id) === id)).toEqual([]);
+const page = "docs/reference/invariants.md";
+const isNumbered = (id: string): boolean => /^I\d/.test(id);
+
+it("states every invariant of the protocol under the name that the suite prints", () => {
+  const [, section = ""] = readFileSync(page, "utf8").split("\n## ");
+  const labels = section.match(/(?<=^\| )I\d+ .*?(?=( \(N\))? \|)/gm);
+  expect(labels).toEqual([...guarantees.keys()].filter(isNumbered).map(labelOf));
 });
 
-it("lists every guarantee on the reference page", () => {
-  const rows = [...guarantees].map(([id, statement]) => [labelOf(id), statement]);
-  expectSection("docs/reference/invariants.md", "guarantees", table(["Name", "Guarantee"], rows));
+it("lists every other guarantee on the reference page", () => {
+  const rows = [...guarantees].filter(([id]) => !isNumbered(id));
+  expectSection(page, "guarantees", table(["Name", "Guarantee"], rows));
 });
 
 /** An example whose imports resolve as if it were in this folder of the suite. */

@@ -1,14 +1,19 @@
-// Every part of docs/internals/protocol.md that code, tests or other docs cite must exist.
+// Every part of the protocol that code, tests or other docs cite must exist.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-const protocol = readFileSync("docs/internals/protocol.md", "utf8");
+const protocol = [
+  "docs/internals/protocol.md",
+  ...readdirSync("docs/internals/protocol").map((name) => `docs/internals/protocol/${name}`),
+  "docs/reference/invariants.md",
+]
+  .map((page) => readFileSync(page, "utf8"))
+  .join("\n");
 
 /** Valid citation targets: sections, numbered rules, Raft and split rules, and invariants. */
 const sections = new Set([
-  ...[...protocol.matchAll(/^## (\d+|C)\. /gm)].map(([, section]) => `§${section}`),
-  ...[...protocol.matchAll(/^### (C\d+)\. /gm)].map(([, section]) => `§${section}`),
+  ...[...protocol.matchAll(/^## (C?\d+)\. /gm)].map(([, section]) => `§${section}`),
   ...[...protocol.matchAll(/^- \*\*(\d+\.\d+)\*\*/gm)].map(([, rule]) => `§${rule}`),
   ...[...protocol.matchAll(/^\| \**([RI]\d+)\b/gm)].map(([, rule]) => `${rule}`),
 ]);
