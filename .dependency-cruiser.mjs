@@ -1,4 +1,4 @@
-// The floors of docs/internals/architecture.md as rules: an arrow may only point down, and siblings
+// The floors of src/README.md as rules: an arrow may only point down, and siblings
 // on a floor do not import each other. What a folder may import is a whitelist, so anything not
 // named here (an npm package, a node: module, a type import of either, a file that does not exist)
 // is a violation.

@@ -70,7 +70,7 @@ redis: false
 # Additional `holdfast` flags, such as ["--client-rate=20000"].
 extraArgs: []
 
-# Runs `holdfast link` if a target is set. See docs/operations/multi-region.md.
+# Runs `holdfast link` if a target is set. See docs/operations/linked-clusters.md.
 link:
   # This region's name in the targets.
   name: ""

@@ -1,5 +1,5 @@
-// Each cell of the table "What fails" in docs/operations/multi-region.md has a simulation that
-// quotes it, so neither can change without the other.
+// Each cell of the table "What fails" in docs/operations/stretched-cluster.md has a simulation
+// that quotes it, so neither can change without the other.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { tableCases } from "../../jepsen-like/scenarios/directed/what-fails.js";
@@ -7,7 +7,7 @@ import { tableCases } from "../../jepsen-like/scenarios/directed/what-fails.js";
 const columns = ["fails", "serves", "reads", "outage", "lost", "cure"] as const;
 
 it("has a scenario for each table cell, and a cell for each scenario", () => {
-  const page = readFileSync("docs/operations/multi-region.md", "utf8");
+  const page = readFileSync("docs/operations/stretched-cluster.md", "utf8");
   const [, section = ""] = page.split("## What fails\n");
   const [block = ""] = section.split("\n\n").filter((part) => part.startsWith("|"));
   const documented = block

@@ -1,4 +1,4 @@
-// Runs the runbooks of the multi-region page command by command on real nodes, while an application
+// Runs the runbooks of a stretched cluster command by command on real nodes, while an application
 // creates and deletes sessions. Each loses the home region, and lets it return.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,7 +14,7 @@ import { repoRoot } from "../house/scratch.js";
 import { untilHealthy } from "../support/cluster-health.js";
 import { PortBlock } from "../support/port-block.js";
 
-const page = readFileSync(join(repoRoot, "docs/operations/multi-region.md"), "utf8");
+const page = readFileSync(join(repoRoot, "docs/operations/stretched-cluster.md"), "utf8");
 const ids = ["eu1", "eu2", "us1", "ap1", "w1"];
 const nodes = new Map<string, CapturedProcess>();
 let folder = "";
@@ -66,7 +66,7 @@ function run(line: string, output = /(?:)/, at = "us1"): Promise<void> {
 
 /** Runs a code block of a section. */
 async function follow(heading: string, block: number): Promise<void> {
-  const [section = ""] = (page.split(`### ${heading}\n`)[1] ?? "").split("\n#");
+  const [section = ""] = (page.split(`## ${heading}\n`)[1] ?? "").split("\n#");
   const commands = shellCommands(codeBlocks(section)[block]?.code ?? "");
   expect(commands).not.toEqual([]);
   for (const { line } of commands) {

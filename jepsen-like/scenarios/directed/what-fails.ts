@@ -1,5 +1,5 @@
-// Tests the table "What fails" in docs/operations/multi-region.md. Each scenario injects one row's
-// failure and checks the documented outcomes. test/docs/regions-table.test.ts keeps the texts
+// Tests the table "What fails" in docs/operations/stretched-cluster.md. Each scenario injects one
+// row's failure and checks the documented outcomes. test/docs/regions-table.test.ts keeps the texts
 // equal.
 
 import type { DataRequest } from "../../../src/model/data-request.js";
