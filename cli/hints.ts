@@ -87,9 +87,17 @@ export function nextStep({ code, outcome, message }: Failure): string | undefine
     return "check that the cluster is running, and --endpoints or --profile";
   }
   if (/ is not (?:active|an eligible voter)$/.test(message)) return "see `cachectl node list`";
+  const fenced = code === "CONFLICT" ? /(\S+) is FENCED\b/.exec(message)?.[1] : undefined;
+  if (fenced !== undefined) return fencedAdvice(fenced);
   if (code !== "NOT_FOUND") return nextSteps[code];
   const noun = /^(?:there is )?(?:no )?(shard|node|operation|user) /.exec(message)?.[1];
   return noun && `see \`cachectl ${noun} list${noun === "operation" ? " --all" : ""}\``;
+}
+
+/** What the state FENCED means, and how a node leaves it. */
+export function fencedAdvice(node: string): string {
+  const remove = `run \`cachectl node remove ${node}\` if it will not return`;
+  return `the leader has lost contact with ${node}: restart it or check its network, or ${remove}`;
 }
 
 /**

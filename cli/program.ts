@@ -51,6 +51,19 @@ type ParsedGlobals = {
   readonly profile?: string;
 };
 
+type AddCommands = (program: Command, register: RegisterVerb) => void;
+
+/** The sections of `--help`, with the everyday commands first. */
+const commandGroups: Readonly<Record<string, readonly AddCommands[]>> = {
+  "Everyday commands": [addStatus, addItemVerbs, addKeys, addInvalidate, addNamespace],
+  Troubleshooting: [addHistory, addLosses, addMemory, addHotKeys],
+  "Cluster management": [addNode, addShard, addRebalance, addOperation, addRegion, addRaft],
+  "Configuration and access": [addCluster, addPolicyVerbs, addUser, addProfile],
+  Integrations: [addOrigin, addLink, addImport],
+  "Capacity planning": [addSize, addBench, addReplay],
+  "Other commands": [addVersion, addCompletion],
+};
+
 /**
  * Runs one command line.
  * @param args the arguments after `cachectl`
@@ -113,33 +126,12 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
       outputError: () => {},
     })
     .exitOverride();
-  addStatus(program, register);
-  addCluster(program, register);
-  addNode(program, register);
-  addRegion(program, register);
-  addShard(program, register);
-  addRebalance(program, register);
-  addOperation(program, register);
-  addNamespace(program, register);
-  addPolicyVerbs(program, register);
-  addItemVerbs(program, register);
-  addKeys(program, register);
-  addInvalidate(program, register);
-  addHotKeys(program, register);
-  addMemory(program, register);
-  addHistory(program, register);
-  addLosses(program, register);
-  addRaft(program, register);
-  addUser(program, register);
-  addProfile(program, register);
-  addOrigin(program, register);
-  addLink(program, register);
-  addImport(program, register);
-  addReplay(program, register);
-  addBench(program, register);
-  addSize(program, register);
-  addVersion(program, register);
-  addCompletion(program);
+  for (const [heading, commands] of Object.entries(commandGroups)) {
+    program.commandsGroup(`${heading}:`);
+    for (const add of commands) add(program, register);
+  }
+  // An implicit `help` command would get a group of its own.
+  program.helpCommand(true);
   return program;
 }
 

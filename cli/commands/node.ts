@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import type { NodeView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
+import { fencedAdvice } from "../hints.js";
 import { stateColour } from "../output/colour.js";
 import { table } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
@@ -43,7 +44,7 @@ export function nodeTable(context: Context, nodes: readonly NodeView[]): string 
   const { colours } = context;
   const location = (node: NodeView) =>
     [node.region, node.zone].filter((part) => part !== "").join("/") || "–";
-  return table(
+  const rows = table(
     [
       { head: "NODE" },
       { head: "STATE" },
@@ -67,6 +68,10 @@ export function nodeTable(context: Context, nodes: readonly NodeView[]): string 
       isUnresponsive(node) && node.backups > 0 ? colours.red(`0 of ${node.backups}`) : node.backups,
     ]),
   );
+  const notes = nodes
+    .filter((node) => node.state === "FENCED" && !isUnresponsive(node))
+    .map(({ id }) => `FENCED: ${fencedAdvice(id)}`);
+  return notes.length === 0 ? rows : [rows, "", ...notes].join("\n");
 }
 
 /** Whether the node is unresponsive, so that its last known state is stale. */

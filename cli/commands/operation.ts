@@ -229,8 +229,7 @@ export async function awaitCompletion(
     const [operation] = parentFirst(operations, id);
     if (!operation.underWay) {
       if (operation.phase === "done") return operation;
-      const detail = operation.outcome === "" ? "" : `: ${operation.outcome}`;
-      throw new CacheError("CONFLICT", `operation ${id} was ${operation.phase}${detail}`);
+      throw new CacheError("CONFLICT", failureText(operation));
     }
     progress.update(Math.floor(barSteps * fractionDone(operation)), progressText(operation, rate));
     if (performance.now() > deadline) {
@@ -238,6 +237,14 @@ export async function awaitCompletion(
     }
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
+}
+
+function failureText({ id, kind, phase, outcome }: OperationView): string {
+  const text = `operation ${id} was ${phase}${outcome === "" ? "" : `: ${outcome}`}`;
+  if (kind !== "rebalance") return text;
+  // Its outcome only counts the aborted moves, each of which has its own reason.
+  const reasons = `see \`cachectl operation show ${id}\` for the reasons`;
+  return `${text}; ${reasons}, then run \`cachectl rebalance apply\` to finish`;
 }
 
 /** Bytes per second over the last few polls. */

@@ -42,6 +42,13 @@ it("covers the commands that list settings", () => {
   expect(pages.map(([name]) => name)).toEqual(expect.arrayContaining(Object.keys(settingsOf)));
 });
 
+it("groups all commands, with the everyday ones first", async () => {
+  const { out } = await cachectl(["--help"]);
+  const [first, ...others] = out.slice(out.indexOf("Options:")).split("\n\n").slice(1);
+  expect(first).toMatch(/^Everyday commands:\n {2}status .*\n {2}get .*\n {2}namespace/s);
+  expect(others.at(-1)).toMatch(/^Other commands:.*\n {2}help /s);
+});
+
 it.each(pages)("`cachectl %s --help` separates names from descriptions", async (path, rows) => {
   const { code, out } = await cachectl([...path.split(" ").filter(Boolean), "--help"]);
   expect(code).toBe(0);

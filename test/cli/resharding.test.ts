@@ -86,6 +86,12 @@ describe("node", () => {
   });
 });
 
+it.each(["status", "node list"])("%s says what to do about a fenced node", async (line) => {
+  cluster.fenced.add("n3");
+  const { out } = await cachectl([...at, ...line.split(" ")]);
+  expect(out.match(/^FENCED: .*/gm)).toEqual([expect.stringContaining("cachectl node remove n3")]);
+});
+
 it("rebalance plan shows moves, bytes and balance without starting anything", async () => {
   const { json } = await cachectlJson([...at, "rebalance", "plan"]);
   expect(json).toEqual({
@@ -164,6 +170,14 @@ describe("operation", () => {
     expect((await cachectl([...at, "operation", "cancel", "1"])).code).toBe(0);
     const watched = await cachectl([...at, "operation", "watch", "1"]);
     expect([watched.code, watched.err]).toEqual([1, expect.stringContaining("was aborted: asked")]);
+  });
+
+  it("says how to finish an aborted rebalance", async () => {
+    const outcome = "2 of 5 moves were given up";
+    cluster.operations.push({ id: 1, kind: "rebalance", phase: "aborted", endedAt: 9, outcome });
+    const { code, err } = await cachectl([...at, "operation", "watch", "1"]);
+    expect(code).toBe(1);
+    expect(err).toMatch(/given up; see `cachectl operation show 1`.*`cachectl rebalance apply`/);
   });
 
   it("is half done when half of its shards have moved, however small they are", async () => {
