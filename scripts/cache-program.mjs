@@ -6,6 +6,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { readCodeCache, writeCodeCache } from "./code-cache.js";
 
 /** With another Node.js than the one that built it, the bundle is compiled as usual. */
 const cacheName = () => `program-${process.version}-${process.arch}.cache`;
@@ -23,8 +24,9 @@ if (process.sourceMapsEnabled || !existsSync(cache)) require(filename);
 else compile()(require, filename);
 
 function compile() {
-  const code = (${wrap})(readFileSync(filename, "utf8"));
-  return new Script(code, { filename, cachedData: readFileSync(cache) }).runInThisContext();
+  const source = readFileSync(filename);
+  const cachedData = (${readCodeCache})(require, cache, source);
+  return new Script((${wrap})(source), { filename, cachedData }).runInThisContext();
 }
 `;
 
@@ -38,6 +40,6 @@ const code = readFileSync(bundle, "utf8").replace(
 writeFileSync(bundle, code);
 await import(pathToFileURL(join(folder, "engine-flags.js")).href);
 const script = new Script(wrap(code), { filename: "program.cjs" });
-writeFileSync(join(folder, cacheName()), script.createCachedData());
+writeCodeCache(join(folder, cacheName()), script, code);
 writeFileSync(join(folder, "program.js"), loader);
 rmSync(join(folder, "program.js.map"), { force: true });
