@@ -2,7 +2,11 @@
 import { transformSync } from "esbuild";
 
 export type CodeBlock = { readonly language: string; readonly code: string };
-export type ShellCommand = { readonly line: string; readonly output: RegExp };
+export type ShellCommand = {
+  readonly line: string;
+  readonly shown: string;
+  readonly output: RegExp;
+};
 
 export function codeBlocks(markdown: string): CodeBlock[] {
   const fenced = [...markdown.matchAll(/^```(\w+)\n(.*?)^```$/gms)];
@@ -20,8 +24,19 @@ export function shellCommands(code: string): ShellCommand[] {
       .replace(/\s*…\s*/g, ".*")
       .replace(/\d+/g, "\\d+")
       .replace(/\s+/g, "\\s+");
-    return { line, output: new RegExp(pattern, "s") };
+    return { line, shown: shown.join("\n"), output: new RegExp(pattern, "s") };
   });
+}
+
+/** The complete programs of a page, which begin with `// FILE`, by the command that runs each. */
+export function scriptsOf(blocks: readonly CodeBlock[]): Map<string, string> {
+  const scripts = new Map<string, string>();
+  for (const { code } of blocks) {
+    const file = /^\/\/ (\S+\.mjs)\n/.exec(code)?.[1];
+    const isRun = blocks.some((other) => other.code.includes(`$ node ${file}\n`));
+    if (isRun) scripts.set(`node ${file}`, code);
+  }
+  return scripts;
 }
 
 /** The SDK's default timeout is too short for a busy test machine. */
@@ -37,7 +52,7 @@ const runtime = `
  * Joins snippets into one module. Each runs in a scope nested in the previous one, so it can use or
  * redeclare earlier names. A line `expression; // => value` becomes an assertion.
  */
-export function buildProgram(snippets: readonly string[]): string {
+export function buildProgram(snippets: readonly string[], loader: "ts" | "js" = "ts"): string {
   const body = snippets
     .join("\n{\n")
     .replace(/^ *import (\w+) from (".*?");/gm, "const $1 = (await load($2)).default;")
@@ -45,5 +60,5 @@ export function buildProgram(snippets: readonly string[]): string {
     .replace(/^export default /gm, "void ")
     .replace(/^(.*); \/\/ => (.*)$/gm, "deepStrictEqual($1, $2);");
   const source = `${runtime}\n{${body}\n${"}".repeat(snippets.length)}`;
-  return transformSync(source, { loader: "ts", target: "node20" }).code;
+  return transformSync(source, { loader, target: "node20" }).code;
 }

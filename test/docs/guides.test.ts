@@ -1,5 +1,5 @@
-// Runs the code blocks of the README and of every guide against a three-node cluster: SQL, shell
-// commands with the output that the page shows, and snippets with their `// =>` results.
+// Runs the code blocks of the README, the tutorial and every guide against a three-node cluster:
+// SQL, shell commands with the output that the page shows, and snippets with their `// =>` results.
 import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -7,13 +7,21 @@ import { type AddressInfo, createServer } from "node:net";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { slotOfText } from "../../src/model/slot.js";
 import { programs } from "../built-programs.js";
+import { cachectl } from "../cli/run-cachectl.js";
 import { eventually, until } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
 import { sharedCluster } from "../support/real-cluster.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
 import { postgresBinDir, TestPostgres } from "../workers/origin/own-postgres.js";
-import { buildProgram, codeBlocks, type ShellCommand, shellCommands } from "./code-blocks.js";
+import {
+  buildProgram,
+  codeBlocks,
+  type ShellCommand,
+  scriptsOf,
+  shellCommands,
+} from "./code-blocks.js";
 
 const database = `const db = {
   user: async () => ({ name: "Ada", org: 7 }),
@@ -24,7 +32,6 @@ const pool = `import pg from "pg";
 
 /** What each page assumes that the reader's application already has. */
 const preambles: Readonly<Record<string, string>> = {
-  README: database,
   "stampede-protection": database,
   "cdn-purge": `import { ServerResponse } from "node:http";
     const response = new ServerResponse({ method: "GET" });`,
@@ -46,7 +53,12 @@ const longRunning = new Set(["client", "frameworks", "query-caching"]);
 
 /** The migration comes first, because it needs an empty default namespace. */
 const guides = new Set(["migrate-from-redis.md", ...readdirSync(join(repoRoot, "docs/guides"))]);
-const pages = [...[...guides].map((name) => `docs/guides/${name}`), "README.md"];
+/** The tutorial comes last, because it kills a node. */
+const pages = [
+  ...[...guides].map((name) => `docs/guides/${name}`),
+  "README.md",
+  "docs/tutorial.md",
+];
 
 const lacksServers = postgresBinDir() === undefined || !hasRedis7();
 if (lacksServers)
@@ -75,6 +87,12 @@ describe.skipIf(lacksServers)("the examples", () => {
       expect(await cluster().client.namespace("default").get("a")).toBeDefined(),
     "postgres-cdc": async () =>
       expect(await cluster().client.namespace("accounts").get("42")).toBeUndefined(),
+    tutorial: async () => {
+      const [first] = await cluster().client.admin.shards();
+      expect(slotOfText("order:40")).toBeLessThanOrEqual(first?.record.slots.hi ?? -1);
+      const { err } = await cachectl([...cluster().ctl, "node", "drain", "n3"]);
+      expect(err).toMatch(/n3 is FENCED; .*`cachectl node remove n3`/);
+    },
   };
 
   beforeAll(async () => {
@@ -103,13 +121,15 @@ describe.skipIf(lacksServers)("the examples", () => {
   async function runCommand({ line, output }: ShellCommand, env: NodeJS.ProcessEnv): Promise<void> {
     // Installing, starting and the fault suite have their own tests.
     if (/\bnpm /.test(line)) return;
-    expect(line).toMatch(/^(grpcurl|npx cachectl|npx holdfast|redis-cli -p|psql \$DATABASE_URL) /);
+    expect(line).toMatch(
+      /^(grpcurl|kill -9|npx cachectl|npx holdfast|redis-cli -p|psql \$DATABASE_URL) /,
+    );
     const command = line
       .replace("npx cachectl", `"${process.execPath}" "${programs.cachectl}" --timeout 60s`)
       .replace("npx holdfast", `"${process.execPath}" "${programs.node}"`)
       .replace(/^redis-cli/, "redis-cli --no-raw")
       .replace(/^psql/, `"${postgresBinDir()}/psql"`);
-    const args = ["-c", `exec ${command.replace(/&$/, "")} 2>&1`];
+    const args = ["-c", `${command.replace(/^(.*)&$/, "exec $1")} 2>&1`];
     const options = { env, cwd: redis.folder };
     if (!line.endsWith("&")) {
       // A reader types slowly enough for background workers to catch up; this retries instead.
@@ -132,10 +152,20 @@ describe.skipIf(lacksServers)("the examples", () => {
     expect(worker.exitCode, log).toBeNull();
   }
 
+  async function runProgram(program: string, env: NodeJS.ProcessEnv): Promise<string> {
+    const args = ["--input-type=module", "-e", program];
+    const result = run(process.execPath, args, { env, cwd: repoRoot });
+    children.push(result.child);
+    return (await result).stdout.trim();
+  }
+
   it.for(pages)("of %s work", async (page, { skip }) => {
     const name = basename(page, ".md");
     const blocks = codeBlocks(withTestPorts(readFileSync(join(repoRoot, page), "utf8")));
-    const snippets = blocks.filter(({ language }) => language === "ts" || language === "js");
+    const scripts = scriptsOf(blocks);
+    const snippets = blocks
+      .filter(({ language }) => language === "ts" || language === "js")
+      .filter(({ code }) => ![...scripts.values()].includes(code));
     expect(blocks).not.toEqual([]);
     if (blocks.some(({ code }) => code.includes("$ grpcurl "))) {
       skip(spawnSync("grpcurl", ["-version"]).error !== undefined, "grpcurl is not installed");
@@ -159,14 +189,15 @@ describe.skipIf(lacksServers)("the examples", () => {
         const client = await postgres.connect(name);
         await client.query(code).finally(() => client.end());
       } else if (language === "console") {
-        for (const command of shellCommands(code)) await runCommand(command, env);
+        for (const command of shellCommands(code)) {
+          const script = scripts.get(command.line);
+          if (script === undefined) await runCommand(command, env);
+          else expect(await runProgram(buildProgram([script], "js"), env)).toBe(command.shown);
+        }
       } else if (block === snippets.at(-1)) {
         const program = buildProgram([preambles[name] ?? "", ...snippets.map((one) => one.code)]);
         const exit = longRunning.has(name) ? "process.exit(0);" : "";
-        const args = ["--input-type=module", "-e", program + exit];
-        const result = run(process.execPath, args, { env, cwd: repoRoot });
-        children.push(result.child);
-        await result;
+        await runProgram(program + exit, env);
       }
     }
     await eventually(() => effects[name]?.());
