@@ -79,7 +79,7 @@ const longFiles = {
     "test/core/cache/budget/shared-budget.test.ts",
     "test/driver/shard/reclaimer.test.ts",
     // Compilers and bundlers.
-    "test/house/{bundlers,client-package,prepare,proto,rules}.test.ts",
+    "test/house/{bundlers,client-package,prepare,proto,release,rules}.test.ts",
   ],
 };
 
@@ -103,9 +103,9 @@ const nightlyFiles = {
     "test/queues/crashes.test.ts",
   ],
   computing: [
-    // The fault suite's own tools, and third-party bundlers.
+    // The fault suite's own tools, third-party bundlers, and the release script.
     "test/simulation/{command,pool,shrink}.test.ts",
-    "test/house/bundlers.test.ts",
+    "test/house/{bundlers,release}.test.ts",
     // Hit ratios on traces, and over hours of virtual time.
     "test/simulation/slow-turnover.test.ts",
     "test/core/cache/{hit-ratio,order-hit-ratio}.test.ts",

@@ -2,11 +2,12 @@
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { releaseVersion } from "../../src/platform/release.js";
 import { frameworkPath } from "../frameworks/frameworks.js";
 import { FakeCluster } from "../sdk/fake-cluster.js";
 import { repoRoot } from "./scratch.js";
@@ -56,8 +57,9 @@ beforeAll(async () => {
   const packFlags = ["--silent", "--ignore-scripts", "--pack-destination", folder];
   await run(["npm", "pack", ...packFlags], repoRoot);
   await run(["npm", "run", "--silent", "pack:client", "--", ...packFlags], repoRoot);
-  for (const archive of readdirSync(folder).filter((name) => name.endsWith(".tgz"))) {
-    const installed = join(folder, "node_modules", archive.replace(/-[\d.]+\.tgz$/, ""));
+  for (const name of packages) {
+    const archive = `${name}-${releaseVersion()}.tgz`;
+    const installed = join(folder, "node_modules", name);
     mkdirSync(installed, { recursive: true });
     await run(["tar", "xf", join(folder, archive), "--strip-components=1", "-C", installed]);
   }
