@@ -119,7 +119,7 @@ export type PageRef = ValueOf<typeof pageRef>;
 
 /**
  * Fields that few items have. Records, replica transfers and stored items all use this schema, so
- * add a field by appending a row (see docs/internals/contributing.md). Declare it `omittable` to
+ * add a field by appending a row (see .github/CONTRIBUTING.md). Declare it `omittable` to
  * leave it out elsewhere.
  */
 const itemFields = {

@@ -1,6 +1,7 @@
-// Every part of the protocol that code, tests or other docs cite must exist.
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+// Every part of the protocol that code, tests or other docs cite must exist. The manual's
+// pages must be short, and links to them must resolve.
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect, it } from "vitest";
 
 const protocol = [
@@ -57,4 +58,49 @@ it("has only valid ADR links, as do all other files", () => {
     return cited.filter((number) => !numbers.has(Number(number))).map((at) => `${name}: ADR ${at}`);
   });
   expect(missing).toEqual([]);
+});
+
+const markdownFiles = sources().filter((name) => /^(?!docs\/api\/).*\.md$/.test(name));
+
+it("keeps the manual's pages within 3,500 words, except two references", () => {
+  const exempt = ["docs/reference/cli.md", "docs/reference/redis-compatibility.md"];
+  const tooLong = markdownFiles
+    .filter((page) => page.startsWith("docs/") && !exempt.includes(page))
+    .map((page) => ({ page, words: readFileSync(page, "utf8").trim().split(/\s+/).length }))
+    .filter(({ words }) => words > 3500);
+  expect(tooLong).toEqual([]);
+});
+
+function proseOf(page: string): string {
+  return readFileSync(page, "utf8").replace(/```.*?```/gs, "");
+}
+
+/** Whether the file exists, and has a heading to which GitHub gives this anchor. */
+function resolves(path: string, anchor: string | undefined): boolean {
+  if (!existsSync(path)) return false;
+  if (anchor === undefined || !path.endsWith(".md")) return true;
+  const headings =
+    proseOf(path)
+      .toLowerCase()
+      .match(/(?<=^#+ ).*/gm) ?? [];
+  return headings.some((text) => text.replace(/[^\w -]/g, "").replaceAll(" ", "-") === anchor);
+}
+
+it("has no broken link between Markdown files", () => {
+  const broken = ["README.md", "CHANGELOG.md", ...markdownFiles].flatMap((page) =>
+    [...proseOf(page).matchAll(/\]\(([^\s:#)]*)(?:#([^\s)]+))?\)/g)]
+      .filter(([, path, anchor]) => !resolves(path ? join(dirname(page), path) : page, anchor))
+      .map(([link]) => `${page}: ${link}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+it("has every page that the source and its messages name", () => {
+  const shipped = sources().filter((name) => /^(src|cli)\//.test(name));
+  const broken = [...shipped, "ops/prometheus/alerts.yml", "ops/helm/values.yaml"].flatMap((name) =>
+    [...readFileSync(name, "utf8").matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
+      .filter(([, path = "", anchor]) => !resolves(path, anchor))
+      .map(([link]) => `${name}: ${link}`),
+  );
+  expect(broken).toEqual([]);
 });

@@ -52,7 +52,10 @@ function commandRows(command: Command, parents: readonly string[]): Row[] {
     const name = `${argument.name()}${argument.variadic ? "..." : ""}`;
     return [argument.required ? `<${name}>` : `[${name}]`, help.argumentDescription(argument)];
   });
-  const options = optionRows(command);
+  // The page says once that operations are awaited.
+  const options = optionRows(command).filter(
+    ([, text]) => text !== "wait for completion (the default)",
+  );
   const details = [
     ...args
       .filter(([, text]) => !["", "node ID", "shard ID"].includes(text))
