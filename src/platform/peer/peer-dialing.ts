@@ -1,5 +1,6 @@
 // Opens the stream to a peer: on a socket, or by gRPC to a node of an earlier release.
 
+import { isIPv6 } from "node:net";
 import { Client } from "@grpc/grpc-js";
 import { peerServiceDefinition } from "../../gen/services.js";
 import { tryWritev } from "../../protocol/stream/descriptor.js";
@@ -8,6 +9,7 @@ import type { FrameStream } from "../../protocol/stream/frame-stream.js";
 import { channelCredentials, openCall } from "../../protocol/stream/grpc-stream.js";
 import { connectWithSharedBuffer } from "../../protocol/stream/read-buffer.js";
 import { directChannelOptions, targetOf } from "../../protocol/wire/dialing.js";
+import { lookupPeer } from "./host-lookup.js";
 import { peerFrameBytesMax } from "./peer-connection.js";
 import { tlsChannelOptions } from "./peer-credentials.js";
 
@@ -38,10 +40,13 @@ export function dialPeer(
   tls: DialSecurity | undefined,
   onFallback: () => void,
 ): FrameStream {
-  const fallBack = (wasConnected: boolean): FrameStream | undefined => {
+  const fallBack = (wasConnected: boolean, ip?: string): FrameStream | undefined => {
     if (!wasConnected) return undefined;
     onFallback();
-    const client = new Client(targetOf(address), channelCredentials(tls), channelOptions);
+    // Given the host name, grpc-js would start a lookup of its own.
+    const resolved = ip ? address.replace(/.*:/, isIPv6(ip) ? `[${ip}]:` : `${ip}:`) : address;
+    const options = { "grpc.default_authority": address, ...channelOptions };
+    const client = new Client(targetOf(resolved), channelCredentials(tls), options);
     const call = openCall(client, path);
     const end = (): void => {
       call.end();
@@ -55,6 +60,7 @@ export function dialPeer(
     path,
     frameBytesMax: peerFrameBytesMax,
     fallBack,
+    lookup: lookupPeer,
     direct: tryWritev,
     connect: connectWithSharedBuffer,
   });

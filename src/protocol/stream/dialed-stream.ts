@@ -1,7 +1,7 @@
 // Opens a frame stream to a node on a raw socket, and falls back to a gRPC call if an older release
 // or a proxy responds. Frames are queued until the transport is chosen, so none is sent twice.
 
-import { connect, isIP, type Socket } from "node:net";
+import { connect, isIP, type LookupFunction, type Socket } from "node:net";
 import { connect as connectSecurely, type PeerCertificate, type SecureContext } from "node:tls";
 import { status } from "@grpc/grpc-js";
 import type { DirectWrite } from "./descriptor.js";
@@ -30,8 +30,9 @@ export type DialOptions = Opening & {
   /**
    * Opens the same stream as a gRPC call; undefined means the stream ends unsent.
    * @param wasConnected false if the connection was never established
+   * @param ip the address that it reached
    */
-  readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;
+  readonly fallBack: (wasConnected: boolean, ip?: string) => FrameStream | undefined;
   /**
    * Whether the socket is connected to the right cluster. Frames wait for the result, and use the
    * gRPC call if it is false. Never rejects. Defaults to true.
@@ -42,6 +43,8 @@ export type DialOptions = Opening & {
   readonly direct?: DirectWrite;
   /** Opens a connection without TLS. Default: `net.connect`. */
   readonly connect?: (target: { host: string; port: number }, onConnect: () => void) => Socket;
+  /** Default: `dns.lookup`. */
+  readonly lookup?: LookupFunction;
   /** Called when a node has accepted the stream on the socket. */
   readonly onAccepted?: () => void;
   /** Called when an accepted socket is lost without an orderly close. */
@@ -62,6 +65,7 @@ export class DialedStream implements FrameStream {
   #waiting: Write[] = [];
   #timer: NodeJS.Timeout | undefined;
   #wasConnected = false;
+  #ip: string | undefined;
   #phase: "opening" | "verifying" | "closed" = "opening";
   #isPaused = false;
   #isEnded = false;
@@ -69,7 +73,7 @@ export class DialedStream implements FrameStream {
   /** @throws {Error} when the address has no valid port */
   constructor(options: DialOptions) {
     this.#options = options;
-    const socket = dial(options, () => this.#onConnected());
+    const socket: Socket = dial(options, () => this.#onConnected(socket));
     this.#socket = new SocketStream(socket, timeouts, options.frameBytesMax, options.direct);
     this.#socket.listen({
       frame: (bytes) => (this.#transport ? this.#listener?.frame(bytes) : this.#onAccepted(bytes)),
@@ -103,7 +107,8 @@ export class DialedStream implements FrameStream {
     this.#transport?.end();
   }
 
-  #onConnected(): void {
+  #onConnected({ remoteAddress }: Socket): void {
+    this.#ip = remoteAddress;
     this.#wasConnected = true;
     const { responseMsMax } = this.#options;
     if (responseMsMax === undefined) return;
@@ -152,7 +157,7 @@ export class DialedStream implements FrameStream {
     // gRPC would work. But a refusal on a socket that is not verified may be another cluster's.
     const isUnverified = loss === undefined && this.#options.verify !== undefined;
     const isForeign = isUnverified || loss === "broken" || closeStatus.code === status.CANCELLED;
-    const call = isForeign ? this.#options.fallBack(this.#wasConnected) : undefined;
+    const call = isForeign ? this.#options.fallBack(this.#wasConnected, this.#ip) : undefined;
     if (call === undefined) {
       this.#listener?.closed({ ...closeStatus, isUnsent: true });
       return;
@@ -163,10 +168,10 @@ export class DialedStream implements FrameStream {
 }
 
 function dial(options: DialOptions, onConnect: () => void): Socket {
-  const { address, tls } = options;
+  const { address, tls, lookup } = options;
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-  const target = { host, port: Number(address.slice(colon + 1)) };
+  const target = { host, port: Number(address.slice(colon + 1)), lookup };
   // The TLS server name must not be an IP address.
   const servername = isIP(host) === 0 ? host : "holdfast";
   const socket =

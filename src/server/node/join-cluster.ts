@@ -1,6 +1,7 @@
 // `holdfast --join HOST:PORT`: queries any node for the cluster's voters. A new node saves them, so
 // that it can start again even if that node is gone. A member takes only their addresses.
 
+import dns from "node:dns/promises";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -195,8 +196,12 @@ async function queryCluster(
   channelCredentials: ChannelCredentials,
   newId: string | undefined,
 ): Promise<SearchResult> {
+  // A new node has no other way in, so it allows for a slow name server, which grpc-js asks again.
+  const startedAt = performance.now();
+  if (newId !== undefined) await dns.lookup(address.replace(/^\[|\]?:\d+$/g, "")).catch(() => {});
+  const lookupMs = performance.now() - startedAt;
   const client = createNodeClient(address, channelCredentials);
-  const status = await queryNode(client, admin.getStatus, {}, requestMsMax);
+  const status = await queryNode(client, admin.getStatus, {}, requestMsMax + lookupMs);
   const raft = await queryNode(client, admin.raftStatus, {}, requestMsMax);
   client.close();
   if (status instanceof NoResponse) return silent(`${address}: ${status.reason}`);
