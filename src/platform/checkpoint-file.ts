@@ -185,7 +185,9 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
   // Only the checkpoint of a node's latest process is ever used, so the old one just takes space.
   await rm(path, { force: true });
   const temporary = `${path}.new`;
-  const file = await open(temporary, "w");
+  // A leftover file would keep its mode.
+  await rm(temporary, { force: true });
+  const file = await open(temporary, "w", 0o600);
   try {
     const writer = new SequentialWriter(file);
     const head = Buffer.alloc(headerBytes);

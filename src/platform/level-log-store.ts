@@ -1,7 +1,7 @@
 // Stores the Raft log in LevelDB (the `LogStore` interface). Each write is one synced batch. The
 // data directory also holds the storeId, created once, by which peers recognize a replaced disk.
 
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
@@ -147,6 +147,8 @@ class LevelLogStore implements LogStore {
   #nodeId: NodeId | undefined;
   #running: Promise<void> | undefined;
   #closed = false;
+  /** Permanent: after a failed append, LevelDB accepts batches that it cannot read back. */
+  #error: StoreError | undefined;
 
   constructor(options: {
     readonly directory: string;
@@ -188,13 +190,14 @@ class LevelLogStore implements LogStore {
 
   async #run(): Promise<void> {
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
-      const error = await this.#persist(next.batch);
-      next.done(error);
+      this.#error = await this.#persist(next.batch);
+      next.done(this.#error);
     }
     this.#running = undefined;
   }
 
   async #persist(batch: StoreBatch): Promise<StoreError | undefined> {
+    if (this.#error !== undefined) return this.#error;
     const { version = this.#version } = batch;
     try {
       // Raise the version before anything is written that an older release would misread. Lower it
@@ -274,6 +277,8 @@ function corruptError(directory: string, how: string): CacheError {
 function makeStoreDirectory(directory: string): void {
   try {
     makeDirectory(directory);
+    // LevelDB has no option for the mode of its files.
+    mkdirSync(levelPath(directory), { recursive: true, mode: 0o700 });
   } catch (error) {
     throw new DataDirectoryError(
       "unusable",

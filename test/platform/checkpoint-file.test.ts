@@ -4,6 +4,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   truncateSync,
   writeFileSync,
 } from "node:fs";
@@ -90,4 +91,10 @@ it("reads parts of any length across block boundaries", async () => {
   expect(restored.error).toBeUndefined();
   expect(restored.parts.length).toBe(parts.length);
   expect(restored.parts.every((part, k) => part === parts[k])).toBe(true);
+});
+
+it.skipIf(process.platform === "win32")("is private, even after an interrupted write", async () => {
+  writeFileSync(`${path()}.new`, "", { mode: 0o644 });
+  await write("item", "summary");
+  expect(statSync(path()).mode & 0o777).toBe(0o600);
 });

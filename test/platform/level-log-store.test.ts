@@ -14,7 +14,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { Level } from "level";
+import { expect, it, vi } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { DataDirectoryError } from "../../src/platform/data-directory-error.js";
 import { checkLevelFiles } from "../../src/platform/level-files.js";
@@ -262,4 +263,27 @@ it("opens a log that ends inside a batch that was never acknowledged", async () 
   const torn = Buffer.from([1, 2, 3, 4, 200, 0, 1, 9, 9, 9]);
   writeFileSync(log ?? "", torn, { flag: "a" });
   expect(await outcomeOf(directory.path)).toBe("whole");
+});
+
+it("writes nothing after its first error, and reopens with the earlier batches", async () => {
+  using directory = scratch();
+  const { store, close } = await openLogStore(directory.path);
+  const append = (index: number) =>
+    writeBatch(store, { entries: [{ index, bytes: Uint8Array.of(index) }] });
+  await append(1);
+  const batch = vi.spyOn(Level.prototype, "batch").mockRejectedValueOnce(new Error("disk full"));
+  const results = await Promise.allSettled([writeBatch(store, { entries: [] }), append(2)]);
+  batch.mockRestore();
+  results.push(...(await Promise.allSettled([append(3)])));
+  await close();
+  expect(results).toEqual(Array(3).fill({ status: "rejected", reason: { message: "disk full" } }));
+  const reopened = await openLogStore(directory.path);
+  await reopened.close();
+  expect(reopened.stored.entries.map(({ index }) => index)).toEqual([1]);
+});
+
+it.skipIf(process.platform === "win32")("hides a new log from other users", async () => {
+  using directory = scratch();
+  await formatStore(directory.path);
+  expect(statSync(join(directory.path, "raft")).mode & 0o777).toBe(0o700);
 });
