@@ -161,9 +161,9 @@ function memoryText({ nodes, itemBytes, version }: ClusterStatus): [string, stri
 
 /** The verdict, followed by one problem per line. */
 function healthText({ colours }: Context, status: ClusterStatus): [string, string][] {
-  const { isHealthy, problems } = clusterHealth(status);
+  const { isHealthy, isFlawless, problems } = clusterHealth(status);
   const [first, ...others] = problems;
-  if (first === undefined) return [["health", colours.green("healthy")]];
+  if (isFlawless) return [["health", colours.green("healthy")]];
   const colour = isHealthy ? colours.yellow : colours.red;
   return [
     ["health", colour(`${isHealthy ? "healthy" : "unhealthy"}: ${first}`)],

@@ -15,12 +15,13 @@ export function Health({
   readonly shards: readonly ShardView[];
 }) {
   const isServing = shards.length > 0 && shards.every(({ serves }) => serves);
+  const isFlawless = problems.length === 0;
   const title = isWell ? "Healthy" : isServing ? "Degraded" : "Shards unavailable";
   return (
-    <div class={`health ${isWell ? "good" : isServing ? "fair" : "poor"}`} role="status">
+    <div class={`health ${isFlawless ? "good" : isServing ? "fair" : "poor"}`} role="status">
       <h1>{title}</h1>
       <p>
-        {isWell
+        {isFlawless
           ? `${plural(shards.length, "shard")} on ${plural(nodes.length, "node")}, replication factor ${copies}.`
           : withCode(problems.join(" "))}
       </p>

@@ -94,7 +94,7 @@ export class NodeConsole implements ConsoleSource {
     const served = [...status.serving].join();
     return {
       revision: traffic.revision,
-      cluster: clusterView(status, (node) => consoleUrl(node, isSecure)),
+      cluster: clusterView(status, viewer, (node) => consoleUrl(node, isSecure)),
       shards: this.#shards([shards, nodes, served], status),
       traffic: trafficView(watched, { revision, wall: clock.wall() }, viewer.canSee),
       namespaces: namespaceViews(state, viewer).filter(({ name }) => viewer.canSee(name)),

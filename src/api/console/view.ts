@@ -38,6 +38,7 @@ export type NodeView = {
 
 export type ClusterView = {
   readonly name: string;
+  /** The verdict of `cachectl health`. A healthy cluster may still have problems. */
   readonly isWell: boolean;
   /** One sentence each, the worst first; empty means no problems. */
   readonly problems: readonly string[];

@@ -41,14 +41,17 @@ const operationsMax = 100;
 /** @param urlOf returns a node's console URL */
 export function clusterView(
   status: StatusReport,
+  { seesAll }: Viewer,
   urlOf: (node: { readonly address: string; readonly httpAddress: string }) => string,
 ): ClusterView {
   const { state, reports, leader } = status;
   const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");
-  const { isFlawless, problems } = healthOf(healthFacts({ ...status, polled: status }));
+  const facts = healthFacts({ ...status, polled: status });
+  // Warnings name namespaces and tokens.
+  const { isHealthy, problems } = healthOf(seesAll ? facts : { ...facts, warnings: [] });
   return {
     name: state.clusterId ?? "",
-    isWell: isFlawless,
+    isWell: isHealthy,
     problems: problems.map((problem) => problemText(problem, state.nodes)),
     copies: state.settings.copies,
     version: state.clusterVersion,

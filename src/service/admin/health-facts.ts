@@ -59,6 +59,7 @@ export function healthFacts(sources: HealthSources): HealthInput {
   const degraded = shards.filter(
     ({ inSync }) => inSync.filter(isAvailable).length < targetReplicas,
   );
+  const reports = [...(polled?.reports.values() ?? [])];
   return {
     identityProblem: sources.identityProblem,
     shards: {
@@ -79,9 +80,8 @@ export function healthFacts(sources: HealthSources): HealthInput {
         setAside: disk?.setAside ?? [],
       }))
       .filter(({ problem, setAside }) => problem !== "" || setAside.length > 0),
-    linkProblems: linkProblems(
-      [...(polled?.reports.values() ?? [])].flatMap(({ links }) => links ?? []),
-    ),
+    linkProblems: linkProblems(reports.flatMap(({ links }) => links ?? [])),
+    warnings: [...new Set(reports.flatMap(({ warnings }) => warnings ?? []))],
     members: members.map(({ id }) => id),
     silent: members.filter(({ id }) => !isResponsive(id)).map(({ id }) => id),
     locations: members,

@@ -54,6 +54,7 @@ export function statusMessage(
     disks = [],
     linkProblems = [],
     shardWaits = [],
+    warnings = [],
   } = healthFacts({ ...status, polled: status });
   return {
     clusterId: state.clusterId ?? "",
@@ -82,7 +83,7 @@ export function statusMessage(
     disks: disks.map((disk) => ({ ...disk, setAside: [...disk.setAside] })),
     linkProblems: [...linkProblems],
     shardWaits: [...shardWaits],
-    warnings: [...new Set([...status.reports.values()].flatMap(({ warnings }) => warnings ?? []))],
+    warnings: [...warnings],
     recovering: recoveringNamespaces(state),
     copies: copies ?? null,
   };
