@@ -35,7 +35,7 @@ export type DataNode = {
   readonly bootId: string;
   readonly state: Pick<
     ControlState,
-    "clusterId" | "clusterVersion" | "namespaces" | "nodes" | "settings"
+    "clusterId" | "clusterVersion" | "history" | "namespaces" | "nodes" | "settings"
   >;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;

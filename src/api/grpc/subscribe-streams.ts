@@ -14,11 +14,17 @@ import type {
   NamespaceFilter,
   ShardUpdate,
 } from "../../service/invalidation/shard-updates.js";
-import type { Notification, ReadPosition } from "../../service/invalidation/subscription.js";
+import {
+  isNearCache,
+  type Notification,
+  type ReadPosition,
+  type Subscriber,
+} from "../../service/invalidation/subscription.js";
 import type {
   SubscriptionHandle,
   Subscriptions,
 } from "../../service/invalidation/subscriptions.js";
+import type { Caller } from "../admission/guard.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { checkRange, namespaceName, requestError } from "./request-fields.js";
@@ -95,16 +101,7 @@ export class SubscribeStreams {
         const request = decodeRequest(frame);
         if (subscription === undefined) {
           view = guard.view(caller, "read");
-          const { namespaces, ...subscriber } = subscriberOf(request);
-          for (const one of namespaces ?? []) {
-            const refusal = guard.checkAccess(caller, "read", one);
-            if (refusal !== undefined) throw refusal;
-          }
-          // A link reads every linked namespace, and its reports complete other callers' receipts.
-          const denied = subscriber.link && guard.checkAccess(caller, "write", undefined);
-          if (denied) throw denied;
-          const followed = intersection(view, namespaces);
-          subscription = this.#subscriptions.open({ ...subscriber, namespaces: followed, send });
+          subscription = this.#subscriptions.open({ send, ...this.#authorize(caller, request) });
         }
         applyRequest(subscription, request);
       } catch (error) {
@@ -112,6 +109,24 @@ export class SubscribeStreams {
       }
     });
   };
+
+  /** @throws {CacheError} PERMISSION_DENIED when the caller may not subscribe */
+  #authorize(caller: Caller, request: cache.v1.SubscribeRequest): Omit<Subscriber, "send"> {
+    const { guard } = this.#context;
+    const { namespaces, ...subscriber } = subscriberOf(request);
+    const refusals = Array.from(namespaces ?? [], (one) => guard.checkAccess(caller, "read", one));
+    const refusal = refusals.find((one) => one !== undefined);
+    // An on-demand near cache keeps its other namespaces when it loses the role on one.
+    const acceptsPart = subscriber.isOnDemand && isNearCache(subscriber);
+    if (refusal !== undefined && !(acceptsPart && refusals.includes(undefined))) throw refusal;
+    // A link reads every linked namespace, and its reports complete other callers' receipts.
+    const denied = subscriber.link && guard.checkAccess(caller, "write", undefined);
+    if (denied) throw denied;
+    const readable = guard.view(caller, "read");
+    const isPartial = namespaces === undefined || refusal !== undefined;
+    const user = readable && isPartial ? { name: caller.name ?? "", readable } : undefined;
+    return { ...subscriber, user, namespaces: intersection(readable, namespaces) };
+  }
 
   /** Closes all streams. Their clients resume on other nodes. */
   closeAll(): void {

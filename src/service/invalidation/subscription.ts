@@ -10,6 +10,7 @@ import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import { type LinkReader, linkUpdate } from "../link/link-updates.js";
 import type { InvalidationScope } from "./delivery-message.js";
+import { DeniedNamespaces, type RestrictedUser } from "./denied-namespaces.js";
 import type {
   AppendedRecords,
   NamespaceFilter,
@@ -35,6 +36,8 @@ export type Subscriber = {
   readonly namespaces: NamespaceFilter;
   /** Whether it follows only those of them that it has added, and needs no keepalives. */
   readonly isOnDemand?: boolean;
+  /** Set if `namespaces` may omit some that the subscriber wants, for lack of a role. */
+  readonly user?: RestrictedUser | undefined;
   /** Namespaces whose receipts do not wait for this subscriber. */
   readonly unawaited?: ReadonlySet<string>;
   /** Whether its cached values stay in use no matter how long it is unresponsive. */
@@ -102,6 +105,11 @@ const markIntervalMs = 200;
  */
 export const nearExpiryMs = limits.nearStalenessMs * 1.05 + 100;
 
+export function isNearCache(subscriber: Partial<Subscriber>): boolean {
+  const { link, neverLapses, ignoresKeys, unawaited } = subscriber;
+  return link === undefined && !neverLapses && !ignoresKeys && !unawaited?.size;
+}
+
 export class Subscription {
   /** Whether its events may be coalesced. Callers wait for links, purge workers and key watches. */
   readonly isNearCache: boolean;
@@ -109,6 +117,7 @@ export class Subscription {
   isDelayed = false;
   /** The namespaces that an on-demand subscriber has added. */
   #added: Set<string> | undefined;
+  readonly #denied: DeniedNamespaces | undefined;
   readonly #node: Pick<DataNode, "shard" | "clock" | "state">;
   readonly #subscriber: Subscriber;
   readonly #cursors = new Map<ShardId, ShardCursor>();
@@ -128,9 +137,11 @@ export class Subscription {
   #confirmedAt: Instant = distantPast;
 
   constructor(node: Pick<DataNode, "shard" | "clock" | "state">, subscriber: Subscriber) {
-    const { link, neverLapses, ignoresKeys, unawaited, isOnDemand } = subscriber;
-    this.isNearCache = link === undefined && !neverLapses && !ignoresKeys && !unawaited?.size;
+    const { isOnDemand = false, user } = subscriber;
+    this.isNearCache = isNearCache(subscriber);
     this.#added = isOnDemand ? new Set() : undefined;
+    if (user !== undefined && this.isNearCache)
+      this.#denied = new DeniedNamespaces(user, node.state.history, isOnDemand);
     this.#node = node;
     this.#subscriber = subscriber;
   }
@@ -145,6 +156,7 @@ export class Subscription {
   /** Extends an on-demand subscription. The response to the next probe confirms that. */
   addNamespaces(names: readonly string[]): void {
     for (const name of names) {
+      this.#denied?.addIfDenied(name);
       if (this.#added !== undefined && this.#added.add(name).size > addedMax)
         this.#added = undefined;
     }
@@ -328,7 +340,16 @@ export class Subscription {
     const following = this.#following;
     this.#following = 0;
     this.#sentAt = this.#node.clock.now();
-    this.#isFull = !this.#subscriber.send({ ...notification, following });
+    const shards = this.#withDenied(notification);
+    this.#isFull = !this.#subscriber.send({ ...notification, shards, following });
+  }
+
+  /** Whatever advances a position or confirms freshness also invalidates the denied namespaces. */
+  #withDenied({ shards, answers, mark }: Omit<Notification, "following">): readonly ShardUpdate[] {
+    if (!this.#denied?.names.size) return shards;
+    const confirmed = answers === 0 && mark === 0 ? [] : [...this.#cursors.values()];
+    const empty = confirmed.flatMap((cursor) => (cursor.driver ? updateOf(cursor, {}) : []));
+    return [...shards, ...empty].map(this.#denied.invalidateIn);
   }
 
   #isMarkDue(now: Instant): boolean {
@@ -402,8 +423,9 @@ export class Subscription {
     // After a merge, the subscriber may associate this shard ID with other slots, and vice versa.
     // ⚑ merge-is-a-gap
     const isRenumbered = isShardIdReused(cursor.epoch, driver.record);
-    const shared =
-      isNew || isRenumbered ? undefined : replica.lastCommonWith(cursor.epoch, cursor.sequence);
+    const isRevoked = cursor.driver === undefined && this.#denied?.needsGapAfter(cursor.epoch);
+    const mayResume = !isNew && !isRenumbered && !isRevoked;
+    const shared = mayResume ? replica.lastCommonWith(cursor.epoch, cursor.sequence) : undefined;
     const index = shared === undefined ? undefined : replica.records.indexAfter(shared);
     const oldest = replica.records.end - (cursor.backlogMax ?? Number.POSITIVE_INFINITY);
     // ⚑ long-backlog-is-a-gap

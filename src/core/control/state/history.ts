@@ -94,6 +94,15 @@ export function appendHistory(
   return retained.slice(-max);
 }
 
+/** An upper bound of the log index at which a user last lost a role; 0 means never. */
+export function lastRevocationIndex(history: readonly HistoryRow[], user: string): number {
+  const last = history.findLast(({ kind, from, to }) => {
+    return (kind === "user-revoke" && to === user) || (kind === "user-delete" && from === user);
+  });
+  const mayBeDropped = history.length >= limits.historyRowsMax;
+  return (last ?? (mayBeDropped ? history[0] : undefined))?.index ?? 0;
+}
+
 /** A row without its position; `from` and `to` are node ids, or empty. */
 export type HistoryNote = { readonly kind: HistoryKind } & Partial<
   Pick<HistoryRow, "shards" | "from" | "to" | "reason">
