@@ -63,14 +63,14 @@ const outcomeFields = struct({
   value: signed,
   /** An increment's or touch's expiry in shard time; 0 means none. */
   expiresAt: recordTime,
-  /** The request's fingerprint, if it has one. Set only from cluster version 6. */
+  /** See write-fingerprint.ts. Set only from cluster version 6. */
   fingerprint: omittable(optional(counter()), undefined),
 });
 /** A mutation's result, stored so that a retry gets it without being applied again. */
 export type MutationOutcome = ValueOf<typeof outcomeFields>;
 
 /** Records carry no version, so this bit of the status announces a fingerprint. */
-const fingerprintBit = 0x80;
+export const fingerprintBit = 0x80;
 
 export const mutationOutcome: Shape<MutationOutcome> = {
   ...outcomeFields,

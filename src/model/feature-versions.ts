@@ -152,4 +152,8 @@ export const introducedIn = {
   noTouchSteps: 8,
   /** The records of unevictable namespaces store results of up to 1 MiB. */
   largeResults: 8,
+  /** The fingerprint of a stored outcome identifies its namespace. */
+  namespaceFingerprints: 8,
+  /** A user's certificates stay revoked after its deletion. */
+  deletedUsers: 8,
 } as const;

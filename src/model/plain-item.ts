@@ -7,13 +7,11 @@ import type { Dedupe, MutationOutcome, SetRecord } from "./data-record.js";
 import type { RequestIdentity, SetRequest, TtlChoice } from "./data-request.js";
 import type { ClientId, NamespaceId, Sequence, ShardTime } from "./ids.js";
 import type { WriteConcern } from "./namespace-config.js";
+import { storedFingerprint } from "./write-fingerprint.js";
 
 export const noTags: readonly string[] = [];
-const storedWithoutExpiry: MutationOutcome = {
-  status: "STORED",
-  value: 0,
-  expiresAt: 0 as ShardTime,
-};
+/** Consecutive sets usually have equal outcomes, and then share this object. */
+let lastOutcome: MutationOutcome | undefined;
 const noCondition = { kind: "none" } as const;
 
 /** The client of a set that cannot be retried. */
@@ -50,6 +48,8 @@ export class PlainItem implements SetRecord, Dedupe {
   stamp = 0 as Sequence;
   expiresAt = 0 as ShardTime;
   insync = false;
+  /** Whether the outcome identifies the namespace. */
+  hasFingerprint = false;
   /**
    * The reply to a forwarded Redis command (protocol/resp/reply-code.ts); 0 for a native set.
    */
@@ -128,9 +128,12 @@ export class PlainItem implements SetRecord, Dedupe {
 
   get outcome(): MutationOutcome {
     const { expiresAt, replyCode: value } = this;
-    return expiresAt === 0 && value === 0
-      ? storedWithoutExpiry
-      : { status: "STORED", value, expiresAt };
+    const fingerprint = this.hasFingerprint ? storedFingerprint(this.namespace) : undefined;
+    const last = lastOutcome;
+    if (last?.value === value && last.expiresAt === expiresAt && last.fingerprint === fingerprint)
+      return last;
+    lastOutcome = { fingerprint, status: "STORED", value, expiresAt };
+    return lastOutcome;
   }
 
   get kind(): "set" {

@@ -4,6 +4,7 @@
 import { emptyBytes, utf8 } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";
 import type { DataRequest, RequestIdentity } from "./data-request.js";
+import type { NamespaceId } from "./ids.js";
 import { payloadBytes } from "./step.js";
 
 /**
@@ -42,6 +43,26 @@ function contentOf(request: DataRequest): { terms: (string | number)[]; value?: 
 export function withFingerprint(request: DataRequest): DataRequest {
   if (!("identity" in request) || request.identity === undefined) return request;
   return { ...request, identity: { fingerprint: fingerprintOf(request), ...request.identity } };
+}
+
+const hashRange = 2 ** 32;
+/** With the hash and one flag, this fills the 53 bits of a number in the deduplication table. */
+const namespaceRange = 2 ** 20 - 1;
+
+/**
+ * The fingerprint that is stored from cluster version 8. The bits above the hash identify the
+ * namespace, also for a request on a stream, which has no hash.
+ */
+export function storedFingerprint(namespace: NamespaceId, hash = 0): number {
+  return (1 + (namespace % namespaceRange)) * hashRange + hash;
+}
+
+/** Whether a request differs from the stored one, in a part that is known of both. */
+export function isOtherWrite(stored = 0, namespace?: NamespaceId, hash?: number): boolean {
+  const storedHash = stored % hashRange;
+  if (storedHash && hash && storedHash !== hash) return true;
+  if (stored === storedHash) return false;
+  return namespace === undefined || stored !== storedFingerprint(namespace, storedHash);
 }
 
 /** The message of the INVALID_ARGUMENT error for a reused identity. */

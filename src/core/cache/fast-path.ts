@@ -4,6 +4,7 @@
 
 import { tagsProblem } from "../../model/argument-check.js";
 import { hasOptionalFields } from "../../model/data-record.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence } from "../../model/ids.js";
 import type { ItemCursor } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
@@ -95,6 +96,7 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
     concern === "insync" ||
     (concern === "coherent" && existing !== none && state.isLive(namespace, existing, now));
   item.expiresAt = computeExpiry({ ttl, jitterPct, config, now, hash: item.hash, last });
+  item.hasFingerprint = state.rules.clusterVersion >= introducedIn.namespaceFingerprints;
   let sequence = last + 1;
   for (let i = 0; i < evictions.length; i++) if (evictions[i]?.shard === state.shard) sequence++;
   item.sequence = sequence as Sequence;

@@ -4,16 +4,17 @@
 import { copyRange, rangesEqual } from "../../base/byte-ranges.js";
 import { InternedTexts, utf8, utf8In } from "../../base/bytes.js";
 import { tagsProblem } from "../../model/argument-check.js";
-import { expiryBit, insyncBit, tagsBit } from "../../model/data-record.js";
+import { expiryBit, fingerprintBit, insyncBit, tagsBit } from "../../model/data-record.js";
 import type { ClientId, NamespaceId, Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { noClient, noTags, PlainItem } from "../../model/plain-item.js";
+import { storedFingerprint } from "../../model/write-fingerprint.js";
 
 /** The position of "set" among the kinds of record. */
 const setCode = 3;
 const two28 = 2 ** 28;
 /** The maximum number of bytes of a record besides key, value and client. */
-const fieldBytesMax = 104;
+const fieldBytesMax = 112;
 
 /** The maximum number of item objects pooled between frames. */
 const reusedMax = 1024;
@@ -76,9 +77,11 @@ function putOutcome(to: DataView, start: number, item: PlainItem): number {
   copyRange(to, at, item.view, item.clientAt, length);
   at = putVarint(to, at + length, item.requestSeq);
   at = putVarint(to, at, item.ackedUpTo);
-  // The outcome's status, and the sign of its value.
-  to.setUint16(at, 0, true);
-  at = putVarint(to, at + 2, item.replyCode);
+  // The outcome's status, its fingerprint, and the sign of its value.
+  to.setUint8(at++, item.hasFingerprint ? fingerprintBit : 0);
+  if (item.hasFingerprint) at = putVarint(to, at, storedFingerprint(item.namespace));
+  to.setUint8(at, 0);
+  at = putVarint(to, at + 1, item.replyCode);
   to.setFloat64(at, item.expiresAt, true);
   return at + 8;
 }
@@ -193,9 +196,10 @@ export class PlainReader {
     this.#last = item;
     item.requestSeq = this.#varint();
     item.ackedUpTo = this.#varint();
-    const at = this.#at;
-    this.#at += 2;
-    const isStored = bytes[at] === 0 && bytes[at + 1] === 0;
+    const status = bytes[this.#at++];
+    item.hasFingerprint = status === fingerprintBit;
+    if (item.hasFingerprint && this.#varint() !== storedFingerprint(item.namespace)) return false;
+    const isStored = (status === 0 || item.hasFingerprint) && bytes[this.#at++] === 0;
     item.replyCode = this.#varint();
     return isStored && this.#float() === item.expiresAt;
   }

@@ -55,7 +55,21 @@ describe("a retry", () => {
     primary.configure({ version: 11, generation: 2, config: { eviction: "none" }, shareBytes: 0 });
     expect(primary.send(ifAbsent)).toMatchObject({ status: "REPEATED" });
     const elsewhere = setRequest("k", "v", { namespace: "gone", identity });
-    expect(primary.send(elsewhere)).toMatchObject({ status: "REPEATED" });
+    expect(primary.send(elsewhere)).toMatchObject({ code: "INDETERMINATE" });
+  });
+
+  it.each([5, 7, 8])("of a write in version %i applies once, with or without a hash", (version) => {
+    const hashes = [undefined, 2 ** 32 - 1];
+    const requestWith = (fingerprint?: number) =>
+      incrementRequest("k", { identity: { ...identityOf("c", 1), fingerprint } });
+    for (const first of hashes) {
+      const primary = new SingleShard({ clusterVersion: version });
+      expect(primary.send(requestWith(first)).kind).toBe("apply");
+      primary.engine.setClusterVersion(8);
+      for (const second of hashes) {
+        expect(primary.send(requestWith(second))).toMatchObject({ status: "REPEATED" });
+      }
+    }
   });
 
   it("of a no-op returns the same result and is never applied later", () => {

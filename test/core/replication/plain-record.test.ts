@@ -29,6 +29,7 @@ const anyItem = fc
     expiresAt: fc.constantFrom(0, 12_345.5),
     tags: fc.subarray(["a", "org:1", "größe", "語".repeat(40)]),
     insync: fc.boolean(),
+    hasFingerprint: fc.boolean(),
     clientId: fc.stringMatching(/^[a-zä0-9-]{0,40}$/),
     requestSeq: number,
     ackedUpTo: number,

@@ -9,6 +9,7 @@ import { introducedIn } from "../../../model/feature-versions.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 import type { WriteConcern } from "../../../model/namespace-config.js";
 import type { Evaluation, EvaluationContext, Eviction } from "../../../model/shard-store.js";
+import { storedFingerprint } from "../../../model/write-fingerprint.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
@@ -89,7 +90,9 @@ export class Decision {
   dedupe(outcome: MutationOutcome): Dedupe | undefined {
     const { identity } = this.#writer;
     if (identity === undefined) return undefined;
-    const { clientId, requestSeq, ackedUpTo, fingerprint } = identity;
+    const { clientId, requestSeq, ackedUpTo, fingerprint: hash } = identity;
+    const hasNamespace = this.state.rules.clusterVersion >= introducedIn.namespaceFingerprints;
+    const fingerprint = hasNamespace ? storedFingerprint(this.namespace.id, hash) : hash;
     // ⚑ fingerprint-needs-version
     const isSupported = this.state.rules.clusterVersion >= introducedIn.writeFingerprints;
     const stored = fingerprint !== undefined && isSupported ? { fingerprint, ...outcome } : outcome;

@@ -8,7 +8,7 @@ import { duplicateWriteText } from "../../../model/duplicate-write.js";
 import { replyLostText } from "../../../model/long-steps/signals.js";
 import type { Evaluation, EvaluationContext, MutationRequest } from "../../../model/shard-store.js";
 import { codedResult, type StepProgram } from "../../../model/step.js";
-import { reusedIdentityText } from "../../../model/write-fingerprint.js";
+import { isOtherWrite, reusedIdentityText } from "../../../model/write-fingerprint.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { decideWriteBehind } from "./behind.js";
@@ -107,9 +107,12 @@ function replayResponse(
     return refuse("REQUEST_EXPIRED", `${text} is too old to be deduplicated`);
   }
   const { outcome, version, insync } = earlier.row;
+  const target = state.findByName(namespace);
   // ⚑ reused-identity-is-refused
-  if (outcome.fingerprint && identity.fingerprint && outcome.fingerprint !== identity.fingerprint) {
-    return refuse("INVALID_ARGUMENT", reusedIdentityText(identity));
+  if (isOtherWrite(outcome.fingerprint, target?.id, identity.fingerprint)) {
+    if (target !== undefined) return refuse("INVALID_ARGUMENT", reusedIdentityText(identity));
+    // This may also be the retry of a write whose namespace has been deleted since.
+    return refuse("INDETERMINATE", `namespace ${JSON.stringify(namespace)} does not exist`);
   }
   // The write policy has changed between two attempts, and only the first knows the result.
   if (outcome.status === "CLAIMED" && (kind !== "delete" || request.claim === undefined)) {
@@ -120,7 +123,7 @@ function replayResponse(
   // ⚑ large-result-is-retained
   const result = logged ?? retained?.find(identity, version);
   if (kind === "step" && result === undefined) return refuse("INDETERMINATE", replyLostText);
-  const concern = writeConcern ?? state.findByName(namespace)?.config.writeConcern ?? "insync";
+  const concern = writeConcern ?? target?.config.writeConcern ?? "insync";
   return {
     kind: "answer",
     status: "REPEATED",
