@@ -25,8 +25,8 @@ export type Credentials = {
   readonly token?: string | undefined;
   /** The user that the token must belong to, if the protocol supplies one. */
   readonly user?: string | undefined;
-  /** The subject of the connection's certificate. Ignored if a token is present. */
-  readonly certificate?: CertificateIdentity | undefined;
+  /** The subject of the connection's certificate, or its fault. Ignored if a token is present. */
+  readonly certificate?: CertificateIdentity | { kind: "invalid"; reason: string } | undefined;
 };
 
 /**
@@ -125,13 +125,16 @@ export class Guard {
    */
   authenticate(credentials: Credentials, mayDefer = false): Caller {
     const { authMode, clock } = this.#options;
-    const { address, user, certificate } = credentials;
+    const { address, user, certificate: presented } = credentials;
+    const certificate = presented?.kind === "invalid" ? undefined : presented;
     // A token read from a file may end with a newline.
     const token = credentials.token?.trim();
     const isAnonymous = token === undefined && certificate === undefined;
     if (authMode === "nobody" || (authMode === "willing" && isAnonymous)) {
       return anonymous;
     }
+    if (isAnonymous && presented?.kind === "invalid")
+      throw this.#rejectLogin(address, "certificate", presented.reason);
     const id = token === undefined ? undefined : tokenIdOf(token);
     const isKnown = id !== undefined && this.#accepted.has(id);
     if (token !== undefined && !isKnown && this.#failedLogins.isBlocked(address, clock.now())) {

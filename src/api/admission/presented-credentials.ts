@@ -11,6 +11,12 @@ import type { Credentials } from "./guard.js";
 /** The identity of each connection, since reading a certificate costs as much as a whole call. */
 const identities = new WeakMap<TLSSocket, CertificateIdentity | undefined>();
 
+/** By OpenSSL's error code, which covers the whole chain. */
+const validityProblems: Readonly<Record<string, string>> = {
+  CERT_HAS_EXPIRED: "the client certificate has expired, or that of its CA; issue a new one",
+  CERT_NOT_YET_VALID: "the client certificate is not valid yet; check the clocks",
+};
+
 const bearer = /^bearer +(\S+) *$/i;
 
 /**
@@ -20,7 +26,7 @@ const bearer = /^bearer +(\S+) *$/i;
 export function credentialsFrom(
   address: string,
   authorization: string | undefined,
-  certificate: () => CertificateIdentity | undefined,
+  certificate: () => Credentials["certificate"],
 ): Credentials {
   if (authorization === undefined) return { address, certificate: certificate() };
   // A header with another scheme counts as an invalid token, not a missing one.
@@ -31,8 +37,12 @@ export function credentialsFrom(
  * The subject of a connection's certificate, if the cluster's authority signed it. The access guard
  * decides for each request whether it is revoked and what it may do.
  */
-export function certificateOf(socket: unknown): CertificateIdentity | undefined {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
+export function certificateOf(socket: unknown): Credentials["certificate"] {
+  if (!(socket instanceof TLSSocket)) return undefined;
+  if (!socket.authorized) {
+    const reason = validityProblems[String(socket.authorizationError)];
+    return reason === undefined ? undefined : { kind: "invalid", reason };
+  }
   if (!identities.has(socket))
     identities.set(socket, nameOnCertificate(socket.getPeerCertificate()));
   return identities.get(socket);

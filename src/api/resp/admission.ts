@@ -4,18 +4,25 @@
 
 import type { ErrorReporter } from "../../driver/internal-errors.js";
 import { CacheError } from "../../model/cache-error.js";
-import { errorReply, type Reply } from "../../protocol/resp/reply.js";
+import { type ErrorReply, errorReply, type Reply } from "../../protocol/resp/reply.js";
 import { keysOf, syntaxProblem } from "../../redis/commands/command.js";
 import { type Args, CommandError, textOf, upper } from "../../redis/types/args.js";
+import { certificateOf } from "../admission/presented-credentials.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";
 import { unknownCommand } from "./all-commands.js";
-import { type Client, type Command, isClientCommand } from "./client.js";
+import { type Client, type Command, isClientCommand, noAuthError } from "./client.js";
 import { errorOf } from "./data.js";
 import { permissionOf } from "./permissions.js";
 
-export const noAuthError = "NOAUTH Authentication required.";
 const subscriberModeHint =
   "only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
+
+/** The reply to a client that is not signed in. */
+export function noAuthReply(socket: unknown): ErrorReply {
+  const certificate = certificateOf(socket);
+  const hint = certificate?.kind === "invalid" ? ` (${certificate.reason})` : "";
+  return errorReply(noAuthError + hint);
+}
 
 /** Whether a command changes how replies are delivered, which requires a persistent connection. */
 function changesReplies(command: Command, [, second]: Args): boolean {
@@ -26,7 +33,7 @@ function changesReplies(command: Command, [, second]: Args): boolean {
 
 /** Why a request cannot run; undefined if it can. */
 export function admissionError(
-  client: Pick<Client, "caller" | "version"> & {
+  client: Pick<Client, "caller" | "denial" | "version"> & {
     readonly isSubscriber: boolean;
     /** Whether its connection lasts for one request only, as over HTTP. */
     readonly isOneShot?: boolean;
@@ -41,7 +48,7 @@ export function admissionError(
   const problem = syntaxProblem(command, args);
   if (problem !== undefined) return problem;
   if (client.caller === undefined && permissionOf(command, args)?.action !== "none") {
-    return noAuthError;
+    return client.denial("see")?.text;
   }
   if (client.isOneShot === true && changesReplies(command, args)) {
     const label = command.name.toUpperCase();

@@ -215,3 +215,5 @@ export function retainedBytes(client: Client): number {
   const keys = watched.reduce((sum, { key }) => sum + key.length, 0);
   return names + (transaction?.bytes ?? 0) + keys + client.subscribedBytes;
 }
+
+export const noAuthError = "NOAUTH Authentication required.";

@@ -13,7 +13,7 @@ import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import type { Caller } from "../admission/guard.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";
-import { admissionError, failureReply, noAuthError, rateLimitError } from "./admission.js";
+import { admissionError, failureReply, noAuthReply, rateLimitError } from "./admission.js";
 import {
   type Client,
   type Command,
@@ -238,7 +238,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
   }
 
   denial(action: Action, namespace?: string): ErrorReply | undefined {
-    if (this.caller === undefined) return errorReply(noAuthError);
+    if (this.caller === undefined) return noAuthReply(this.#socket);
     const denied = this.#options.guard.checkAccess(this.caller, action, namespace);
     return denied && errorOf(denied);
   }

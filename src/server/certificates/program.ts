@@ -1,6 +1,7 @@
 // `holdfast cert …`: creates a private CA and issues certificates. It needs no running node.
 
 import { resolve } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { isNodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { userNameProblem } from "../../model/user.js";
@@ -92,6 +93,8 @@ export async function runCertificates(args: readonly string[]): Promise<string> 
   if (verb === "client") {
     const problem = userNameProblem(name);
     if (problem !== undefined) throw new UsageError(problem);
+    // A revocation that has just happened covers the rest of its second.
+    await delay(1001 - (Date.now() % 1000));
     return `${await writeCertificate(folder, { kind: "user", name }, options)}\n`;
   }
   if (!isNodeId(name))

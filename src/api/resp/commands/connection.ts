@@ -4,7 +4,7 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, CommandError, syntaxError, textOf, upper } from "../../../redis/types/args.js";
 import { redisVersion } from "../../../redis/types/version.js";
-import { type Client, clientCommands } from "../client.js";
+import { type Client, clientCommands, noAuthError } from "../client.js";
 import { clientCommand, parseClientName } from "./client.js";
 
 const none = emptyBytes;
@@ -50,6 +50,9 @@ function hello(client: Client, args: Args): Reply {
   const failure = credentials && client.signIn(...credentials);
   if (failure !== undefined) return failure;
   if (client.caller === undefined) {
+    const denial = client.denial("see");
+    // A more specific reason, such as an expired certificate, takes precedence.
+    if (denial !== undefined && denial.text !== noAuthError) return denial;
     const rule = "HELLO must be called with the client already authenticated";
     return errorReply(`NOAUTH ${rule}, otherwise the HELLO <proto> AUTH <user> <pass> option`);
   }

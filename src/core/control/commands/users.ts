@@ -36,7 +36,8 @@ export function applyCreateUser(draft: Draft, { name, grants }: CreateUser): Com
     return refused(draft, "INVALID_ARGUMENT", message);
   }
   const change = { add: grants, remove: [] };
-  draft.putUser({ ...newUser(name), grants: applyGrantChange([], change) });
+  const certificatesSince = draft.inheritedCutoff(name);
+  draft.putUser({ ...newUser(name), certificatesSince, grants: applyGrantChange([], change) });
   draft.record({ kind: "user-create", to: name, reason: grantsText(grants) });
   return done(draft);
 }
@@ -47,8 +48,9 @@ export function applyDeleteUser(draft: Draft, { name }: DeleteUser): CommandResu
     const message = `user ${adminName} cannot be deleted; revoke its tokens instead`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
-  if (!draft.users.has(name)) return unknownUser(draft, name);
-  draft.dropUser(name);
+  const user = draft.users.get(name);
+  if (user === undefined) return unknownUser(draft, name);
+  draft.dropUser(name, Math.max(user.certificatesSince, Math.floor(draft.time / 1000) + 1));
   draft.record({ kind: "user-delete", from: name });
   return done(draft);
 }

@@ -166,6 +166,8 @@ function keyedList<K extends string | number, T>(
   });
 }
 
+const deletedUser = struct({ name: text(), certificatesSince: counter() });
+
 const noUsers: Users = SortedMap.of<string, User>([]);
 
 /** Everything that the Raft log determines, as stored in snapshots. */
@@ -200,6 +202,8 @@ export const storedState = struct({
   ),
   /** The greatest namespace id that was ahead of the index of its entry; 0 means none. */
   namespaceIdFloor: since(4, counter(), 0),
+  /** The certificate cutoffs of deleted users, in ascending order. */
+  deletedUsers: since(8, list(deletedUser), []),
 });
 
 export type ControlState = ValueOf<typeof storedState> & {
@@ -210,7 +214,17 @@ export type ControlState = ValueOf<typeof storedState> & {
 };
 
 /** The records that are hashed one by one. */
-export const recordShapes = { node, shard, namespace, operation, loss, historyRow, request, user };
+export const recordShapes = {
+  node,
+  shard,
+  namespace,
+  operation,
+  loss,
+  historyRow,
+  request,
+  user,
+  deletedUser,
+};
 
 /** The state before the first command. */
 export const initialControlState: ControlState = {
@@ -231,4 +245,5 @@ export const initialControlState: ControlState = {
   requestFloor: 0,
   users: noUsers,
   namespaceIdFloor: 0,
+  deletedUsers: [],
 };

@@ -40,7 +40,7 @@ export type InitialState = Pick<ControlState, "clusterId" | "settings" | "shards
 /** A mutable control state, used while applying the command at `index`. */
 export class Draft {
   readonly index: number;
-  /** The leader's wall clock, for display only. */
+  /** The leader's wall clock, for display and for the revocation of certificates. */
   readonly time: number;
   /** The user who submitted the command. */
   readonly #user: string | undefined;
@@ -163,8 +163,21 @@ export class Draft {
     this.#change({ users: SortedMap.of(this.users).with(user.name, user) });
   }
 
-  dropUser(name: string): void {
+  /** @param certificatesSince the cutoff for a later user of this name */
+  dropUser(name: string, certificatesSince: number): void {
     this.#change({ users: SortedMap.of(this.users).without(name) });
+    if (this.clusterVersion < introducedIn.deletedUsers) return;
+    const rows = this.#state.deletedUsers.filter((one) => one.name !== name);
+    const at = rows.findLastIndex((one) => one.certificatesSince <= certificatesSince) + 1;
+    rows.splice(at, 0, { name, certificatesSince });
+    this.#change({ deletedUsers: rows.slice(-limits.usersMax) });
+  }
+
+  /** A new user's certificate cutoff. The earliest of a full list covers all that were dropped. */
+  inheritedCutoff(name: string): number {
+    const rows = this.#state.deletedUsers;
+    const floor = rows.length < limits.usersMax ? undefined : rows[0];
+    return (rows.find((one) => one.name === name) ?? floor)?.certificatesSince ?? 0;
   }
 
   /** Adds an operation that begins now. Returns its id. */

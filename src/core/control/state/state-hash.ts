@@ -80,6 +80,8 @@ class StateHasher {
       this.#requests(RequestTable.of(requests).inOrder),
     ];
     if (this.#version >= introducedIn.users) parts.push(this.#users(users));
+    if (this.#version >= introducedIn.deletedUsers)
+      parts.push(this.#hashOfList(state.deletedUsers, recordShapes.deletedUser));
     for (const part of parts) writer.u32(part);
     return hash32(writer.finish());
   }

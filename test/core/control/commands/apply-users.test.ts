@@ -1,5 +1,6 @@
 // Users, their roles and tokens in the control state.
 import { describe, expect, it } from "vitest";
+import { decodeControlState, encodeControlState } from "../../../../src/core/control/codec.js";
 import { limits } from "../../../../src/model/limits.js";
 import { Machine } from "../machine.js";
 
@@ -79,4 +80,36 @@ it("the history records who changed what, without token hashes", () => {
     by: "root-of-all",
   });
   expect(JSON.stringify(subject.state.history)).not.toContain(hash);
+});
+
+describe("the certificate cutoff of a new user", () => {
+  function cutoffOf(subject: Machine, name: string): number | undefined {
+    subject.state = decodeControlState(encodeControlState(subject.state));
+    subject.must({ kind: "create-user", name, grants: [] });
+    return subject.state.users.get(name)?.certificatesSince;
+  }
+
+  it.each([
+    { version: 7, revoked: 0, cutoff: 0 },
+    { version: 8, revoked: 0, cutoff: 51 },
+    { version: 8, revoked: 90, cutoff: 90 },
+  ])("covers a deleted user of that name: %j", ({ version, revoked, cutoff }) => {
+    const subject = machineWithUser();
+    subject.must({ kind: "raise-version", to: version, reason: "" });
+    subject.must({ ...revoke("ana"), certificatesBefore: revoked });
+    subject.apply({ kind: "delete-user", name: "ana" }, { at: 50_000 });
+    expect([cutoffOf(subject, "ana"), cutoffOf(subject, "ben")]).toEqual([cutoff, 0]);
+  });
+
+  it("covers the deletions whose records were dropped", () => {
+    const subject = machineWithUser();
+    subject.must({ kind: "raise-version", to: 8, reason: "" });
+    const deletedUsers = Array.from({ length: limits.usersMax }, (_, at) => {
+      return { name: `u${at}`, certificatesSince: 10 + at };
+    });
+    subject.state = { ...subject.state, deletedUsers };
+    subject.apply({ kind: "delete-user", name: "ana" }, { at: 50_000 });
+    expect(subject.state.deletedUsers).toHaveLength(limits.usersMax);
+    expect(["u0", "u5", "ana"].map((name) => cutoffOf(subject, name))).toEqual([11, 15, 51]);
+  });
 });
