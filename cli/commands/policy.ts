@@ -77,17 +77,22 @@ async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Pro
   if (options.dryRun) {
     return context.emit({ dryRun: true, changes }, () => dryRunText(colours, changes));
   }
+  const confirmed = { ...options, preview: changes };
   const applied =
     changes.length === 0
       ? undefined
-      : await context.change("applying the policy", client.admin.policy.apply(policy, options));
+      : await context.change("applying the policy", client.admin.policy.apply(policy, confirmed));
+  if (applied !== undefined && applied.changes === undefined) {
+    context.note("cachectl: the node did not report the committed changes; showing the preview");
+  }
   if (options.wait) {
     const backgroundWork = "the policy is committed; the remaining shards will apply it shortly";
     await context.withProgress("waiting for every shard", awaitEffective(context), backgroundWork);
   }
   const summary = applied === undefined ? "" : `applied the policy at index ${applied.index}\n`;
   const index = applied?.index ?? null;
-  return context.emit({ changes, index }, () => summary + changesText(colours, changes));
+  const record = { changes: applied?.changes ?? changes, index };
+  return context.emit(record, () => summary + changesText(colours, record.changes));
 }
 
 async function awaitEffective({ client: { admin }, waitMs }: Context): Promise<void> {

@@ -35,6 +35,9 @@ export namespace cache {
             /** The id of the new operation or namespace; 0 = none. */
             id: number;
 
+            /** For ApplyPolicy, the committed changes. Unset if the responding node does not know them. */
+            policy?: (cache.v1.DiffPolicyResponse|null)|undefined;
+
             /**
              * Creates a new AdminChange instance using the specified properties.
              * @param [properties] Properties to set
@@ -75,6 +78,9 @@ export namespace cache {
 
                 /** The id of the new operation or namespace; 0 = none. */
                 id?: (number|null)|undefined;
+
+                /** For ApplyPolicy, the committed changes. Unset if the responding node does not know them. */
+                policy?: (cache.v1.DiffPolicyResponse.$Properties|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -8949,6 +8955,9 @@ export namespace cache {
             /** ApplyPolicyRequest basisIndex. */
             basisIndex: number;
 
+            /** If set, the request fails with CONFLICT instead of pruning anything else. */
+            permittedDeletions?: (cache.v1.PolicyDeletions|null)|undefined;
+
             /**
              * Creates a new ApplyPolicyRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -9002,12 +9011,86 @@ export namespace cache {
                 /** ApplyPolicyRequest basisIndex */
                 basisIndex?: (number|null)|undefined;
 
+                /** If set, the request fails with CONFLICT instead of pruning anything else. */
+                permittedDeletions?: (cache.v1.PolicyDeletions.$Properties|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of an ApplyPolicyRequest. */
             type $Shape = cache.v1.ApplyPolicyRequest.$Properties;
+        }
+
+        /**
+         * Properties of a PolicyDeletions.
+         * @deprecated Use cache.v1.PolicyDeletions.$Properties instead.
+         */
+        interface IPolicyDeletions extends cache.v1.PolicyDeletions.$Properties {
+        }
+
+        /** Represents a PolicyDeletions. */
+        class PolicyDeletions {
+
+            /**
+             * Constructs a new PolicyDeletions.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.PolicyDeletions.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PolicyDeletions namespaces. */
+            namespaces: string[];
+
+            /** PolicyDeletions users. */
+            users: string[];
+
+            /**
+             * Creates a new PolicyDeletions instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PolicyDeletions instance
+             */
+            static create(properties: cache.v1.PolicyDeletions.$Shape): cache.v1.PolicyDeletions & cache.v1.PolicyDeletions.$Shape;
+            static create(properties?: cache.v1.PolicyDeletions.$Properties): cache.v1.PolicyDeletions;
+
+            /**
+             * Encodes the specified PolicyDeletions message. Does not implicitly {@link cache.v1.PolicyDeletions.verify|verify} messages.
+             * @param message PolicyDeletions message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.PolicyDeletions.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PolicyDeletions message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.PolicyDeletions & cache.v1.PolicyDeletions.$Shape} PolicyDeletions
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.PolicyDeletions & cache.v1.PolicyDeletions.$Shape;
+        }
+
+        namespace PolicyDeletions {
+
+            /** Properties of a PolicyDeletions. */
+            interface $Properties {
+
+                /** PolicyDeletions namespaces */
+                namespaces?: (string[]|null)|undefined;
+
+                /** PolicyDeletions users */
+                users?: (string[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PolicyDeletions. */
+            type $Shape = cache.v1.PolicyDeletions.$Properties;
         }
 
         /**
@@ -15875,7 +15958,8 @@ export namespace cache {
 
             /**
              * With `on_demand`: more namespaces to send events for. Cache a shard's values of them only from
-             * reads sent after a probe in this or a later request was answered.
+             * reads sent after a probe in this or a later request was answered. Those that the caller may not
+             * read get a `whole_namespace` event with every update.
              */
             addNamespaces: string[];
 
@@ -15990,7 +16074,8 @@ export namespace cache {
 
                 /**
                  * With `on_demand`: more namespaces to send events for. Cache a shard's values of them only from
-                 * reads sent after a probe in this or a later request was answered.
+                 * reads sent after a probe in this or a later request was answered. Those that the caller may not
+                 * read get a `whole_namespace` event with every update.
                  */
                 addNamespaces?: (string[]|null)|undefined;
 

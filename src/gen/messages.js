@@ -28,6 +28,7 @@ export const cache = $root.cache = (() => {
             AdminChange.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             AdminChange.prototype.conflicts = $util.emptyArray;
             AdminChange.prototype.id = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            AdminChange.prototype.policy = null;
 
             AdminChange.create = function(properties) {
                 return new AdminChange(properties);
@@ -46,6 +47,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(18).uint32s(message.conflicts);
                 if (message.id != null && $Object.hasOwnProperty.call(message, "id") && (typeof message.id === "object" ? message.id.low || message.id.high : message.id !== 0))
                     writer.uint32(24).uint64(message.id);
+                if (message.policy != null && $Object.hasOwnProperty.call(message, "policy"))
+                    $root.cache.v1.DiffPolicyResponse.encode(message.policy, writer.uint32(34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -109,6 +112,12 @@ export const cache = $root.cache = (() => {
                                 message.id = value;
                             else
                                 delete message.id;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.policy = $root.cache.v1.DiffPolicyResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.policy);
                             continue;
                         }
                     }
@@ -13548,6 +13557,7 @@ export const cache = $root.cache = (() => {
             ApplyPolicyRequest.prototype.force = false;
             ApplyPolicyRequest.prototype.requestId = "";
             ApplyPolicyRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            ApplyPolicyRequest.prototype.permittedDeletions = null;
 
             ApplyPolicyRequest.create = function(properties) {
                 return new ApplyPolicyRequest(properties);
@@ -13572,6 +13582,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(42).string(message.requestId);
                 if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
                     writer.uint32(48).uint64(message.basisIndex);
+                if (message.permittedDeletions != null && $Object.hasOwnProperty.call(message, "permittedDeletions"))
+                    $root.cache.v1.PolicyDeletions.encode(message.permittedDeletions, writer.uint32(58).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -13656,6 +13668,12 @@ export const cache = $root.cache = (() => {
                                 delete message.basisIndex;
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.permittedDeletions = $root.cache.v1.PolicyDeletions.decode(reader, reader.size(), $undefined, _depth + 1, message.permittedDeletions);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -13674,6 +13692,106 @@ export const cache = $root.cache = (() => {
             };
 
             return ApplyPolicyRequest;
+        })();
+
+        v1.PolicyDeletions = (function() {
+
+            const PolicyDeletions = function (properties) {
+                this.namespaces = [];
+                this.users = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            PolicyDeletions.prototype.namespaces = $util.emptyArray;
+            PolicyDeletions.prototype.users = $util.emptyArray;
+
+            PolicyDeletions.create = function(properties) {
+                return new PolicyDeletions(properties);
+            };
+
+            PolicyDeletions.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.namespaces != null && message.namespaces.length)
+                    for (let i = 0; i < message.namespaces.length; ++i)
+                        writer.uint32(10).string(message.namespaces[i]);
+                if (message.users != null && message.users.length)
+                    for (let i = 0; i < message.users.length; ++i)
+                        writer.uint32(18).string(message.users[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            PolicyDeletions.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.PolicyDeletions();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.namespaces && message.namespaces.length))
+                                message.namespaces = [];
+                            message.namespaces.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.users && message.users.length))
+                                message.users = [];
+                            message.users.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return PolicyDeletions;
         })();
 
         v1.PolicyChange = (function() {

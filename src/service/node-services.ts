@@ -97,7 +97,11 @@ export function createNodeServices<Worker extends WorkerView>(
     timers,
     namespaces,
   });
-  const policies = new Policies({ ...backend, hasKeys: (...query) => hasKeys(keys, ...query) });
+  const policies = new Policies({
+    ...backend,
+    machine: node.machine,
+    hasKeys: (...query) => hasKeys(keys, ...query),
+  });
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
   const invalidations = importedInvalidations(shardInvalidations, gate);

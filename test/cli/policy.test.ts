@@ -1,7 +1,8 @@
 // `cachectl export`, `diff` and `apply` against real nodes.
 import { readFileSync } from "node:fs";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { type Profile, writeProfiles } from "../../cli/profiles.js";
+import { PolicyAdmin } from "../../src/sdk/admin/policy-admin.js";
 import { eventually } from "../eventually.js";
 import { type SecureNode, startSecureNode } from "../security/secure-node.js";
 import { startOneNode } from "../server/one-node.js";
@@ -155,4 +156,38 @@ it("never prunes the caller", async () => {
   expect(err).toContain("not pruning ops");
   const { out } = await run("user list", "", "ops");
   expect([out.includes("ops"), out.includes("shop")]).toEqual([true, false]);
+});
+
+/** Runs `apply --prune`, with another change between its preview and its commit. */
+function applyDuring(change: () => Promise<unknown>, file: string): Promise<Run> {
+  const spy = vi.spyOn(PolicyAdmin.prototype, "apply");
+  spy.mockImplementation(async function (this: PolicyAdmin, ...args) {
+    spy.mockRestore();
+    await change();
+    return this.apply(...args);
+  });
+  return run("apply --prune --json -f -", file);
+}
+
+it("prunes nothing that its preview did not show, and reports what it committed", async () => {
+  const { admin } = secure.admin;
+  const create = (name: string) => () => admin.createNamespace(name, { max_bytes: "2mb" });
+  const file = "namespaces: { mine: { max_bytes: 1mb } }";
+  const refused = await applyDuring(create("theirs"), file);
+  expect(refused.code).not.toBe(0);
+  expect(refused.out + refused.err).toContain("namespace theirs would be pruned");
+  expect(JSON.parse((await applyDuring(create("mine"), file)).out).changes).toMatchObject([
+    { name: "mine", action: "update", fields: [{ name: "max_bytes", from: "2mb", to: "1mb" }] },
+    { name: "risky", action: "delete" },
+    { name: "theirs", action: "delete" },
+  ]);
+});
+
+it("repeats the changes for a retry, but users only if the request covers them", async () => {
+  const { policy } = secure.admin.admin;
+  const [users, options] = [[{ name: "new", grants: [] }], { requestId: "repeated" }];
+  const first = await policy.apply({ users }, options);
+  expect(first.changes).toMatchObject([{ name: "new", action: "create" }]);
+  expect(await policy.apply({ users }, options)).toEqual(first);
+  expect((await policy.apply({}, options)).changes).toEqual([]);
 });

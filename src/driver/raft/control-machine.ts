@@ -10,17 +10,23 @@ import {
 import { applyCommand, initialControlState } from "../../core/control/commands/apply.js";
 import type { CommandResult } from "../../core/control/commands/command.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
+import { policyChanges } from "../../core/control/state/policy-view.js";
 import type { LogEntry } from "../../core/raft/log-entry.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import type { LogIndex } from "../../model/ids.js";
+import type { PolicyChange } from "../../model/policy.js";
 import type { StateMachine } from "./raft-driver.js";
 
 /** Called when the state has changed from `before` to `after`. */
 export type ControlListener = (after: ControlState, before: ControlState) => void;
 
+/** Enough for concurrent requests and their retries. */
+const policiesMax = 16;
+
 export class ControlMachine implements StateMachine {
   #state: ControlState = initialControlState;
   readonly #results = new Map<number, CommandResult>();
+  #policies: readonly { readonly before: ControlState; readonly after: ControlState }[] = [];
   readonly #listeners: ControlListener[] = [];
   readonly #onUnreadable: (index: number, reason: string) => void;
   #stopped = false;
@@ -52,6 +58,12 @@ export class ControlMachine implements StateMachine {
     return this.#results.get(index);
   }
 
+  /** What a policy changed; undefined unless this process has applied its entry recently. */
+  policyChangesAt(index: number): PolicyChange[] | undefined {
+    const applied = this.#policies.find(({ after }) => after.appliedIndex === index);
+    return applied && policyChanges(applied.before, applied.after);
+  }
+
   apply(entries: readonly LogEntry[]): void {
     const before = this.#state;
     this.#results.clear();
@@ -80,6 +92,10 @@ export class ControlMachine implements StateMachine {
     const logged = this.#tryDecode(entry.index, () => decodeLoggedCommand(entry.data));
     if (logged === undefined) return;
     const { state, result } = applyCommand(this.#state, entry.index, logged);
+    if (logged.command.kind === "apply-policy" && result.ok) {
+      const applied = { before: this.#state, after: state };
+      this.#policies = [...this.#policies, applied].slice(-policiesMax);
+    }
     this.#state = state;
     this.#results.set(entry.index, result);
   }

@@ -6,6 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { DiskStatus } from "../../model/disk-health.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { configFromMessage } from "../../model/namespace-schema.js";
+import type { PolicyChange } from "../../model/policy.js";
 import type { NodeState } from "../../model/shard-map.js";
 import type { NodeDelays } from "../../model/slow-nodes.js";
 import {
@@ -212,6 +213,8 @@ export type ChangeView = {
   readonly conflicts: readonly number[];
   /** The id of the new operation or namespace; 0 if there is none. */
   readonly id: number;
+  /** For a policy, the committed changes. Absent if the responding node does not know them. */
+  readonly changes?: readonly PolicyChange[];
 };
 
 /** The Raft leader's replication state for one other member. */
@@ -382,8 +385,14 @@ export function lossViewOf(loss: cache.v1.Loss.$Properties): LossView {
   };
 }
 
-export function changeViewOf(change: cache.v1.AdminChange): ChangeView {
-  return { index: change.index, conflicts: change.conflicts, id: change.id };
+export function changeViewOf({ index, conflicts, id, policy }: cache.v1.AdminChange): ChangeView {
+  return { index, conflicts, id, ...(policy && { changes: policyChangesOf(policy) }) };
+}
+
+export function policyChangesOf(diff: cache.v1.DiffPolicyResponse.$Properties): PolicyChange[] {
+  return (diff.changes as PolicyChange[]).map(({ kind, name, action, fields }) => {
+    return { kind, name, action, fields: fields.map(({ name, from, to }) => ({ name, from, to })) };
+  });
 }
 
 export function raftViewOf(reply: cache.v1.RaftStatusResponse): RaftView {

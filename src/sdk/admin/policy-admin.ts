@@ -5,7 +5,7 @@ import { adminServiceDefinition as admin } from "../../gen/services.js";
 import type { Policy, PolicyChange, PolicyUser } from "../../model/policy.js";
 import type { AdminCalls } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
-import type { ChangeView } from "./admin-view.js";
+import { type ChangeView, policyChangesOf } from "./admin-view.js";
 import { settingStrings } from "./setting-values.js";
 
 /** Options of `diff` and `apply`. */
@@ -21,6 +21,8 @@ export type PolicyOptions = AdminOptions & {
    * can lose data. Default: false.
    */
   readonly force?: boolean | undefined;
+  /** A result of `diff`. Rejects with CONFLICT rather than prune anything that it does not show. */
+  readonly preview?: readonly PolicyChange[] | undefined;
   /** Called for each setting or user that is retained although the policy omits it. */
   readonly onWarning?: ((message: string) => void) | undefined;
 };
@@ -55,14 +57,7 @@ export class PolicyAdmin {
       options,
     );
     for (const warning of reply.warnings) options.onWarning?.(warning);
-    return (reply.changes as PolicyChange[]).map(({ kind, name, action, fields }) => {
-      return {
-        kind,
-        name,
-        action,
-        fields: fields.map(({ name, from, to }) => ({ name, from, to })),
-      };
-    });
+    return policyChangesOf(reply);
   }
 
   /** Applies the whole policy as one linearizable change, or nothing. Idempotent. */
@@ -74,8 +69,12 @@ export class PolicyAdmin {
 
 function requestOf(
   { cluster = {}, namespaces, users }: Policy,
-  { prune, force }: PolicyOptions,
+  { prune, force, preview }: PolicyOptions,
 ): cache.v1.ApplyPolicyRequest.$Properties {
+  const deletions = preview?.filter(({ action }) => action === "delete") ?? [];
+  const namesOf = (kind: PolicyChange["kind"]): string[] =>
+    deletions.filter((one) => one.kind === kind).map(({ name }) => name);
+  const permittedDeletions = { namespaces: namesOf("namespace"), users: namesOf("user") };
   return {
     policy: {
       cluster: settingStrings(cluster),
@@ -87,5 +86,6 @@ function requestOf(
     pruneNamespaces: prune === true && namespaces !== undefined,
     pruneUsers: prune === true && users !== undefined,
     force: force === true,
+    ...(preview && { permittedDeletions }),
   };
 }

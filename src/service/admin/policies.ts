@@ -8,6 +8,7 @@ import { linksAfterPolicy } from "../../core/control/commands/links.js";
 import { differingSettings, discardedNamespaces } from "../../core/control/commands/policy.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { policyChanges, policyOf } from "../../core/control/state/policy-view.js";
+import type { ControlMachine } from "../../driver/raft/control-machine.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
@@ -30,6 +31,7 @@ export type PolicyRequest = {
   readonly policy: Policy;
   readonly prunesNamespaces: boolean;
   readonly prunesUsers: boolean;
+  readonly permittedDeletions?: ApplyPolicy["permittedDeletions"];
   /** Prunes unevictable namespaces even if they hold items, and resets all omitted settings. */
   readonly force: boolean;
   /** Undefined means that the cluster does not authenticate its clients. */
@@ -54,6 +56,7 @@ type Parts = {
   readonly admin: Pick<AdminService, "read">;
   readonly cluster: Pick<ClusterAdmin, "prepare">;
   readonly users: Pick<ChangePropagation, "change">;
+  readonly machine: Pick<ControlMachine, "policyChangesAt">;
   readonly hasKeys: NonNullable<AdminServiceOptions["hasKeys"]>;
 };
 
@@ -94,6 +97,14 @@ export class Policies {
         else this.#parts.users.change(plan.command, options, respond);
       });
     });
+  }
+
+  /** The changes that a request has committed at a log index, if this node knows them. */
+  committed({ policy, prunesUsers }: PolicyRequest, index: number): PolicyChange[] | undefined {
+    // An operator who repeats an administrator's request id must not see users.
+    const coversUsers = prunesUsers || (policy.users?.length ?? 0) > 0;
+    const changes = this.#parts.machine.policyChangesAt(index);
+    return changes?.filter(({ kind }) => coversUsers || kind !== "user");
   }
 
   /** Unlike status queries, this needs a leader: a stale "no changes" would hide drift. */
@@ -155,7 +166,7 @@ function emptinessChecks(command: ApplyPolicy, state: ControlState, force: boole
 }
 
 function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError {
-  const { policy, prunesNamespaces, prunesUsers } = request;
+  const { policy, prunesNamespaces, prunesUsers, permittedDeletions } = request;
   const versions = { needed: firstVersionOf("apply-policy"), present: state.clusterVersion };
   if (versions.present < versions.needed)
     return versionRequiredError("applying a policy", versions);
@@ -174,7 +185,7 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
   });
   // A retained setting may conflict with one that the policy changes.
   if (problems.length > 0) return invalid([...problems, ...warnings]);
-  const pruning = { prunesNamespaces, prunesUsers, discards: [] };
+  const pruning = { prunesNamespaces, prunesUsers, permittedDeletions, discards: [] };
   const wanted = {
     ...parsed.settings,
     links: linksAfterPolicy(state.settings, parsed.settings.links),

@@ -16,14 +16,14 @@ export function changeHandler<Request extends ChangeFields>(
   work: (
     request: Request,
     options: AdminChangeOptions,
-    respond: (result: ChangeResult) => void,
+    respond: (result: ChangeResult, details?: object) => void,
   ) => void,
 ): UntypedServiceImplementation[string] {
   return unary<Request, cache.v1.AdminChange.$Properties>(
     context,
     (request, deadline, reply, { name: by }) => {
       const options = { ...changeOptions(request, deadline), by };
-      work(request, options, (result) => respondChange(reply, result));
+      work(request, options, (result, details) => respondChange(reply, result, details));
     },
   );
 }
@@ -44,11 +44,15 @@ function changeOptions(request: ChangeFields, deadline: Instant): AdminChangeOpt
   return { requestId: request.requestId, basisIndex: request.basisIndex, deadline };
 }
 
-function respondChange(reply: Reply<cache.v1.AdminChange.$Properties>, result: ChangeResult): void {
+function respondChange(
+  reply: Reply<cache.v1.AdminChange.$Properties>,
+  result: ChangeResult,
+  details?: object,
+): void {
   if (!result.ok) {
     reply.fail(result.error);
     return;
   }
   const { index, conflicts, value } = result.result;
-  reply.ok({ index, conflicts: [...conflicts], id: value });
+  reply.ok({ index, conflicts: [...conflicts], id: value, ...details });
 }

@@ -34,8 +34,12 @@ export function policyHandlers(
     ),
     applyPolicy: changeHandler<cache.v1.ApplyPolicyRequest>(
       context,
-      (request, options, respond) => {
-        policies.apply(requestOf(request, options.by), options, respond);
+      (message, options, respond) => {
+        const request = requestOf(message, options.by);
+        policies.apply(request, options, (changed) => {
+          const changes = changed.ok && policies.committed(request, changed.result.index);
+          respond(changed, changes ? { policy: { changes } } : {});
+        });
       },
     ),
   };
@@ -55,6 +59,7 @@ function requestOf(
     policy: { cluster: policy.cluster ?? {}, namespaces, users },
     prunesNamespaces: pruneNamespaces,
     prunesUsers: pruneUsers,
+    permittedDeletions: (request.permittedDeletions ?? undefined) as cache.v1.PolicyDeletions,
     force,
     caller,
   };

@@ -356,6 +356,11 @@ const command = union({
       prunesUsers: flag,
       /** Namespaces that may lose their items: the sender found them empty, or was forced. */
       discards: list(counter<NamespaceId>()),
+      /** What may be pruned; undefined means anything. */
+      permittedDeletions: omittable(
+        since(8, optional(struct({ namespaces: list(text()), users: list(text()) })), undefined),
+        undefined,
+      ),
     }),
   ),
   /** A primary is about to grant a lock with a longer TTL than any before in the namespace. */

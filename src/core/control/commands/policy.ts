@@ -90,6 +90,8 @@ function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal
     return conflict(`namespace ${unchecked.name} changed concurrently; apply the policy again`);
   }
   for (const { name } of prunedNamespaces(command, before)) {
+    if (command.permittedDeletions?.namespaces.includes(name) === false)
+      return unexpectedDeletion(`namespace ${name}`);
     draft.dropNamespace(name);
     draft.record({ kind: "namespace-delete", from: name });
   }
@@ -186,10 +188,14 @@ function namespacesRefusal(draft: Draft, before: Namespaces): Refusal | undefine
   return withPath("namespaces", refusal);
 }
 
-function applyUsers(draft: Draft, { users, prunesUsers }: ApplyPolicy): Refusal | undefined {
+function applyUsers(draft: Draft, command: ApplyPolicy): Refusal | undefined {
+  const { users, prunesUsers, permittedDeletions } = command;
   const retained = new Set([adminName, ...users.map(({ name }) => name)]);
   for (const name of prunesUsers ? draft.users.keys() : []) {
-    if (!retained.has(name)) applyDeleteUser(draft, { kind: "delete-user", name });
+    if (retained.has(name)) continue;
+    if (permittedDeletions?.users.includes(name) === false)
+      return unexpectedDeletion(`user ${name}`);
+    applyDeleteUser(draft, { kind: "delete-user", name });
   }
   for (const { name, grants } of users) {
     const current = draft.users.get(name)?.grants;
@@ -203,6 +209,10 @@ function applyUsers(draft: Draft, { users, prunesUsers }: ApplyPolicy): Refusal 
     if (!result.ok) return withPath(`users.${name}`, result);
   }
   return undefined;
+}
+
+function unexpectedDeletion(subject: string): Refusal {
+  return conflict(`the preview did not show that ${subject} would be pruned; review it again`);
 }
 
 /** Prefixes a refusal with its path in the policy. */

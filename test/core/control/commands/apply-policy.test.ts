@@ -143,3 +143,17 @@ it("keeps an import's phase, and balanced sizes until their total changes", () =
   machine.must(commandOf(withNamespaces({ a, b: { ...a, max_bytes: "60mb" } })));
   expect(configOfA()?.maxBytes).toBe(50 * mib);
 });
+
+it("prunes only what is permitted, and keeps the certificates of pruned users revoked", () => {
+  const machine = cluster();
+  machine.must({ kind: "raise-version", to: 8, reason: "" });
+  const policy = { ...withNamespaces({ a: {} }), users: [{ name: "a", grants: [] }] };
+  machine.must(commandOf(policy));
+  const pruning = (namespaces: string[], users: string[]) =>
+    commandOf({}, { ...prune, permittedDeletions: { namespaces, users } });
+  expect(machine.conflicts(pruning([], ["a"]))).toContain("namespace a");
+  expect(machine.conflicts(pruning(["a"], []))).toContain("user a");
+  const { index } = machine.must(pruning(["a", "already-deleted"], ["a"]));
+  machine.must(commandOf(policy));
+  expect(machine.state.users.get("a")?.certificatesSince).toBe(index + 1);
+});
