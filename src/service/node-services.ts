@@ -97,11 +97,7 @@ export function createNodeServices<Worker extends WorkerView>(
     timers,
     namespaces,
   });
-  const policies = new Policies({
-    ...backend,
-    machine: node.machine,
-    hasKeys: (...query) => hasKeys(keys, ...query),
-  });
+  const policies = new Policies({ ...backend, hasKeys: (...query) => hasKeys(keys, ...query) });
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
   const invalidations = importedInvalidations(shardInvalidations, gate);
@@ -164,6 +160,7 @@ function createAdminServices(node: NodeDriver, admin: AdminService, above: numbe
     memory,
     cluster: new ClusterAdmin({ node, admin }),
     users: new ChangePropagation({ node, admin }),
+    machine: node.machine,
     self: node.self,
     raftStatus: () => node.raftStatus(),
     state: () => node.state,

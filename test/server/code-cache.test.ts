@@ -39,5 +39,5 @@ describe.each([
     ] as const) {
       expect(startWith(program, file, change), change).toEqual({ status: 0, usesCache: "false" });
     }
-  }, 120_000);
+  });
 });

@@ -1,4 +1,4 @@
-// Resolves the host names of peers. A lookup may outlast the connection attempt that started it, and
+// Resolves the host names of peers. A lookup may outlast the connection attempt that began it, and
 // cannot be cancelled. Since libuv runs only two at a time, attempts share one lookup per name, and
 // use its previous result while it is slow.
 

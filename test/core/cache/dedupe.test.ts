@@ -55,7 +55,7 @@ describe("a retry", () => {
     primary.configure({ version: 11, generation: 2, config: { eviction: "none" }, shareBytes: 0 });
     expect(primary.send(ifAbsent)).toMatchObject({ status: "REPEATED" });
     const elsewhere = setRequest("k", "v", { namespace: "gone", identity });
-    expect(primary.send(elsewhere)).toMatchObject({ code: "INDETERMINATE" });
+    expect(primary.send(elsewhere)).toMatchObject({ code: "UNKNOWN_NAMESPACE" });
   });
 
   it.each([5, 7, 8])("of a write in version %i applies once, with or without a hash", (version) => {

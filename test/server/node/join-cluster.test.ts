@@ -1,8 +1,10 @@
 // Joining a cluster through a single seed address.
+import dns from "node:dns/promises";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { setTimeout as delay } from "node:timers/promises";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openLogStore } from "../../../src/platform/level-log-store.js";
 import { type NodeConfig, readNodeConfig } from "../../../src/server/config/node-config.js";
 import { withClusterVoters } from "../../../src/server/node/join-cluster.js";
@@ -44,6 +46,14 @@ describe("--join", () => {
     await eventually(() => expect(completeReplicas()).toHaveLength(8));
     await second.leave(3000);
     await second.stop();
+  });
+
+  it("allows for a name server that is slower than a request's timeout", async () => {
+    const config = await configOf("slow", first.address.replace("127.0.0.1", "slow.test"));
+    const answer = () => delay(2200, [{ address: "127.0.0.1", family: 4 }]);
+    const lookup = vi.spyOn(dns, "lookup").mockImplementation(answer as never);
+    onTestFinished(() => lookup.mockRestore());
+    expect((await withClusterVoters(config)).voters.map(({ id }) => id)).toContain("n1");
   });
 
   it("rejects a live node's id, and restarts without the join address", async () => {

@@ -110,9 +110,8 @@ function replayResponse(
   const target = state.findByName(namespace);
   // ⚑ reused-identity-is-refused
   if (isOtherWrite(outcome.fingerprint, target?.id, identity.fingerprint)) {
-    if (target !== undefined) return refuse("INVALID_ARGUMENT", reusedIdentityText(identity));
-    // This may also be the retry of a write whose namespace has been deleted since.
-    return refuse("INDETERMINATE", `namespace ${JSON.stringify(namespace)} does not exist`);
+    // The caller reports a namespace that does not exist.
+    return target && refuse("INVALID_ARGUMENT", reusedIdentityText(identity));
   }
   // The write policy has changed between two attempts, and only the first knows the result.
   if (outcome.status === "CLAIMED" && (kind !== "delete" || request.claim === undefined)) {
