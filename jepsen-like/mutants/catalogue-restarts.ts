@@ -48,7 +48,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "sealed-primary-was-alone",
     rule: "§6.4 a restarted successor does not shorten the wait for its predecessors' leases",
     at: "sealed-alone",
-    change: replaced(" && replica.alone", ""),
+    change: replaced(" && (replica.alone || isClean)", ""),
     test: "test/core/control/commands/apply-nodes.test.ts",
   },
   {
@@ -186,6 +186,22 @@ export const restartMutants: readonly Mutant[] = [
     change: alwaysFalse,
     scenarios: ["return-of-all-one-by-one"],
     seedsMax: 5,
+  },
+  {
+    name: "fails-over-to-a-stopping-node",
+    rule: "§12 no shard fails over to a stopping node while the whole cluster stops",
+    at: "stopping-cluster-keeps-primaries",
+    change: valued("false"),
+    scenarios: ["restart-of-all-by-signal"],
+    seedsMax: 5,
+  },
+  {
+    name: "late-hand-over-counts-as-loss",
+    rule: "§12 a handover to a replica that has sealed loses nothing",
+    at: "sealed-before-its-promotion",
+    change: valued("false"),
+    scenarios: ["restart-of-five-by-signal"],
+    seedsMax: 10,
   },
   {
     name: "ends-unannounced",

@@ -150,6 +150,8 @@ export const introducedIn = {
   // Release 1.0.0
   /** Steps carry CLIENT NO-TOUCH. */
   noTouchSteps: 8,
+  /** A checkpoint is complete even if a handover promoted its replica after the seal. */
+  sealedSuccessors: 8,
   /** The records of unevictable namespaces store results of up to 1 MiB. */
   largeResults: 8,
   /** The fingerprint of a stored outcome identifies its namespace. */

@@ -31,6 +31,31 @@ const wholeCluster: Directed = {
   },
 };
 
+/** As with `docker compose stop`: each node starts to hand over before it learns of the others. */
+const signalledTogether: Directed = {
+  name: "restart-of-all-by-signal",
+  rule: "§12 no shard fails over to a stopping node while the whole cluster stops",
+  script(stage) {
+    const { shards, losses } = stage.cluster.control.newest;
+    const values = shards.map(({ id }) => stage.set(stage.keyIn(id)));
+    for (const gapMs of [0, 2, 5, 10, 20, 40, 150]) {
+      for (const node of stage.others()) {
+        node.terminate();
+        stage.runFor(gapMs);
+      }
+      stage.until("the shutdown", () => stage.others().every(({ running }) => !running));
+      stage.cluster.bootAll();
+      stage.eventually("all shards", () => shards.every(({ id }) => isServed(stage, id)));
+      stage.eventually("a healthy cluster", () => stage.isHealthy());
+      const added = stage.cluster.control.newest.losses.length - losses.length;
+      stage.demand(added === 0, "I20", `${added} losses after signals ${gapMs} ms apart`);
+    }
+    for (const [id, value] of values.entries()) {
+      stage.demand(stage.get(stage.keyIn(id)) === value, "I10", `shard ${id} has lost its value`);
+    }
+  },
+};
+
 function isServed(stage: Stage, id: number): boolean {
   return stage.others().some((node) => stage.serves(node, id));
 }
@@ -275,6 +300,8 @@ const stoppedWhileSealing: Directed = {
 
 export const restartScenarios: readonly Directed[] = [
   wholeCluster,
+  signalledTogether,
+  { ...signalledTogether, name: "restart-of-five-by-signal", knobs: { nodes: 5, shards: 10 } },
   oneNode,
   oldFiles,
   longestTail,

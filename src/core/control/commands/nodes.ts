@@ -112,7 +112,7 @@ function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): Sh
     if (removed === shard) continue;
     const replica = retained.get(shard.id);
     const updated =
-      replica === undefined ? removed : withNewIncarnation(node, shard, replica, draft.index);
+      replica === undefined ? removed : withNewIncarnation(node, shard, replica, draft);
     const wasPrimary = shard.primary?.node === node;
     // Keep a handover that lost only its target: its primary may have released, and only an entry
     // (AbortHandOver) ends that. If the primary is gone, a failover follows.
@@ -141,7 +141,7 @@ function withNewIncarnation(
   node: NodeId,
   shard: Shard,
   replica: SealedReplicas["copies"][number],
-  index: number,
+  { index, clusterVersion }: Draft,
 ): Shard {
   const removed = withoutNode(shard, node);
   const { slots, primary, backups, inSync } = shard;
@@ -158,12 +158,16 @@ function withNewIncarnation(
   if (!(wasReplica || wasReadReplica) || !isSame || isAbandoned || isSuperseded) return removed;
   const next = { node, incarnation: index as Incarnation };
   if (wasReadReplica) return withFollowers(removed, [...followersOf(removed), next]);
+  // A handover can commit after its target has sealed. The old primary has then released the shard,
+  // and the target has all its records.
+  // ⚑ sealed-before-its-promotion
+  const isClean = clusterVersion >= introducedIn.sealedSuccessors && shard.takeover === "clean";
   return {
     ...removed,
     backups: [...removed.backups, next],
     inSync: inSync.some(isOnNode) ? [...removed.inSync, next] : removed.inSync,
     // ⚑ sealed-alone
-    ...(isOnNode(primary) && replica.alone ? { sealedAt: replica.last } : {}),
+    ...(isOnNode(primary) && (replica.alone || isClean) ? { sealedAt: replica.last } : {}),
   };
 }
 

@@ -194,7 +194,7 @@ function suspicionReason(view: RosterEntry, cluster: LeaderView): string | undef
   const inService = view.record.state === "ACTIVE" || view.record.state === "DRAINING";
   if (!view.gaveUp || !inService) return undefined;
   const replaceable = cluster.state.shards.some(
-    (shard) => sameMember(shard.primary, view.member) && candidatesOf(shard, cluster).length > 0,
+    (shard) => sameMember(shard.primary, view.member) && successorsOf(shard, cluster).length > 0,
   );
   return replaceable ? `${id} relinquished its lease` : undefined;
 }
@@ -211,8 +211,20 @@ function needsPrimary(shard: Shard, cluster: LeaderView, suspects: readonly Susp
 
 function requestsOf(shards: readonly Shard[], cluster: LeaderView): readonly PositionRequest[] {
   return shards
-    .map((shard) => ({ shard, candidates: candidatesOf(shard, cluster) }))
+    .map((shard) => ({ shard, candidates: successorsOf(shard, cluster) }))
     .filter(({ candidates }) => candidates.length > 0);
+}
+
+/**
+ * While the whole cluster stops, promoting a stopping node would only record a loss. Without that
+ * failover, the shard resumes from its primary's checkpoint (PROTOCOL §12).
+ */
+function successorsOf(shard: Shard, cluster: LeaderView): readonly Member[] {
+  const { roster } = cluster;
+  const candidates = candidatesOf(shard, cluster);
+  // ⚑ stopping-cluster-keeps-primaries
+  const isStopping = roster.active.length === 0 && candidates.every((one) => roster.isLeaving(one));
+  return isStopping ? [] : candidates;
 }
 
 /** Live in-sync members of a current incarnation, without the current primary. */

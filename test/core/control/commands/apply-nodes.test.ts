@@ -321,6 +321,27 @@ describe("a node that restarts with a checkpoint", () => {
     }
   });
 
+  it.each([
+    { version: 8, takeover: "clean", isSealed: true },
+    { version: 8, takeover: "fenced", isSealed: false },
+    { version: 7, takeover: "clean", isSealed: false },
+  ])("was promoted after its seal: %j", ({ version, takeover, isSealed }) => {
+    const machine = threeNodes().serve(0, "n2", "n1");
+    for (let to = 2; to <= version; to++) machine.must({ kind: "raise-version", to, reason: "" });
+    const sealed = checkpointOf(machine, { alone: false });
+    const to = machine.member("n1");
+    if (takeover === "clean") {
+      const item = () => ({ expect: machine.expectation(0), to });
+      machine.must({ kind: "begin-hand-over", items: [item()], reason: "" });
+      machine.must({ kind: "transfer", items: [{ ...item(), lastSequence: sequence(2 ** 32) }] });
+    } else {
+      machine.register("n2");
+      machine.must(machine.failover([machine.item(0, to)]));
+    }
+    machine.register("n1", { sealed });
+    expect(machine.shard(0).sealedAt !== undefined).toBe(isSealed);
+  });
+
   it("restores nothing from before its shard's cold start", () => {
     const machine = threeNodes().serve(0, "n1");
     machine.register("n1");
