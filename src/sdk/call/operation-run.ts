@@ -99,7 +99,8 @@ export class OperationRun<Result> implements AttemptOwner, GatedRun {
     const { operation } = this;
     const timeoutMs = tryTimeout(number, this.parts.settings.tryTimeoutMs);
     const overdueAt = at + timeoutMs + (operation.waitMs ?? 0);
-    const attempt = new Attempt(this, operation, route, at, overdueAt);
+    const sent = this.parts.router.isAhead ? { ...route, epoch: 0 } : route;
+    const attempt = new Attempt(this, operation, sent, at, overdueAt);
     attempt.isRetry = number > 1;
     this.last = attempt;
     return attempt;

@@ -41,6 +41,10 @@ const witnessesMin = 3;
 const noEpoch = epoch(0);
 
 export class Router {
+  /** Whether the cluster is behind this map. Requests then carry no epoch; see RollbackDetector. */
+  isAhead = false;
+  /** Whether a request has succeeded since that was determined. */
+  hasResponse = false;
   #map: ClusterMap = emptyMap;
   readonly #endpoints: readonly string[];
   readonly #health: NodeHealth;
@@ -152,6 +156,7 @@ export class Router {
 
   /** Records a response from the slot's primary, which shows that its takeover is complete. */
   markSettled(slot: Slot): void {
+    this.hasResponse = true;
     if (this.#unsettled.size === 0) return;
     const shard = this.shardOf(slot);
     if (shard !== undefined) this.#unsettled.delete(shard.id);

@@ -11,6 +11,7 @@ import { queryPeers } from "../call/hedged.js";
 import { type BackoffOptions, backoffDelay, nextDelay } from "../call/retry-policy.js";
 import { type CallPool, callUnary } from "../call/unary-call.js";
 import { EndpointHistory } from "./endpoint-history.js";
+import { RollbackDetector } from "./rollback-detector.js";
 import type { Router } from "./router.js";
 import type { ClusterMap } from "./shard-view.js";
 import { applyTopologyUpdate, mapOfReply } from "./wire-records.js";
@@ -39,6 +40,7 @@ const refreshAfterMs = 250;
 export class TopologyWatcher {
   readonly #deps: TopologyDeps;
   readonly #history = new EndpointHistory();
+  readonly #rollback: RollbackDetector;
   #stream: ClientReadableStream<cache.v1.WatchTopologyResponse> | undefined;
   #watchedAddress: string | undefined;
   /** The map according to the current stream. */
@@ -55,6 +57,10 @@ export class TopologyWatcher {
 
   constructor(deps: TopologyDeps) {
     this.#deps = deps;
+    this.#rollback = new RollbackDetector({
+      router: deps.router,
+      fetchMap: (address) => this.#fetchMapFrom(address, requestTimeoutMs),
+    });
   }
 
   /**
@@ -173,6 +179,7 @@ export class TopologyWatcher {
 
   close(): void {
     this.#closed = true;
+    this.#rollback.close();
     clearTimeout(this.#reconnect);
     clearTimeout(this.#refresh);
     this.#stream?.cancel();
@@ -230,6 +237,7 @@ export class TopologyWatcher {
     const { router, now } = this.#deps;
     const before = router.map;
     const isSameCluster = router.updateMap(map, now(), isUnanimous);
+    if (map.clusterId === router.map.clusterId && !this.#closed) this.#rollback.observe(map);
     if (router.map === before) return isSameCluster;
     if (router.map.clusterId !== before.clusterId) {
       this.#newestObserved = 0;

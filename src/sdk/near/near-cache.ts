@@ -21,7 +21,9 @@ export type NearSettings = {
 };
 
 export type NearCacheDeps = Pick<FollowerDeps<ShardView>, "connect" | "follows" | "now"> & {
-  readonly router: Pick<Router, "map" | "primaryAddress" | "shardOf">;
+  readonly router: Pick<Router, "map" | "primaryAddress" | "shardOf"> & {
+    readonly isAhead?: boolean;
+  };
   readonly settings: NearSettings;
   readonly clientId: string;
 };
@@ -51,6 +53,7 @@ export class NearCache {
   readonly #demand: ReadDemand;
   /** Undefined while it is paused. */
   #follower: InvalidationFollower<ShardView> | undefined;
+  #isPaused = false;
   #hits = 0;
   #misses = 0;
 
@@ -63,14 +66,17 @@ export class NearCache {
 
   /** A paused near cache has no streams and serves nothing. */
   pause(isPaused: boolean): void {
-    if (isPaused) {
+    this.#isPaused = isPaused;
+    // Stream positions and versions mean nothing to a cluster that is behind this client.
+    if (isPaused || this.#deps.router.isAhead) {
       this.#follower?.close();
       this.#follower = undefined;
       this.table.clear();
       return;
     }
+    if (this.#follower !== undefined) return;
     const { settings, clientId, ...shared } = this.#deps;
-    this.#follower ??= new InvalidationFollower({
+    this.#follower = new InvalidationFollower({
       ...shared,
       consumer: this.table,
       stalenessMs: settings.maxStalenessMs * driftFactor,
@@ -116,6 +122,7 @@ export class NearCache {
    * idle stream. Returns undefined if the result cannot be cached.
    */
   beginRead(namespace: NearNamespace, key: string, slot: Slot): NearRead | undefined {
+    if (this.#follower === undefined) return undefined;
     const { router, settings } = this.#deps;
     const isFirstUse = this.#demand.use(namespace);
     const wasIdle = this.#recordRead(router.shardOf(slot), settings.maxStalenessMs);
@@ -146,6 +153,7 @@ export class NearCache {
 
   /** Call every {@link nearTickMs}. */
   tick(): void {
+    if (!this.#isPaused) this.pause(false);
     for (const view of this.#deps.router.map.shards) {
       const boundMs = this.table.takeReadBound(view.id);
       // ⚑ hits-keep-stream-open
