@@ -59,6 +59,7 @@ export class Context implements AsyncDisposable {
   #signal: TerminationSignal | undefined;
   /** The freshness of the last response about the cluster. */
   #freshness: AsOf | undefined;
+  #resultStream: "out" | "err" = "out";
 
   constructor(terminal: Terminal, options: GlobalOptions) {
     this.terminal = terminal;
@@ -141,19 +142,34 @@ export class Context implements AsyncDisposable {
   }
 
   /**
+   * Reserves stdout for a binary file, and returns its writer. {@link emit} then prints to stderr.
+   * @throws {UsageError} if it is a terminal, which would alter the bytes
+   */
+  binaryOutput(): (bytes: Uint8Array) => void {
+    if (this.terminal.outIsTerminal) {
+      throw new UsageError(
+        "standard output is a terminal; redirect it, and omit -t from docker or kubectl",
+      );
+    }
+    this.#resultStream = "err";
+    return this.terminal.out;
+  }
+
+  /**
    * Prints the command's result: `value` as machine-readable output, or the formatted text.
    * @returns the exit code for success
    */
   emit(value: unknown, text: () => string): ExitCode {
     const warning = this.#freshness === undefined ? undefined : stalenessWarning(this.#freshness);
+    const write = this.terminal[this.#resultStream];
     if (this.options.output !== "table") {
       if (warning !== undefined) this.note(`cachectl: ${warning}`);
-      this.terminal.out(structuredText(value, this.options.output, this.terminal.outIsTerminal));
+      write(structuredText(value, this.options.output, this.terminal.outIsTerminal));
     } else {
       const output = [...(warning === undefined ? [] : [this.colours.red(warning)]), text()].join(
         "\n\n",
       );
-      this.terminal.out(output === "" ? "" : `${output}\n`);
+      write(output === "" ? "" : `${output}\n`);
     }
     return exitCodes.ok;
   }

@@ -1,6 +1,7 @@
 // Abstracts the process environment of a command: stdin, stdout, stderr, TTY detection, environment
 // variables and signals. Tests substitute their own.
 
+import { once } from "node:events";
 import { fstatSync, readFileSync, writeSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
 import { buffer } from "node:stream/consumers";
@@ -12,6 +13,8 @@ export type TerminationSignal = "SIGINT" | "SIGTERM";
 export type Terminal = {
   /** Writes to stdout. @throws {OutputError} when not all of it can be written */
   readonly out: (text: string | Uint8Array) => void;
+  /** Resolves once the reader of stdout has caught up, so that long output does not pile up. */
+  readonly drained?: (signal: AbortSignal) => Promise<void>;
   readonly err: (text: string) => void;
   readonly outIsTerminal: boolean;
   readonly errIsTerminal: boolean;
@@ -56,6 +59,9 @@ export function processTerminal(): Terminal {
     out: (text) => {
       if (isFile) writeAll(1, Buffer.from(text as string));
       else process.stdout.write(text);
+    },
+    drained: async (signal) => {
+      if (process.stdout.writableNeedDrain) await once(process.stdout, "drain", { signal });
     },
     err: (text) => process.stderr.write(text),
     outIsTerminal: process.stdout.isTTY === true,

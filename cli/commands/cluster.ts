@@ -87,16 +87,19 @@ function addBackup(cluster: Command, register: RegisterVerb): void {
   const backup = cluster
     .command("backup")
     .description("back up settings and epochs (not items) for `raft recover`");
-  register(backup.argument("<file>", "output file"), async (context, call) => {
+  register(backup.argument("<file>", "output file, or - for stdout"), async (context, call) => {
     const file = argument(call, 0);
+    const stream = file === "-" ? context.binaryOutput() : undefined;
     const content = await context.query("the control plane state", (admin, callOptions) => {
       return admin.backUpCluster(callOptions);
     });
-    writeAtomically(file, content);
+    if (stream === undefined) writeAtomically(file, content);
+    else stream(content);
+    const name = stream === undefined ? file : "standard output";
     const bytes = content.length;
     return context.emit(
       { file, bytes },
-      () => `wrote ${bytesText(bytes)} to ${file}; the backup contains no cached items`,
+      () => `wrote ${bytesText(bytes)} to ${name}; the backup contains no cached items`,
     );
   });
 }

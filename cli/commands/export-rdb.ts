@@ -19,7 +19,7 @@ export function addExportRdb(parent: Command, register: RegisterVerb): void {
   const rdb = parent
     .command("rdb")
     .description("write items to an RDB file; repeat --namespace to choose some (default: all)")
-    .argument("<file>")
+    .argument("<file>", "output file, or - for stdout")
     .option("--from-data <dir>", "read a stopped node's directory, or a journal that was set aside")
     .option("--allow-incomplete", "with --from-data: export what is intact in damaged files")
     .option("--legacy-streams", "encode streams for servers such as Redis 7.2 and Valkey 9.0")
@@ -34,19 +34,21 @@ export function addExportRdb(parent: Command, register: RegisterVerb): void {
 async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCode> {
   const { options } = call;
   const file = argument(call, 0);
-  if (file === "" || file === "-") throw new UsageError("the export needs the path of a file");
+  if (file === "") throw new UsageError("the export needs the path of a file");
   if (options.allowIncomplete && options.fromData === undefined) {
     throw new UsageError("--allow-incomplete requires --from-data");
   }
+  const stream = file === "-" ? context.binaryOutput() : undefined;
   // The other commands should not have to load the cache engine.
   const exporter = await import("../../src/workers/exporter/rdb-export.js");
   const interruption = new AbortController();
   using progress = context.progress({ what: "exporting slots", total: slotCount });
-  using target = new exporter.RdbExport(file, {
+  using target = new exporter.RdbExport(stream ?? file, {
     namespaces: context.options.namespaces,
     dialect: options.dialect === "valkey" ? "Valkey" : "Redis",
     legacyStreams: options.legacyStreams,
     signal: interruption.signal,
+    drained: context.terminal.drained,
     onProgress: (slots, keys) => progress.update(Math.floor(slots), `${keys} keys`),
   });
   const work = exportItems(context, target, options).then(() => target.finish());
@@ -57,10 +59,12 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
     });
   progress[Symbol.dispose]();
   if (report === undefined) {
-    context.note(`cachectl: interrupted; ${file} was not written`);
+    const outcome = stream ? "the output is incomplete" : `${file} was not written`;
+    context.note(`cachectl: interrupted; ${outcome}`);
     return exitCodes.failed;
   }
-  return context.emit({ file, ...report }, () => reportText(file, report));
+  const name = stream ? "to standard output" : file;
+  return context.emit({ file, ...report }, () => reportText(name, report));
 }
 
 async function exportItems(context: Context, target: RdbExport, options: Options): Promise<void> {

@@ -2,11 +2,20 @@
 // shutdown, a crash, a loss of quorum, corruption and a removal.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { connect } from "../../src/sdk/index.js";
 import { markRemoved } from "../../src/server/node/rejoin.js";
 import { type CapturedProcess, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
@@ -85,7 +94,13 @@ it("exports the journal of a crashed node, and the checkpoint of a stopped one",
 
 it("keeps the durable data of a surviving directory", async () => {
   const paths = ["--from-snapshot", join(folder, "first"), "--data", join(folder, "third")];
+  // LevelDB replaces these files whenever it opens a database, which a snapshot would not allow.
+  const logFiles = () => readdirSync(join(folder, "first/raft"));
+  const before = logFiles();
+  mkdirSync(join(folder, "third/lost+found"), { recursive: true });
   await run("raft", "recover", ...paths, "--id", "n1");
+  expect((await exportFrom("first")).code).toBe(0);
+  expect(logFiles()).toEqual(before);
   await start("--id", "n1", "--data", "third");
   await expectOutput(/Ada/, "get", "-n", "sessions", "user");
 });
@@ -109,4 +124,49 @@ it("sets a removed node's journal aside, and exports what is intact in it", asyn
   expect(await run("get", "-n", "sessions", "user")).toContain("Ada");
   rmSync(join(folder, setAside), { recursive: true });
   await eventually(async () => expect(await run("status")).not.toContain("set aside"), 200);
+});
+
+it("recovers from a backup that went to standard output", async () => {
+  const args = [programs.cachectl, "cluster", "backup", "-", "--endpoints", address];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { encoding: "buffer" });
+  writeFileSync(join(folder, "piped"), stdout);
+  const paths = ["--from-snapshot", join(folder, "piped"), "--data", join(folder, "fourth")];
+  expect(await run("raft", "recover", ...paths, "--id", "n1")).toContain("sessions");
+});
+
+it("keeps a client working when a volume snapshot is restored directly", async () => {
+  const warnings: string[] = [];
+  const onWarning = ({ message }: Error) => warnings.push(message);
+  process.on("warning", onWarning);
+  onTestFinished(() => void process.off("warning", onWarning));
+  await start("--id", "n1", "--data", "volume");
+  await run("namespace", "set", "default", "near_allowed=true", "--wait");
+  await stop("SIGTERM");
+  cpSync(join(folder, "volume"), join(folder, "snapshot"), { recursive: true });
+  for (let restart = 0; restart < 3; restart++) await start("--id", "n1", "--data", "volume");
+  // A request with the old epoch would fail, since there is no second attempt.
+  const options = { timeoutMs: 5000, tryTimeoutMs: 5000, near: { maxBytes: "1mb" } };
+  await using cache = await connect({ endpoints: [address], ...options });
+  const items = cache.namespace("default");
+  const read = async () => Buffer.from((await items.get("key")) ?? []).toString();
+  await eventually(() => items.set("key", Buffer.from("old")));
+  await eventually(() => read().then(() => expect(cache.near?.hits).toBeGreaterThan(0)));
+  const { map } = cache;
+
+  await start("--id", "n1", "--data", "snapshot");
+  await eventually(() => read().then(() => expect(warnings.join()).toContain("raft recover")));
+  const hits = cache.near?.hits;
+  for (const value of ["a", "b"]) {
+    await run("set", "key", value);
+    expect([await read(), await read()]).toEqual([value, value]);
+    for (const readMode of ["any", "bounded"] as const) {
+      expect(await items.get("key", { readMode })).toHaveLength(1);
+    }
+  }
+  expect([cache.near?.hits, cache.map]).toEqual([hits, map]);
+
+  await start("--id", "n1", "--data", "volume");
+  await run("set", "key", "c");
+  await eventually(() => read().then(() => expect(cache.near?.hits).not.toBe(hits)));
+  expect(warnings.filter((text) => text.includes("raft recover"))).toHaveLength(1);
 });

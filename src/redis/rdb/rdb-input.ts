@@ -23,6 +23,17 @@ const stringBytesMax = 1024 ** 3;
 const expansionMax = 88;
 const crcRows = crcTable();
 
+/** Continues the CRC-64/Jones of earlier bytes, which is 0 if there are none. */
+export function crc64(bytes: Uint8Array, earlier: bigint): bigint {
+  let [low, high] = [Number(earlier & 0xffffffffn) | 0, Number(earlier >> 32n) | 0];
+  for (let at = 0; at < bytes.length; at++) {
+    const row = 2 * ((low ^ (bytes[at] ?? 0)) & 0xff);
+    low = ((low >>> 8) | (high << 24)) ^ (crcRows[row] ?? 0);
+    high = (high >>> 8) ^ (crcRows[row + 1] ?? 0);
+  }
+  return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
+}
+
 export class RdbInput {
   readonly size: number;
   /** Returns Unix time in milliseconds, for converting absolute times to relative ones. */
@@ -94,17 +105,11 @@ export class RdbInput {
 
   /** CRC-64/Jones of all bytes before a position. */
   checksum(end: number): bigint {
-    const table = crcRows;
-    let [low, high] = [0, 0];
+    let sum = 0n;
     for (let from = 0; from < end; from += bufferBytes) {
-      const bytes = this.#source.read(from, Math.min(bufferBytes, end - from));
-      for (let at = 0; at < bytes.length; at++) {
-        const row = 2 * ((low ^ (bytes[at] ?? 0)) & 0xff);
-        low = ((low >>> 8) | (high << 24)) ^ (table[row] ?? 0);
-        high = (high >>> 8) ^ (table[row + 1] ?? 0);
-      }
+      sum = crc64(this.#source.read(from, Math.min(bufferBytes, end - from)), sum);
     }
-    return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
+    return sum;
   }
 
   seek(offset: number): void {

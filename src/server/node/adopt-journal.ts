@@ -2,7 +2,7 @@
 // recovers the durable namespaces from it as after a crash.
 
 import { existsSync } from "node:fs";
-import { copyFile, mkdir, open } from "node:fs/promises";
+import { chmod, copyFile, mkdir, open } from "node:fs/promises";
 import { dirname } from "node:path";
 import {
   beginFrame,
@@ -25,9 +25,9 @@ export async function adoptJournal(from: Store, to: Store): Promise<number> {
   for (const file of source.list()) {
     const path = target.pathOf(file);
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await copyFile(source.pathOf(file), path);
+    await copyWritable(source.pathOf(file), path);
     const mark = source.markPathOf(file);
-    if (existsSync(mark)) await copyFile(mark, target.markPathOf(file));
+    if (existsSync(mark)) await copyWritable(mark, target.markPathOf(file));
     const frame = await firstFrameOf(source, file);
     const header = frame && segmentHeader.decode(frame.body);
     if (frame !== undefined && header?.storeId === from.storeId) {
@@ -41,6 +41,11 @@ export async function adoptJournal(from: Store, to: Store): Promise<number> {
     for (const written of [path, dirname(path), to.data]) await syncPath(written);
   }
   return source.list().length;
+}
+
+async function copyWritable(from: string, to: string): Promise<void> {
+  await copyFile(from, to);
+  await chmod(to, 0o600);
 }
 
 function firstFrameOf(files: JournalDirectory, file: number): Promise<Frame | undefined> {

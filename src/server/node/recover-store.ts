@@ -3,12 +3,13 @@
 // neither.
 
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { dirname } from "node:path";
 import { decodeBackup } from "../../driver/raft/cluster-backup.js";
 import { recoverCluster } from "../../driver/raft/recover-cluster.js";
-import type { NodeId, StoreId } from "../../model/ids.js";
+import type { NodeId } from "../../model/ids.js";
 import { formatStore, openLogStore } from "../../platform/level-log-store.js";
 import { randomIdentity } from "../../platform/random-identity.js";
-import type { StoredLog } from "../../ports/log-store.js";
+import { readLogStore } from "../../platform/read-log-store.js";
 import { UsageError } from "../config/flags.js";
 import { adoptJournal } from "./adopt-journal.js";
 
@@ -33,10 +34,13 @@ export type RecoveredStore = {
  */
 export async function recoverStore(from: string, to: string, id: NodeId): Promise<RecoveredStore> {
   if (!existsSync(from)) throw new UsageError(`there is no data directory or backup at ${from}`);
-  if (existsSync(to) && readdirSync(to).length > 0) {
+  // The root of a new ext4 volume has this entry.
+  if (existsSync(to) && readdirSync(to).some((name) => name !== "lost+found")) {
     throw new UsageError(`${to} is not empty: name a new data directory`);
   }
-  const lost = await readStoredLog(from);
+  const lost = statSync(from).isFile()
+    ? { stored: decodeBackup(new Uint8Array(readFileSync(from))), storeId: undefined }
+    : await readLogStore(from, existsSync(to) ? to : dirname(to));
   const storeId = await formatStore(to);
   const opened = await openLogStore(to);
   try {
@@ -62,11 +66,4 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
   } finally {
     await opened.close();
   }
-}
-
-async function readStoredLog(from: string): Promise<{ stored: StoredLog; storeId?: StoreId }> {
-  if (statSync(from).isFile()) return { stored: decodeBackup(new Uint8Array(readFileSync(from))) };
-  const old = await openLogStore(from);
-  await old.close();
-  return old;
 }

@@ -22,6 +22,9 @@ import { RdbOutput } from "../../redis/rdb/rdb-output.js";
 /** The headers have equal length, so the correct one can be written at the end. */
 export const formats = { common: "REDIS0011", Redis: "REDIS0012", Valkey: "VALKEY080" } as const;
 
+/** The size of an export, and its first nine bytes. */
+export type WrittenFile = { readonly bytes: number; readonly format: string };
+
 /** If the disk fails, this class and its output throw a CacheError. */
 export class ExportFile implements Disposable {
   readonly output = new RdbOutput((bytes) => this.#append(bytes));
@@ -42,8 +45,7 @@ export class ExportFile implements Disposable {
     this.output.raw(utf8(formats.common));
   }
 
-  /** Returns the size of the file. */
-  finish(format: string): number {
+  finish(format: string): WrittenFile {
     const file = this.#descriptor;
     this.output.byte(opcodes.end).flush();
     return this.#withErrorMapping(() => {
@@ -59,7 +61,7 @@ export class ExportFile implements Disposable {
       this.#append(checksum);
       fsyncSync(file);
       renameDurably(this.#temporary, this.#path);
-      return size + checksum.length;
+      return { bytes: size + checksum.length, format };
     });
   }
 

@@ -21,9 +21,10 @@ import { newNamespaceConfig } from "../../model/namespace-config.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import { openCheckpoints } from "../../platform/checkpoint-file.js";
+import type { DataDirectoryError } from "../../platform/data-directory-error.js";
 import { JournalDirectory } from "../../platform/journal-directory.js";
-import { openLogStore, requireUnlocked } from "../../platform/level-log-store.js";
 import { nodeTimers } from "../../platform/node-timers.js";
+import { readLogStore } from "../../platform/read-log-store.js";
 import { systemClock } from "../../platform/system-clock.js";
 import type { StoreError } from "../../ports/log-store.js";
 import { inferOneSlot, type RdbExport, type ShardImage } from "./rdb-export.js";
@@ -70,15 +71,15 @@ export class DataExport {
   }
 
   async #readMetadata(): Promise<void> {
-    await requireUnlocked(this.#directory).catch(({ message }: Error) => {
-      throw new CacheError("INVALID_ARGUMENT", `${message}; stop the node, or omit --from-data`);
-    });
     try {
-      const { stored, storeId, close } = await openLogStore(this.#directory);
-      await close();
+      const { stored, storeId } = await readLogStore(this.#directory, this.#target.scratch);
       this.#metadata = { state: replayStoredLog(stored).state, storeId };
     } catch (error) {
-      this.#reportDamage(`cannot read the Raft log: ${(error as Error).message}`);
+      const { message, problem } = error as Partial<DataDirectoryError>;
+      if (problem === "locked") {
+        throw new CacheError("INVALID_ARGUMENT", `${message}; stop the node, or omit --from-data`);
+      }
+      this.#reportDamage(`cannot read the Raft log: ${message}`);
     }
     this.#target.declare([...(this.#metadata?.state.namespaces.values() ?? [])]);
   }

@@ -1,5 +1,6 @@
 // Writes the items of shards into an RDB file, with one database for each namespace.
 
+import { dirname } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
 import { Random } from "../../base/random.js";
@@ -26,6 +27,7 @@ import { type ValueWriter, valueWriterOf } from "../../redis/rdb/value-writers.j
 import { kindOf } from "../../redis/types/collections.js";
 import { Items } from "../../redis/types/items.js";
 import { ExportFile, formats } from "./export-file.js";
+import { ExportStream } from "./export-stream.js";
 import { isImporterState, isUnfinishedCopy } from "./importer-keys.js";
 
 /** The items of some slots at one point in time. */
@@ -46,6 +48,8 @@ export type ExportOptions = {
   /** Whether streams are encoded for servers such as Redis 7.2 and Valkey 9.0. Default: false. */
   readonly legacyStreams?: boolean | undefined;
   readonly signal: AbortSignal;
+  /** Resolves once the reader of a stream has caught up. */
+  readonly drained?: ((signal: AbortSignal) => Promise<void>) | undefined;
   /** @param slots the number of slots exported so far */
   readonly onProgress: (slots: number, keys: number) => void;
 };
@@ -85,19 +89,24 @@ const defaultDatabases = 16;
 export class RdbExport implements Disposable {
   readonly options: ExportOptions;
   readonly warnings = new Set<string>();
+  /** A directory that is probably writable, even in a read-only container. */
+  readonly scratch: string;
   keys = 0;
   /** See {@link ExportSummary}. */
   isLimitedByRoles = false;
   #dataTime: number | undefined;
-  readonly #file: ExportFile;
+  readonly #file: ExportFile | ExportStream;
   readonly #targets = new Map<string, Target>();
   readonly #itemOptions = { random: new Random(1) };
   readonly #nullOutput = new RdbOutput(() => undefined);
   #hasFieldExpiry = false;
 
-  constructor(path: string, options: ExportOptions) {
+  /** @param to the path of a file, or the writer of a stream */
+  constructor(to: string | ((bytes: Uint8Array) => void), options: ExportOptions) {
     this.options = options;
-    this.#file = new ExportFile(path);
+    const isPath = typeof to === "string";
+    this.scratch = isPath ? dirname(to) : "/dev/shm";
+    this.#file = isPath ? new ExportFile(to) : new ExportStream(to, options.dialect);
     this.#file.output.usesLegacyListpacks = options.legacyStreams ?? false;
   }
 
@@ -145,6 +154,7 @@ export class RdbExport implements Disposable {
         if (keys.length > 0)
           this.#file.output.byte(opcodes.database).length(target.report.database);
         for (const key of keys) this.#addKey(source, key);
+        await this.options.drained?.(this.options.signal);
         await nextTurn(undefined, { signal: this.options.signal });
       }
     }
@@ -183,17 +193,11 @@ export class RdbExport implements Disposable {
     }
     const summary: ExportSummary = { dataTime: Math.floor(this.#dataTime ?? 0), isLimitedByRoles };
     writeField(this.#file.output, auxFields.summary, summary);
-    return {
-      bytes: this.#file.finish(format),
-      format,
-      ...summary,
-      namespaces,
-      warnings: [...this.warnings],
-    };
+    return { ...this.#file.finish(format), ...summary, namespaces, warnings: [...this.warnings] };
   }
 
   [Symbol.dispose](): void {
-    this.#file[Symbol.dispose]();
+    if (this.#file instanceof ExportFile) this.#file[Symbol.dispose]();
   }
 
   /** A delete has no key in the file, so it needs a field of its own. */

@@ -1,7 +1,9 @@
 // `cachectl export rdb` on a running node: real servers and our own import load what it writes.
+import { execFile } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { Reader } from "../../../src/base/binary.js";
 import { Random } from "../../../src/base/random.js";
@@ -13,6 +15,7 @@ import { namespaceSlotOf } from "../../../src/model/one-slot.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { connect } from "../../../src/sdk/index.js";
 import { ShardExports } from "../../../src/service/admin/shard-exports.js";
+import { build, programs } from "../../built-programs.js";
 import { cachectl } from "../../cli/run-cachectl.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 import { RedisProcess, redisPrograms } from "../../support/redis-server.js";
@@ -98,6 +101,45 @@ it.each(servers)("writes field TTLs in the dialect of $name", async ({ program, 
   await using target = await RedisProcess.start({ program, flags: loadFlags });
   const times = target.client().call("HPEXPIRETIME", "", "FIELDS", 3, "lasts", "first", "second");
   expect(await times).toEqual([-1, at, at + 7]);
+});
+
+it.each(servers)("writes to a pipe what $name and an import load", async ({ program, name }) => {
+  const client = node.client({ protocol: 2 });
+  const at = Date.now() + 3_600_000;
+  for (const key of "abcdefgh") await client.set(key, key.repeat(100_000));
+  await client.hset("hash", "field", 1);
+  const dialect = ["--dialect", name.split(" ")[0] ?? ""];
+  build();
+  for (const expiry of [-1, at]) {
+    if (expiry > 0) await client.call("HPEXPIREAT", "hash", expiry, "FIELDS", 1, "field");
+    const flags = ["--endpoints", node.endpoint, "--timeout", "60s", "--json"];
+    const args = [
+      programs.cachectl,
+      "export",
+      "rdb",
+      "-",
+      ...flags,
+      ...(expiry > 0 ? dialect : []),
+    ];
+    const piped = await promisify(execFile)(process.execPath, args, { encoding: "buffer" });
+    expect(`${piped.stderr}`).toContain(`"bytes":${piped.stdout.length},`);
+    writeFileSync(file, piped.stdout);
+    await using target = await RedisProcess.start({ program, flags: loadFlags });
+    await client.flushall();
+    await run("import", file);
+    for (const one of [client, target.client()]) {
+      for (const key of "abcdefgh") expect(await one.get(key)).toBe(key.repeat(100_000));
+      // An import converts the time to a TTL, so it is not exact.
+      const times = await one.call("HPEXPIRETIME", "hash", "FIELDS", 1, "field");
+      expect(times).toEqual([expect.closeTo(expiry, -5)]);
+    }
+  }
+});
+
+it.each(["export rdb -", "cluster backup -"])("refuses a terminal for %s", async (line) => {
+  const args = [...line.split(" "), "--endpoints", node.endpoint];
+  const { code, out, err } = await cachectl(args, { isTerminal: true });
+  expect([code, out, err]).toEqual([2, "", expect.stringContaining("is a terminal")]);
 });
 
 it("restores namespaces, tags and the absence of a TTL, but no rate limits", async () => {
