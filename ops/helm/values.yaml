@@ -86,6 +86,10 @@ link:
   # A Secret whose keys become environment variables, for ${PASSWORD} in those URLs.
   envSecret: ""
 
+# Set only while restoring onto new volumes: the first pod waits for a backup, and the others join
+# it. docs/operations/kubernetes.md has the steps.
+restore: false
+
 prometheus:
   # Create a Prometheus Operator PodMonitor with the job name `holdfast`.
   podMonitor: false

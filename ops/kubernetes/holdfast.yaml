@@ -243,7 +243,8 @@ spec:
               cpu: 20m
               memory: 128Mi
             limits:
-              memory: 256Mi
+              # With room for cachectl, whose export holds one shard at a time.
+              memory: 768Mi
           args:
             - controller
             - --name=cache
@@ -263,7 +264,12 @@ spec:
             - name: admin
               mountPath: /run/holdfast/admin
               readOnly: true
+            # `cachectl import` reads its file several times, so it cannot use a pipe.
+            - name: restore
+              mountPath: /run/restore
       volumes:
+        - name: restore
+          emptyDir: {}
         - name: profiles
           configMap:
             name: cache-profiles

@@ -81,7 +81,7 @@ export class ControlPlane implements AsyncDisposable {
     });
     this.#serve("kube-controller-manager", {
       kubeconfig: this.#kubeconfig,
-      controllers: "statefulset,deployment,replicaset,job",
+      controllers: "statefulset,deployment,replicaset,job,pvc-protection",
       "leader-elect": "false",
       "secure-port": "0",
     });

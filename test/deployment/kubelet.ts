@@ -4,10 +4,17 @@ import { chmodSync, chownSync, cpSync, mkdirSync, renameSync, writeFileSync } fr
 import { request } from "node:https";
 import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { ConfigMap, Container, HTTPGetAction, PodSpec } from "kubernetes-types/core/v1.js";
+import type {
+  ConfigMap,
+  Container,
+  HTTPGetAction,
+  PersistentVolumeClaim,
+  PodSpec,
+} from "kubernetes-types/core/v1.js";
 import type { Release } from "./control-plane.js";
 import { type Lan, type Machine, user } from "./machine.js";
 import { Program } from "./program.js";
+import { untilUnblocked } from "./wait.js";
 
 type Pod = {
   readonly name: string;
@@ -60,6 +67,14 @@ export class Kubelet implements AsyncDisposable {
   /** As `kubectl exec` in the controller's pod. */
   async exec(command: readonly string[]): Promise<string> {
     return this.#exec(required(this.#controller(), "controller"), command).end();
+  }
+
+  /** As `kubectl exec -i` in the pod whose name starts with `prefix`. Returns standard output. */
+  async pipe(prefix: string, command: readonly string[], input?: Buffer): Promise<Buffer> {
+    const find = (): Pod | undefined =>
+      [...this.#pods.values()].find(({ name, isDeleted }) => name.startsWith(prefix) && !isDeleted);
+    await untilUnblocked(`there is no ${prefix}`, async () => (find() ? undefined : "pending"));
+    return this.#exec(required(find(), prefix), command).pipe(input);
   }
 
   /** Simulates a power failure of the pod's machine. */
@@ -116,13 +131,17 @@ export class Kubelet implements AsyncDisposable {
       const files = [join(account, "token"), join(account, "ca.crt")];
       folders[accountFolder] = secretFolder(join(this.#lan.folder, `account-${name}`), files);
     }
-    for (const mount of spec.containers[0]?.volumeMounts ?? []) {
+    const containers = [...(spec.initContainers ?? []), ...spec.containers];
+    for (const mount of containers.flatMap(({ volumeMounts = [] }) => volumeMounts)) {
       const { persistentVolumeClaim, configMap, secret } = required(
         spec.volumes?.find((one) => one.name === mount.name),
         mount.name,
       );
-      // Claimed volumes persist; others live as long as the pod.
-      const volumeName = persistentVolumeClaim?.claimName ?? `${name}-${mount.name}-${Date.now()}`;
+      const claimPath = `${path}/persistentvolumeclaims/${persistentVolumeClaim?.claimName}`;
+      const claim =
+        persistentVolumeClaim && (await plane.call<PersistentVolumeClaim>("GET", claimPath));
+      // A volume lives as long as its claim, or else as the pod.
+      const volumeName = claim?.metadata?.uid ?? `${name}-${mount.name}-${Date.now()}`;
       const map =
         configMap && (await plane.call<ConfigMap>("GET", `${path}/configmaps/${configMap.name}`));
       folders[mount.mountPath] = this.#writeFolder(

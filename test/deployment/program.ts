@@ -20,7 +20,7 @@ export class Program {
     args: readonly string[],
     env: Readonly<Record<string, string>> = {},
   ) {
-    this.#child = machine.run(args, env, ["ignore", "pipe", "pipe"]);
+    this.#child = machine.run(args, env, ["pipe", "pipe", "pipe"]);
     this.#ended = once(this.#child, "close");
     running.add(this);
     this.#child.once("exit", () => running.delete(this));
@@ -46,6 +46,15 @@ export class Program {
     throw new Error(
       `it ended with ${this.#child.exitCode ?? this.#child.signalCode}: ${this.#output}`,
     );
+  }
+
+  /** Like {@link end}, but supplies standard input, and returns the bytes of standard output. */
+  async pipe(input: Buffer | undefined): Promise<Buffer> {
+    const parts: Buffer[] = [];
+    this.#child.stdout?.on("data", (part: Buffer) => parts.push(part));
+    this.#child.stdin?.end(input);
+    await this.end();
+    return Buffer.concat(parts);
   }
 
   /** Kills the process and its children, as stopping a container does. */

@@ -1,8 +1,8 @@
-// `npm run check:deployment -- [kubernetes] [helm] [compose] [systemd] [--lease-ms N]`: runs the
-// commands of ops/ on separate test machines, as Kubernetes, Docker Compose and systemd would.
+// `npm run check:deployment -- [kubernetes] [helm] [restore] [compose] [systemd] [--lease-ms N]`:
+// runs the commands of ops/ on separate machines, as Kubernetes, Docker Compose and systemd would.
 // Nodes start in reverse order, are updated one by one under new addresses while an application
 // runs, and then all stop and start again. The chart's cluster also grows and shrinks (scaling.ts).
-// Needs root; the first two parts also need Helm and KUBERNETES_BIN.
+// Needs root; the first three parts also need Helm and KUBERNETES_BIN.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,6 +20,7 @@ import { ControlPlane, hasKubernetes, Release } from "./control-plane.js";
 import { Kubelet, secretFolder } from "./kubelet.js";
 import { Lan, type Machine } from "./machine.js";
 import { Program } from "./program.js";
+import { restore } from "./restore.js";
 import { scale, update } from "./scaling.js";
 import { untilUnblocked } from "./wait.js";
 
@@ -169,8 +170,8 @@ async function kubernetes(lan: Lan, certificates: Certificates): Promise<void> {
   });
 }
 
-async function helm(lan: Lan): Promise<void> {
-  print("ops/helm");
+async function chart(lan: Lan, use: typeof scale): Promise<void> {
+  print(`ops/helm: ${use.name}`);
   if (!hasKubernetes) return print("  skipped: needs Helm and KUBERNETES_BIN");
   await using plane = await ControlPlane.start();
   const release = new Release(plane, "data");
@@ -180,7 +181,7 @@ async function helm(lan: Lan): Promise<void> {
   print("  installed, with its policy");
   const admin = kubelet.folderOfSecret("cache-admin");
   const application = () => Application.start(lan, ["cache.data.svc:7401"], admin);
-  await scale({ release, kubelet, application, print });
+  await use({ release, kubelet, application, print });
 }
 
 /** Nodes that each run as a single command on their own machine. */
@@ -316,7 +317,13 @@ if (process.getuid?.() !== 0) {
   print("only root can make machines: sudo npm run check:deployment");
   process.exit(1);
 }
-const parts = { kubernetes, helm, compose, systemd };
+const parts = {
+  kubernetes,
+  helm: (lan: Lan) => chart(lan, scale),
+  restore: (lan: Lan) => chart(lan, restore),
+  compose,
+  systemd,
+};
 for (const [name, part] of Object.entries(parts)) {
   if (selected.length > 0 && !selected.includes(name)) continue;
   const lan = new Lan(part === systemd ? "bridge" : "loopback");

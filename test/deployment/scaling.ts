@@ -82,7 +82,10 @@ function untilPods(release: Release, count: number, selector?: string): Promise<
 }
 
 /** Scales the StatefulSet, and waits for a balanced and healthy cluster. */
-async function resize({ release, kubelet, print }: DeploymentContext, to: number): Promise<void> {
+export async function resize(
+  { release, kubelet, print }: DeploymentContext,
+  to: number,
+): Promise<void> {
   const startedAt = performance.now();
   await release.scale(to);
   await untilPods(release, to);

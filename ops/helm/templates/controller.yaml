@@ -21,7 +21,13 @@ spec:
       containers:
         - name: controller
           {{- include "holdfast.container" . | nindent 10 }}
-          {{- include "holdfast.smallResources" . | nindent 10 }}
+          resources:
+            requests:
+              cpu: 20m
+              memory: 128Mi
+            limits:
+              # With room for cachectl, whose export holds one shard at a time.
+              memory: {{ add 512 (div (int .Values.memoryMb) (ternary 4 1 (not .Values.oneSlot))) }}Mi
           args:
             - controller
             - --name={{ $name }}
@@ -38,7 +44,12 @@ spec:
             {{- include "holdfast.adminEnv" . | nindent 12 }}
           volumeMounts:
             {{- include "holdfast.adminMounts" . | nindent 12 }}
+            # `cachectl import` reads its file several times, so it cannot use a pipe.
+            - name: restore
+              mountPath: /run/restore
       volumes:
+        - name: restore
+          emptyDir: {}
         {{- include "holdfast.adminVolumes" . | nindent 8 }}
 ---
 {{- $profile := dict "endpoints" (list (printf "%s.%s.svc:7401" $name .Release.Namespace)) }}

@@ -4,6 +4,8 @@
 {{- $memory := int .Values.memoryMb }}
 {{- $limit := add $memory 320 (min (div $memory 4) 256) }}
 {{- $stop := include "holdfast.stopSeconds" . }}
+{{- /* Pods that are not listed as voters join, instead of bootstrapping a cluster. */}}
+{{- $voters := ternary 3 1 (not .Values.restore) }}
 {{- if has (int .Values.replicas) (list 1 2) }}
 {{- fail "replicas must be 3 or more (three pods bootstrap the cluster), or 0 to stop it" }}
 {{- end }}
@@ -54,7 +56,7 @@ spec:
           labelSelector:
             matchLabels:
               app: {{ $name | quote }}
-      {{- if or .Values.zonesFromLabels .Values.tls.enabled }}
+      {{- if or .Values.zonesFromLabels .Values.tls.enabled .Values.restore }}
       initContainers:
       {{- end }}
         {{- if .Values.zonesFromLabels }}
@@ -91,6 +93,33 @@ spec:
               mountPath: /run/holdfast/tls
               readOnly: true
         {{- end }}
+        {{- if .Values.restore }}
+        - name: restore
+          {{- include "holdfast.container" . | nindent 10 }}
+          {{- include "holdfast.smallResources" . | nindent 10 }}
+          command:
+            - sh
+            - -c
+            - |
+              trap 'exit 1' TERM
+              [ "$POD_NAME" = {{ $name }}-0 ] || exit 0
+              # A volume with a log is in use, unless a recovery into it has not finished.
+              if [ -e /var/lib/holdfast/raft ] && [ ! -e /run/restore/backup ]; then exit 0; fi
+              echo "waiting for /run/restore/backup, and then /run/restore/ready"
+              until rm /run/restore/ready 2>/dev/null; do sleep 1; done
+              holdfast --recover-from /run/restore/backup --data /var/lib/holdfast --id "$POD_NAME" &&
+                mv /run/restore/backup /run/restore/used
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+          volumeMounts:
+            - name: data
+              mountPath: /var/lib/holdfast
+            - name: restore
+              mountPath: /run/restore
+        {{- end }}
       containers:
         - name: node
           {{- include "holdfast.container" . | nindent 10 }}
@@ -114,7 +143,7 @@ spec:
             - --listen={{ .Values.listenHost }}:7401
             - --advertise=$(POD_NAME).{{ $domain }}:7401
             - --http={{ .Values.listenHost }}:7501
-            - --voters={{ range $pod := until 3 }}{{ if $pod }},{{ end }}{{ $name }}-{{ $pod }}@{{ $name }}-{{ $pod }}.{{ $domain }}:7401{{ end }}
+            - --voters={{ range $pod := until $voters }}{{ if $pod }},{{ end }}{{ $name }}-{{ $pod }}@{{ $name }}-{{ $pod }}.{{ $domain }}:7401{{ end }}
             {{- if .Values.redis }}
             - --redis-proxy={{ .Values.listenHost }}:6379
             {{- end }}
@@ -202,6 +231,10 @@ spec:
       volumes:
         - name: place
           emptyDir: {}
+        {{- if .Values.restore }}
+        - name: restore
+          emptyDir: {}
+        {{- end }}
         {{- if .Values.tls.enabled }}
         - name: tls
           secret:
