@@ -17,8 +17,8 @@ jobs:
     # .ci/run installs Debian's packages as root. Tests that kill processes need an init to reap them.
     container:
       image: node:20-bookworm
-      # The deployment check creates network and mount namespaces.
-      options: --init ${{ matrix.job == 'deployment' && '--privileged' || '' }}
+      # These checks create network and mount namespaces.
+      options: --init ${{ (matrix.job == 'deployment' || matrix.job == 'image') && '--privileged' || '' }}
     strategy:
       fail-fast: false
       matrix:
@@ -30,6 +30,7 @@ jobs:
             releases,
             slow,
             postgres,
+            image,
             demos,
             clients,
             crashes,
@@ -49,6 +50,8 @@ jobs:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/run ${{ matrix.job }}
+        env:
+          IMAGE_BASE: official
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:

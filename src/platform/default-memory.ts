@@ -1,6 +1,7 @@
 // Reads the memory of the machine or container, and computes the default of `--memory`.
 
 import { totalmem } from "node:os";
+import { containerBytesFor } from "../model/memory/container.js";
 
 const mib = 1024 * 1024;
 
@@ -24,10 +25,28 @@ const overhead = { mib: 250, fraction: 0.25 };
  */
 export function defaultMemory(nodes = 1, bytes = availableMemory()): string {
   const perNodeMiB = bytes / mib / nodes;
-  const max = Math.floor(
-    Math.min(perNodeMiB / 2, (perNodeMiB - overhead.mib) / (1 + overhead.fraction)),
-  );
+  const max = Math.floor(Math.min(perNodeMiB / 2, itemMiBWithin(perNodeMiB)));
   return max >= defaultMiB ? "1gb" : `${Math.max(minMiB, max)}mb`;
+}
+
+function itemMiBWithin(processMiB: number): number {
+  return (processMiB - overhead.mib) / (1 + overhead.fraction);
+}
+
+/** The startup warning if the nodes that share this `--memory` cannot fit once they are full. */
+export function memoryWarning(
+  memoryBytes: number,
+  nodes: number,
+  bytes = availableMemory(),
+): string | undefined {
+  const recommended = nodes * containerBytesFor(memoryBytes / nodes);
+  const hasLeastOverhead = memoryBytes / mib <= nodes * itemMiBWithin(bytes / mib / nodes);
+  if (recommended <= bytes || hasLeastOverhead) return undefined;
+  const [items, needed, limit] = [memoryBytes, recommended, bytes].map((n) => Math.ceil(n / mib));
+  return (
+    `--memory ${items}mb needs ${needed} MiB with its overhead, but this container or machine ` +
+    `has ${limit} MiB; lower --memory or raise the limit, or a full node may be killed`
+  );
 }
 
 /** The memory of this machine or container. */

@@ -7,6 +7,13 @@ const signals = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
 
 let handler: ((signal: NodeJS.Signals) => void) | undefined;
 
+/** Covers the time until a handler is set, which a bundle does in its own copy of this module. */
+export function exitOnUnhandledSignal(): void {
+  for (const signal of signals) {
+    process.on(signal, () => process.listenerCount(signal) === 1 && process.exit(0));
+  }
+}
+
 /** Sets the handler, replacing the previous one. */
 export function onTerminationSignal(listener: (signal: NodeJS.Signals) => void): void {
   if (handler === undefined) {

@@ -120,7 +120,7 @@ describe.skipIf(lacksServers)("the examples", () => {
 
   async function runCommand({ line, output }: ShellCommand, env: NodeJS.ProcessEnv): Promise<void> {
     // Installing, starting and the fault suite have their own tests.
-    if (/\bnpm /.test(line)) return;
+    if (/\b(npm|docker) /.test(line)) return;
     expect(line).toMatch(
       /^(grpcurl|kill -9|npx cachectl|npx holdfast|redis-cli -p|psql \$DATABASE_URL) /,
     );

@@ -4,6 +4,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeStart } from "../../driver/raft/start-decision.js";
+import { memoryWarning } from "../../platform/default-memory.js";
 import { printFailure } from "../config/failure.js";
 import { type Flags, parseFlags, startupExitCode, UsageError } from "../config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../config/node-config.js";
@@ -44,6 +45,8 @@ async function childrenOf(flags: Flags, config: NodeConfig): Promise<Flags[]> {
   });
   if (warning !== undefined) print(warning);
   if (count > requested) print(`starting all ${count - skipped.length} members in ${config.data}`);
+  const shortage = config.witness ? undefined : memoryWarning(config.memoryBytes, count);
+  if (shortage !== undefined) print(shortage);
   if (count === 1) return [];
   const planned = planProcesses(flags, config, count);
   const children = first?.kind === "recovered" ? joiningFirstNode(planned, config) : planned;
