@@ -231,8 +231,7 @@ export class Invalidator {
   ): Promise<cache.v1.InvalidateResponse> {
     const { streams, now } = this.#parts;
     const method = cacheServiceDefinition.invalidate;
-    // Lists of keys and the batches of links may be large enough to stall a stream.
-    if (!message.tags?.length || message.fromLink) return callUnary(method, message, target);
+    if (!fitsStream(message)) return callUnary(method, message, target);
     const startedAt = now();
     try {
       return await invalidateOnStream(streams, message, target, startedAt);
@@ -324,6 +323,12 @@ export class Invalidator {
       }
     }
   }
+}
+
+/** Long lists of keys and the batches of links may be large enough to stall a stream. */
+function fitsStream({ keys, tags, fromLink }: cache.v1.InvalidateRequest.$Properties): boolean {
+  if (fromLink) return false;
+  return keys?.length ? keys.length <= forwardedKeysMax : Boolean(tags?.length);
 }
 
 /**
