@@ -241,6 +241,10 @@ async function main() {
       const { bundleCachectl } = await import("./bundle-cachectl.js");
       await bundleCachectl(root, join(built, "cli"));
     }
+    if (existsSync(join(built, "src/sdk/index.js"))) {
+      const { bundleClient } = await import("./bundle-client.js");
+      await bundleClient(built);
+    }
     makeExecutable(built);
     writeFileSync(join(built, ".stamp"), stamp);
     publish(built, stamp);
