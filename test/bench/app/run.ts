@@ -1,0 +1,131 @@
+// `npm run bench:app`: the CPU time that an application and all its cache servers spend on a page,
+// beside ioredis with Redis Cluster. `--only near,baseline` adds a near cache and the last release,
+// or the build that BASELINE names. Linux only.
+
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { table } from "../../../cli/output/table.js";
+import { releases } from "../../compat/releases.js";
+import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
+import { BenchCluster } from "../../support/cluster.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
+import { holdfastVersion, processCpuUs, repoRoot } from "../../support/machine.js";
+import { RedisCluster } from "../../support/redis-cluster.js";
+import { newestRedis } from "../../support/redis-server.js";
+import { quantile, rounded } from "../../support/samples.js";
+import { Subprocess } from "../../support/subprocess.js";
+
+type Load = { count: number; perSecond?: number; concurrency?: number };
+type Served = { latencies: number[]; loads: number };
+type Application = { run(load: Load): Served; startMs(): number };
+type Turn = Served & { appUs: number; serversUs: number };
+type Side = { name: string; app: Subprocess<Application>; servers: readonly number[] };
+
+const perSecond = 200;
+const full = { coldSeconds: 10, warmUpPages: 24_000, turns: 5 };
+const quick = { coldSeconds: 1, warmUpPages: 1000, turns: 1 };
+/** Fractions of the warm-up and their concurrency. Unbatched requests take other branches. */
+const warmUp = [
+  [0.03, 2],
+  [0.7, 128],
+  [0.2, 32],
+  [0.07, 2],
+] as const;
+const warmPhases = {
+  saturated: { count: 1000, concurrency: 32 },
+  steady: { count: perSecond, perSecond },
+};
+const peers = { "ioredis, pipelined": true, ioredis: false };
+
+async function startSide(name: string, servers: number[], settings: object): Promise<Side> {
+  const args = [JSON.stringify(settings)];
+  const app = await Subprocess.start<Application>("test/bench/app/application.mjs", { args });
+  return { name, app, servers };
+}
+
+/** The processes end with this one. */
+async function startHoldfast(name: string, port: number): Promise<Side> {
+  const baseline =
+    name === "baseline" &&
+    (process.env["BASELINE"] ?? shippedBuildOf(releases.at(-1)?.commit ?? ""));
+  // A long lease, so that a busy machine causes no failover.
+  const options = { nodes: 3, basePort: port, leaseMs: 5000, release: baseline || repoRoot };
+  const cluster = await BenchCluster.start(options);
+  await cluster.client.close();
+  const servers = ["n1", "n2", "n3"].map((id) => cluster.program(id).pid ?? 0);
+  const sdk = baseline ? join(baseline, "dist/src/sdk/index.js") : undefined;
+  const near = name === "near" ? { maxBytes: "32mb" } : undefined;
+  return startSide(name, servers, { client: "holdfast", prefix: "h", port, sdk, near });
+}
+
+async function measure({ app, servers }: Side, load: Load): Promise<Turn> {
+  const serversUs = () => servers.reduce((sum, pid) => sum + processCpuUs(pid), 0);
+  const [appBefore, serversBefore] = [processCpuUs(app.pid), serversUs()];
+  const served = await app.call("run", load);
+  // Backups finish their part.
+  await delay(10);
+  const appUs = processCpuUs(app.pid) - appBefore;
+  return { ...served, appUs, serversUs: serversUs() - serversBefore };
+}
+
+/** The ratio is to the cheaper way of using ioredis. */
+function rowsOf(phase: string, bySide: ReadonlyMap<Side, readonly Turn[]>) {
+  const rows = [...bySide].map(([{ name }, turns]) => {
+    const latencies = turns.flatMap((turn) => turn.latencies);
+    const total = (field: Exclude<keyof Turn, "latencies">) =>
+      turns.reduce((sum, turn) => sum + turn[field], 0);
+    const appUs = Math.round(total("appUs") / latencies.length);
+    const serversUs = Math.round(total("serversUs") / latencies.length);
+    const [p50, p99] = [rounded(quantile(latencies, 0.5)), rounded(quantile(latencies, 0.99))];
+    return { phase, name, loads: total("loads"), p50, p99, appUs, serversUs };
+  });
+  const sumOf = ({ appUs, serversUs }: (typeof rows)[number]) => appUs + serversUs;
+  const peerUs = Math.min(...rows.filter(({ name }) => name in peers).map(sumOf));
+  return rows.map((row) => ({ ...row, ratio: rounded(sumOf(row) / peerUs) }));
+}
+
+async function bench({ basePort, quick: isQuick, only }: BenchOptions): Promise<BenchResult> {
+  const plan = isQuick ? quick : full;
+  const peer = newestRedis();
+  if (peer === undefined) throw new Error("redis-server is not installed");
+  const port = basePort + 150;
+  await using redis = await RedisCluster.start(port, { program: peer.program, replicas: true });
+  const pids = [...redis.masters, ...redis.replicas].map(({ pid }) => pid);
+  const cold = new Map<Side, Turn[]>();
+  const startMs: Record<string, number> = {};
+  const add = async (side: Side): Promise<void> => {
+    log(side.name);
+    startMs[side.name] = Math.round(await side.app.call("startMs"));
+    cold.set(side, [await measure(side, { count: plan.coldSeconds * perSecond, perSecond })]);
+    for (const [fraction, concurrency] of warmUp) {
+      await measure(side, { count: Math.ceil(fraction * plan.warmUpPages), concurrency });
+    }
+  };
+  for (const [name, enableAutoPipelining] of Object.entries(peers)) {
+    const settings = { client: "ioredis", prefix: cold.size, port, enableAutoPipelining };
+    await add(await startSide(name, pids, settings));
+  }
+  for (const name of ["Holdfast", ...(only ?? [])]) {
+    await add(await startHoldfast(name, basePort + 5 * cold.size));
+  }
+  const rows = rowsOf("cold", cold);
+  for (const [phase, load] of Object.entries(warmPhases)) {
+    const bySide = new Map<Side, Turn[]>([...cold.keys()].map((side) => [side, []]));
+    for (let left = plan.turns; left > 0; left--) {
+      for (const [side, turns] of bySide) turns.push(await measure(side, load));
+    }
+    rows.push(...rowsOf(phase, bySide));
+  }
+  const heads = ["PHASE", "CACHE", "LOADS", "P50 ms", "P99 ms", "APP µs", "SERVERS µs", "RATIO"];
+  const text = [
+    table(
+      heads.map((head) => ({ head })),
+      rows.map((row) => Object.values(row)),
+    ),
+    table([{ head: "CACHE" }, { head: "IMPORT AND CONNECT, CPU ms" }], Object.entries(startMs)),
+  ].join("\n\n");
+  const versions = { Holdfast: holdfastVersion(), peer: peer.name };
+  return { versions, text, record: { rows, startMs } };
+}
+
+runBench("bench:app", bench, ["near", "baseline"]);
