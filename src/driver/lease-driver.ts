@@ -15,6 +15,7 @@ import { isShardIdReused, type Member, type Shard, sameMember } from "../model/s
 import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
+import { primaryReports } from "./shard/leader-reports.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
 /** Milliseconds without a lease after which a node counts as partitioned from the majority. */
@@ -177,7 +178,7 @@ export class LeaseDriver {
     const leader = this.#options.leader();
     if (leader === undefined || !this.#holder.isHeartbeatDue(after(now, soonMs))) return;
     const state = this.#options.state();
-    const { reports, released, memory } = this.#options.shards().reports();
+    const { reports, released, memory } = primaryReports(this.#options.shards(), now);
     const gaveUpBefore = this.#holder.gaveUpThrough;
     const heartbeat = this.#holder.nextHeartbeat({
       now,

@@ -398,7 +398,7 @@ export class NodeDriver {
 
   /** Whether all local replicas are idle: none has changed recently or has pending work. */
   get areReplicasIdle(): boolean {
-    return this.#process?.shards.isIdle ?? true;
+    return (this.#process?.shards.activity ?? "idle") === "idle";
   }
 
   /** The origin of a namespace, as this node's shards use it; undefined if it has no budget. */
@@ -506,7 +506,7 @@ export class NodeDriver {
     if (depth === "tend") this.#leaderDriver.maintain(now);
     this.#raftDriver.tick(now);
     this.hotKeys.tick(now);
-    if (depth === "beat") this.#process?.shards.skipTicks(now);
+    if (depth === "beat") this.#process?.shards.ticks.skip(now, 2);
     else this.#tickAll(now, lateMs, depth);
     this.#scheduled = isScheduled;
     if (!isScheduled) this.#settle();

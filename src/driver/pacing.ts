@@ -82,9 +82,11 @@ export class Pacing {
 
   pace(process: RegisteredProcess | undefined, now: Instant): TickRate {
     const { leaving, leader, state, calls, hotKeys } = this.#node;
-    if (process?.shards.isIdle !== true || leaving || leader === undefined) return "busy";
-    if (state.inProgress.size > 0 || calls.hasPendingCalls) return "busy";
+    if (process === undefined || leaving || leader === undefined) return "busy";
+    const { activity } = process.shards;
+    if (activity === "busy" || state.inProgress.size > 0 || calls.hasPendingCalls) return "busy";
     for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
+    if (activity === "steady") return "watchful";
     const isUsed =
       this.#hasPendingWork || hotKeys.busy > idleUtilizationMax || process.ages.isUsed(now);
     // Origin permits are piggybacked on heartbeats and confirmations, which then must not be

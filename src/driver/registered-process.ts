@@ -23,6 +23,7 @@ import type { NodeWarnings } from "./node-warnings.js";
 import type { PeerCalls } from "./peer-calls.js";
 import { RegionWatch } from "./region-watch.js";
 import { EpochRenewals } from "./shard/epoch-renewals.js";
+import { positionReports } from "./shard/leader-reports.js";
 import { LeaderRequests } from "./shard/leader-requests.js";
 import { LoadEnds } from "./shard/load-ends.js";
 import { LockGuard } from "./shard/lock-guard.js";
@@ -66,7 +67,6 @@ export type ProcessEnvironment = {
 
 /** Creates the parts of a newly registered process. */
 // tidy: wiring, it only connects the parts of a process
-// tidy: wiring, it only constructs the parts
 export function openProcess(member: Member, node: ProcessEnvironment): RegisteredProcess {
   const { options, calls, hotKeys, state, leader, raftTerm, voters, submit, send, wake } = node;
   const { clock, timers, transport, logger, metrics } = options.ports;
@@ -164,6 +164,6 @@ export function positionResponse(
     term,
     round,
     incarnation,
-    answers: shards.positions(requested),
+    answers: positionReports(shards, requested),
   };
 }

@@ -15,7 +15,7 @@ import type { Clock } from "../ports/clock.js";
 import type { Timer, Timers } from "../ports/timers.js";
 
 /**
- * `busy`: work is in progress. `watchful`: idle, but clients or other regions need timely ticks.
+ * `busy`: work is in progress. `watchful`: clients, replication or regions need timely ticks.
  * `quiet`: only heartbeats are exchanged.
  */
 export type TickRate = "busy" | "watchful" | "quiet";

@@ -593,7 +593,7 @@ export type CacheEngine = {
   setClusterVersion(version: ClusterVersion): void;
   readonly curves: CurveObserver;
   /** A sample of the hits since the last `take`: the hashes of their keys, by shard. */
-  readonly reads: { readonly isEmpty: boolean; take(): ReadonlyMap<ShardId, readonly number[]> };
+  readonly reads: { readonly size: number; take(): ReadonlyMap<ShardId, readonly number[]> };
   /** Evaluates a read-only step as if its namespace existed and were empty. */
   evaluateEmpty(request: StepRequest): Evaluation;
   /** Notifies the listener of items removed from this node's primaries. */

@@ -591,9 +591,9 @@ export class Backup {
 
 /**
  * Whether a reply may wait until all replicas have the record. Most sets are acknowledged
- * immediately.
+ * immediately, and so are load leases, since a failover ends them all.
  */
 function mayBeAwaited({ record }: StreamRecord): boolean {
   if (record.kind === "set") return record.insync;
-  return record.kind !== "evict";
+  return record.kind !== "evict" && record.kind !== "lease";
 }

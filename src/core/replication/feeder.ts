@@ -109,6 +109,12 @@ export class Feeder {
     return true;
   }
 
+  /** Whether every replica follows the log, and no record waits to be sent. */
+  get hasSentAll(): boolean {
+    for (const progress of this.#replicas) if (!this.#hasSentAllTo(progress)) return false;
+    return true;
+  }
+
   /** The member's progress; undefined if it is not a replica in the shard's record (I15). */
   progressOf(member: Member): ReplicaProgress | undefined {
     for (const progress of this.#replicas) if (sameMember(progress.member, member)) return progress;
@@ -270,9 +276,12 @@ export class Feeder {
   }
 
   #isCaughtUp(progress: ReplicaProgress): boolean {
-    const { isEstablished, isJournalReady, state, acked, next, awaitsRelay } = progress;
-    const { last, log } = this.#data;
-    const hasAll = state === "streaming" && acked === last && next === log.end;
+    return progress.acked === this.#data.last && this.#hasSentAllTo(progress);
+  }
+
+  #hasSentAllTo(progress: ReplicaProgress): boolean {
+    const { isEstablished, isJournalReady, state, next, awaitsRelay } = progress;
+    const hasAll = state === "streaming" && next === this.#data.log.end;
     return isEstablished && isJournalReady && hasAll && !awaitsRelay;
   }
 

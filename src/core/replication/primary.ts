@@ -44,6 +44,8 @@ const pauseMsMin = 150;
 const timeRecordMs = 100;
 /** Time between two checks of the in-sync set; acks cause further ones. */
 const maintenanceMs = 100;
+/** A healthy backup has acknowledged a record by then, even if it waits for its next tick. */
+const deferredAckMsMax = 150;
 
 /** Lets a simulation start an epoch as if it had already logged `records`, at this shard time. */
 export type SimulatedAge = (shard: Shard) => { readonly records: number; readonly time: ShardTime };
@@ -186,6 +188,11 @@ export class Primary {
   /** Whether all replicas are caught up and no change to the in-sync set is pending. */
   get isIdle(): boolean {
     return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.areAllCaughtUp;
+  }
+
+  get isSteady(): boolean {
+    if (this.#releasing !== undefined || this.lag.lagMs > deferredAckMsMax) return false;
+    return this.#inSync.isSettled && this.#feeder.hasSentAll;
   }
 
   /** Applies a newer shard record of the same epoch. */

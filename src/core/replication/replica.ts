@@ -256,6 +256,12 @@ export class Replica {
     return this.#backup === undefined || this.#backup.isIdle;
   }
 
+  /** Like {@link isIdle}, but the latest records may still await their acknowledgements. */
+  get isSteady(): boolean {
+    if (this.#primary !== undefined) return this.#primary.isSteady;
+    return this.#backup === undefined || this.#backup.activity === "following";
+  }
+
   /** At a backup: whether callers may wait for what it will acknowledge next. */
   get isAckAwaited(): boolean {
     return this.#backup?.isAckAwaited === true;

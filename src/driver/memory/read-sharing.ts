@@ -8,8 +8,10 @@ import { replicasOf, type Shard } from "../../model/shard-map.js";
 import type { CacheEngine } from "../../model/shard-store.js";
 import type { MemoryMessage } from "./messages.js";
 
-/** Milliseconds between samples. */
-const sampleMs = 50;
+/** Milliseconds between samples. A small one waits longer, since every message wakes a peer. */
+const sampleMs = { large: 50, small: 500 };
+/** Half of what a sample holds, so that waiting loses no reads. */
+const smallSizeMax = 255;
 
 export type ReadSharingOptions = {
   readonly self: NodeId;
@@ -28,7 +30,9 @@ export class ReadSharing {
 
   tick(now: Instant): void {
     const { self, engine, recordOf, send } = this.#options;
-    if (engine.reads.isEmpty || now - this.#sentAt < sampleMs) return;
+    const { size } = engine.reads;
+    const intervalMs = size > smallSizeMax ? sampleMs.large : sampleMs.small;
+    if (size === 0 || now - this.#sentAt < intervalMs) return;
     this.#sentAt = now;
     const byNode = new Map<NodeId, { shard: ShardId; hashes: readonly number[] }[]>();
     for (const [shard, hashes] of engine.reads.take()) {

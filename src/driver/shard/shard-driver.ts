@@ -223,10 +223,19 @@ export class ShardDriver {
    * change was followed by a tick.
    */
   get isIdle(): boolean {
-    const { replica, store } = this;
+    const { replica } = this;
     if (replica.last() !== this.#lastTickSequence || !replica.isIdle) return false;
+    return this.#responses.held === 0 && !this.#needsTimers();
+  }
+
+  /** Whether all that is in progress is the replication of recent writes. */
+  get isSteady(): boolean {
+    return this.replica.isSteady && !this.#needsTimers();
+  }
+
+  #needsTimers(): boolean {
     const isAwaited = this.#isPaused || this.#loads.hasWaiters || this.#waits.hasWaiters;
-    return this.#responses.held === 0 && !isAwaited && !store.hasDirty();
+    return isAwaited || this.store.hasDirty();
   }
 
   /** Applies a changed record of the control state. */

@@ -1,22 +1,10 @@
 // The shard replicas of one process. Opens, configures, splits, merges and drops them as the shard
-// map changes, runs their timers, and sends their messages in one batch per peer.
+// map changes, and sends their messages in one batch per peer.
 
 import { assert } from "../../base/assert.js";
-import {
-  after,
-  type Duration,
-  distantPast,
-  type Instant,
-  isSameInterval,
-} from "../../base/time.js";
+import { after, type Duration, type Instant } from "../../base/time.js";
 import { WorkList } from "../../base/work-list.js";
 import type { SealedReplicas } from "../../core/control/commands/command.js";
-import type {
-  HeartbeatContent,
-  PositionReport,
-  PrimaryReport,
-  ReleasedShard,
-} from "../../core/control/lease/message.js";
 import { hashOfAddress, shardOfAddress } from "../../core/control/origin/key-address.js";
 import type { Origins } from "../../core/control/origin/origins.js";
 import {
@@ -26,7 +14,7 @@ import {
 } from "../../core/control/state/control-state.js";
 import type { RoundCounter } from "../../core/replication/backup.js";
 import { CatchUpPacer } from "../../core/replication/catch-up-pacer.js";
-import { Contacts, contactMs } from "../../core/replication/contacts.js";
+import { Contacts } from "../../core/replication/contacts.js";
 import { LogMemory } from "../../core/replication/log-memory.js";
 import type { ReplicaReady } from "../../core/replication/ready.js";
 import type { RestoredReplica, SealedParts } from "../../core/replication/sealed-replica.js";
@@ -59,8 +47,8 @@ import { localMergesOf, mergeStores } from "./merged-replicas.js";
 import type { OpenRounds } from "./open-rounds.js";
 import { OutgoingSnapshots } from "./outgoing-snapshots.js";
 import { PairFrames } from "./pair-frames.js";
-import type { Reclaimer } from "./reclaimer.js";
 import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
+import { type ReplicaActivity, ReplicaTicks } from "./replica-ticks.js";
 import { RetainedResults } from "./retained-results.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
 import { LoadWaiters } from "./shard-loads.js";
@@ -95,12 +83,6 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   readonly wake: () => void;
 };
 
-/** If a tick comes this many milliseconds late, the event loop counts as overloaded. */
-const lateTickMs = 25;
-
-/** The tick interval of idle replicas, whose expired items and heartbeats can wait. */
-const idleTickMs = contactMs / 2;
-
 /** A sealed replica: the summary that the next process registers, and its contents in parts. */
 export type SealedShard = {
   readonly copy: SealedReplicas["copies"][number];
@@ -130,7 +112,7 @@ export class ShardTable {
   readonly #frames: PairFrames;
   readonly #incoming: IncomingFrames;
   #state: ControlState = initialControlState;
-  readonly #reclaimer: Reclaimer;
+  readonly ticks: ReplicaTicks;
   readonly #reports: ReplicaReports;
   readonly #logMemory: LogMemory;
   /**
@@ -140,14 +122,6 @@ export class ShardTable {
   readonly #reading = new Set<ShardId>();
   /** The namespaces as they were before the config changes that are not yet logged. */
   #loggedNamespaces: ControlState["namespaces"] | undefined;
-  /** Whether all replicas have been idle since the last tick. */
-  isIdle = false;
-  /**
-   * The times of the last tick and the last full tick, and the number of consecutive idle ticks.
-   */
-  #tickedAt: Instant = distantPast;
-  #fullTickAt: Instant = distantPast;
-  #quietTicks = 0;
   readonly #deferredWrites: Job;
   /** Whether all replicas are sealed, because the node is shutting down. */
   isSealed = false;
@@ -181,12 +155,22 @@ export class ShardTable {
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#holds = new KeyHolds(options);
     this.longSteps = new LongSteps({ ...options, logMemory: this.#logMemory });
-    this.#reclaimer = reclaimerOf(this, this.#drivers, options);
+    this.ticks = new ReplicaTicks({
+      drivers: this.#drivers,
+      pacer: this.#pacer,
+      evictor: this.evictor,
+      throttles: this.throttles,
+      reclaimer: reclaimerOf(this, this.#drivers, options),
+    });
     this.#deferredWrites = deferredWritesJob(options);
   }
 
   get self(): Member {
     return this.#options.self;
+  }
+
+  get activity(): ReplicaActivity {
+    return this.#toRestore.size > 0 ? "busy" : this.ticks.activity;
   }
 
   /** This process's replica of a shard, if any. */
@@ -209,8 +193,7 @@ export class ShardTable {
     // ⚑ sealed-changes-no-more
     if (this.isSealed) return;
     this.#state = next;
-    this.isIdle = false;
-    this.#fullTickAt = distantPast;
+    this.ticks.expedite();
     this.#reports.losses = next.losses;
     this.#options.locks.reconfigure(next, before, now);
     // Set the version before applying the map, since it affects what a new primary writes.
@@ -371,10 +354,15 @@ export class ShardTable {
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
     this.evictor.expireOverdrafts(now, this.#toRestore.size > 0);
-    const isFullTick = this.#isFullTickDue(now);
-    if (isFullTick || !this.isIdle) this.#tickReplicas(now, lateMs, isFullTick);
-    else this.#quietTicks++;
-    this.#tickedAt = now;
+    const isFullTick =
+      this.ticks.isFullTickDue(now) ||
+      this.#dropAt.size > 0 ||
+      this.#contacts.isResponseOverdue(now, this.#state.settings.heartbeatMs);
+    if (isFullTick || this.activity !== "idle") {
+      this.ticks.tick(now, lateMs, isFullTick);
+      this.#reports.events.tick(now);
+      this.#dropRemoved(now);
+    } else this.ticks.skip(now, 1);
     this.#frames.flushAcks();
     this.memory.tick(now);
     this.#options.origins.tick(now);
@@ -384,39 +372,7 @@ export class ShardTable {
     this.#options.wake();
   }
 
-  /** Accounts for two ticks that a quiet node skips. */
-  skipTicks(now: Instant): void {
-    this.#tickedAt = now;
-    this.#quietTicks += 2;
-  }
-
-  /** Whether even idle replicas need this tick. Runs in constant time. */
-  #isFullTickDue(now: Instant): boolean {
-    if (!isSameInterval(this.#fullTickAt, now, idleTickMs) || this.evictor.isBusy) return true;
-    if (this.#dropAt.size > 0) return true;
-    return this.#contacts.isResponseOverdue(now, this.#state.settings.heartbeatMs);
-  }
-
-  /** Processes the replicas' deadlines, and determines whether all of them are idle. */
-  #tickReplicas(now: Instant, lateMs: Duration, isFullTick: boolean): void {
-    this.#pacer.refill(this.#isOverloaded(lateMs));
-    this.evictor.tick(now);
-    this.throttles.tick(now);
-    if (isFullTick) this.#fullTickAt = now;
-    let isIdle = this.#toRestore.size === 0 && !this.throttles.isBusy;
-    for (const driver of this.#drivers.values()) {
-      if (driver.skipsTicks && !isFullTick) continue;
-      // Otherwise a primary would mistake its skipped ticks for a process pause.
-      driver.replica.recordIdle(this.#tickedAt);
-      driver.tick(now);
-      this.throttles.watch(driver, now);
-      driver.skipsTicks = driver.isIdle;
-      isIdle &&= driver.skipsTicks;
-    }
-    this.#reclaimer.tick(1 + this.#quietTicks);
-    this.#quietTicks = 0;
-    this.isIdle = isIdle && !this.#reclaimer.isBusy && !this.evictor.isBusy;
-    this.#reports.events.tick(now);
+  #dropRemoved(now: Instant): void {
     // No primary can evict from a removed replica, so writes would wait until it is dropped.
     // ⚑ removed-replica-yields-memory
     const isUrgent = this.memory.isShort;
@@ -442,38 +398,6 @@ export class ShardTable {
     for (const driver of this.#drivers.values()) driver.settleReplies();
   }
 
-  /** The heartbeat's reports on local primaries. */
-  reports(): Pick<HeartbeatContent, "reports" | "released" | "memory"> {
-    const reports: PrimaryReport[] = [];
-    const released: ReleasedShard[] = [];
-    const now = this.#options.clock.now();
-    for (const driver of this.#drivers.values()) {
-      if (driver.replica.role() !== "primary") continue;
-      const epoch = driver.replica.epoch();
-      // ⚑ durable-is-effective-on-disk
-      const namespacesVersion = driver.journal.isEnabling ? 0 : driver.configsLoggedTo;
-      const hasDirty = driver.store.hasDirty() || undefined;
-      reports.push({ shard: driver.shard, epoch, namespacesVersion, hasDirty });
-      const release = driver.replica.released();
-      if (release !== undefined) released.push({ ...release, time: driver.replica.shardTime(now) });
-    }
-    return { reports, released, memory: this.memory.report };
-  }
-
-  /** The positions of these shards' replicas, for a position query. */
-  positions(requested: readonly { shard: ShardId; epoch: Epoch }[]): PositionReport[] {
-    const responses: PositionReport[] = [];
-    for (const { shard, epoch } of requested) {
-      const position = this.#drivers.get(shard)?.replica.position();
-      if (position === undefined || !position.complete) continue;
-      const { epoch: tailEpoch, last } = position;
-      // The leader prefers an unstaged replica at the same position.
-      const staged = position.staged || this.#drivers.get(shard)?.replica.isPartial === true;
-      responses.push({ shard, epoch, tailEpoch, position: last, staged });
-    }
-    return responses;
-  }
-
   /** Fails all pending requests, and drops all data. */
   stop(): void {
     this.isStopped = true;
@@ -495,16 +419,6 @@ export class ShardTable {
   /** Abandons a replica that is being loaded from disk. */
   #abandonRestore(shard: ShardId): void {
     if (this.#reading.delete(shard)) this.#options.engine.drop(shard);
-  }
-
-  /** Whether the load on this process affects request latency, in which case moves pause. */
-  #isOverloaded(lateMs: Duration): boolean {
-    let overloaded = lateMs > lateTickMs;
-    // An idle replica has no waiters.
-    for (const driver of this.#drivers.values()) {
-      if (!driver.skipsTicks && driver.isSlow()) overloaded = true;
-    }
-    return overloaded;
   }
 
   #isConfigured(shard: Shard): boolean {
@@ -679,8 +593,7 @@ export class ShardTable {
     const ready = driver.replica.ready();
     if (ready !== undefined) this.#execute(driver, ready);
     driver.settleReplies();
-    driver.skipsTicks &&= driver.isIdle;
-    this.isIdle &&= driver.skipsTicks;
+    this.ticks.observe(driver);
     return true;
   };
 

@@ -42,5 +42,5 @@ it("samples reads evenly within a bound, and reports every large item once", () 
       expect(hashes.filter((one) => one === key).length).toBeGreaterThan(60);
   }
   expect(taken.get(shardId(2))).toEqual([7]);
-  expect(samples.isEmpty).toBe(true);
+  expect(samples.size).toBe(0);
 });

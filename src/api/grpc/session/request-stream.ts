@@ -419,8 +419,15 @@ export class RequestStream {
       const refusal = this.#context.guard.checkAccess(this.#caller, "write", namespaceName(name));
       if (refusal !== undefined) throw refusal;
     }
-    const options = { deadline: this.#admit(), trace: this.#traceOf(this.#operation) };
     const pending: Pending = { tag, isDone: false, at: -1 };
+    // Keys wait for a primary as in a unary call, which clients use for longer lists.
+    const hasKeys = request.keys.length > 0;
+    const options = {
+      deadline: this.#admit(),
+      trace: this.#traceOf(this.#operation),
+      waitsForFailover: hasKeys,
+      isAwaited: hasKeys ? () => !pending.isDone : undefined,
+    };
     runInvalidation(invalidations, request, options, (result) => {
       if (pending.isDone) return;
       this.#removePending(pending);

@@ -21,8 +21,8 @@ export class ReadSamples {
   #skips = 0;
   #randomState = 0;
 
-  get isEmpty(): boolean {
-    return this.#count === 0 && this.#large.size === 0 && this.#firstUses.length === 0;
+  get size(): number {
+    return this.#count + this.#large.size + this.#firstUses.length / 2;
   }
 
   record(shard: ShardId, hash: number, bytes: number, isFirstUse = false): void {

@@ -70,5 +70,5 @@ it("reports first reads to the other replicas even if the sample is full", () =>
   for (let times = 0; times < 10; times++) for (const key of keys) node.read(key);
   const { reads } = node.engine;
   expect(new Set(reads.take().get(shardId(0))).size).toBe(1000);
-  expect(reads.isEmpty).toBe(true);
+  expect(reads.size).toBe(0);
 });
