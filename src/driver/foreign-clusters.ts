@@ -83,7 +83,7 @@ export class ForeignClusters {
     const { at, cluster } = this.#successor;
     if (this.#hadQuorum || now < after(at, quorumWaitMs)) return;
     const reason = `it was removed: its cluster was replaced by cluster ${cluster}`;
-    node.onFatal(`${reason}; keep its data directory, and rejoin with a new one`);
+    node.onFatal(`${reason}; keep its data directory, and rejoin with a new one`, "replaced");
   }
 
   /**

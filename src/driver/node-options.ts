@@ -81,5 +81,11 @@ export type NodeOptions = {
   readonly start: NodeStart;
   readonly ports: NodePorts;
   /** Called when the node has stopped because of an error. Its process should end. */
-  readonly onFatal: (reason: string) => void;
+  readonly onFatal: (reason: string, removal?: Removal) => void;
 };
+
+/**
+ * Why a node is no longer a member. If a recovery has `replaced` its cluster, it handed nothing
+ * over, so its store may be the last copy.
+ */
+export type Removal = "removed" | "replaced";

@@ -6,6 +6,7 @@ import type { Bootstrap, SealedReplicas } from "../core/control/commands/command
 import type { ControlState } from "../core/control/state/control-state.js";
 import type { GroupMember } from "../core/raft/membership.js";
 import { clusterId, type Incarnation } from "../model/ids.js";
+import { removedStoreText } from "../model/released-texts.js";
 import type { NodeOptions } from "./node-options.js";
 import type { ControlMachine } from "./raft/control-machine.js";
 import type { Submitter } from "./raft/submitter.js";
@@ -108,7 +109,10 @@ export class Registration {
     if (record?.state === "GONE" && record.bootId === this.#bootId && !isRecheckDue) {
       // The leader first replaces this node's vote. Until then, a quorum may need it.
       if (this.#isVoter()) return;
-      onFatal("it was removed from the cluster; it can rejoin with a new data directory");
+      onFatal(
+        "it was removed from the cluster; it can rejoin with a new data directory",
+        "removed",
+      );
       return;
     }
     // An initial voter has the log from bootstrap on. Other nodes receive the log only after
@@ -160,7 +164,9 @@ export class Registration {
         this.#nextAttemptAt = after(this.#options.ports.clock.now(), conflictRetryMs);
       }
       // An invalid registration will never succeed.
-      if (submitted.result.code === "INVALID_ARGUMENT") onFatal(submitted.result.message);
+      if (submitted.result.code !== "INVALID_ARGUMENT") return;
+      const { message } = submitted.result;
+      onFatal(message, message === removedStoreText(self.id) ? "removed" : undefined);
     });
   }
 }

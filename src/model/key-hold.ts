@@ -1,7 +1,6 @@
 // How an atomic operation takes, uses and releases an exclusive hold on its key (PROTOCOL §16).
 
 import { enumOf, struct, text, type ValueOf } from "../base/shape.js";
-import { CacheError } from "./cache-error.js";
 
 export const keyHold = struct({
   /** Unique in the cluster, and never used again after a hold was lost. */
@@ -16,18 +15,3 @@ export type KeyHold = ValueOf<typeof keyHold>;
 
 /** How long a hold lasts without renewal. Writes with the default deadline can wait this long. */
 export const holdMs = 3000;
-
-/** Recognized by its text, so that it passes through forwarded responses like any other error. */
-const lostText = "the hold on the key has expired, or its primary has changed";
-
-export function holdLostError(): CacheError {
-  return new CacheError("CONFLICT", lostText);
-}
-
-/**
- * Whether an operation was rejected for a lost hold. Earlier attempts have then had no effect
- * either, since a primary replays a repeated operation before it checks the hold.
- */
-export function isHoldLost(error: unknown): boolean {
-  return error instanceof CacheError && error.message.includes(lostText);
-}

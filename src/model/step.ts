@@ -123,7 +123,7 @@ export type StepKeys = { readonly keys: readonly Uint8Array[]; readonly cursor: 
 /** Adds access to the pages of large values, for steps that may block. */
 export type StepItems = PlainItems & {
   readonly namespace: { readonly config: StoredConfig };
-  /** Whether the program may throw `sliceExceededError` to be run in the background. */
+  /** Whether the program may throw the reason `slice-exceeded` to be run in the background. */
   readonly mayDefer: boolean;
   /** Whether all nodes accept records of up to `limits.longStepBytesMax`. */
   readonly hasLargeRecords: boolean;

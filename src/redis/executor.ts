@@ -5,8 +5,8 @@ import { emptyBytes } from "../base/bytes.js";
 import type { Random } from "../base/random.js";
 import { CacheError } from "../model/cache-error.js";
 import { coordinate, isCoordination } from "../model/coordination/coordinate.js";
+import { errorFor } from "../model/error-reason.js";
 import { limits } from "../model/limits.js";
-import { sliceExceededError } from "../model/long-steps/signals.js";
 import { payloadBytes, type StepItem, type StepItems, type StepProgram } from "../model/step.js";
 import { errorReply, type Reply } from "../protocol/resp/reply.js";
 import { encodeReplies, type RespVersion } from "../protocol/resp/reply-writer.js";
@@ -225,7 +225,9 @@ class Step implements ScriptHost {
         isBackground ? limits.respLongReplyBytesMax : undefined,
       );
     } catch (error) {
-      throw error instanceof CacheError && this.slice !== undefined ? sliceExceededError() : error;
+      throw error instanceof CacheError && this.slice !== undefined
+        ? errorFor("slice-exceeded")
+        : error;
     }
   }
 

@@ -3,7 +3,7 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
-import { sliceExceededError } from "../model/long-steps/signals.js";
+import { errorFor } from "../model/error-reason.js";
 import { errorReply, isError, type Reply } from "../protocol/resp/reply.js";
 import { keysOf, syntaxProblem } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
@@ -116,7 +116,7 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
     return reply;
   } catch (error) {
     if (!(error instanceof CommandError || error instanceof ScriptLimitError)) throw error;
-    if (budget.exceeded !== undefined && step.slice !== undefined) throw sliceExceededError();
+    if (budget.exceeded !== undefined && step.slice !== undefined) throw errorFor("slice-exceeded");
     const text = withPrefix(error.message, "ERR");
     // This code lets the transaction be split, so that each script gets its own limits.
     if (budget.isSharedLimitHit) throw new CacheError("ITEM_TOO_LARGE", text);

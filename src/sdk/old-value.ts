@@ -2,6 +2,7 @@
 // is too large. The application has not asked for that, so it never removes an only copy.
 
 import { CacheError } from "../model/cache-error.js";
+import { unknownModeText } from "../model/released-texts.js";
 import { copyOnly, type InvalidateOptions } from "./invalidator.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { Receipt } from "./receipt.js";
@@ -29,7 +30,7 @@ export async function dropCopy(
   const receipt = await invalidate(cleanup).catch((error: unknown) => {
     if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
     // Nodes before 0.6.0 cannot check the item, so `droppable` has to suffice.
-    return rules && error.message.includes("unknown mode") ? invalidate(options) : undefined;
+    return rules && error.message.includes(unknownModeText) ? invalidate(options) : undefined;
   });
   return receipt?.shards[0]?.sequence;
 }

@@ -3,6 +3,7 @@
 
 import { resolve } from "node:path";
 import { setLogger } from "@grpc/grpc-js";
+import type { Removal } from "../driver/node-options.js";
 import { CacheError } from "../model/cache-error.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 import { onTerminationSignal } from "../platform/end-signals.js";
@@ -92,10 +93,10 @@ async function run(args: readonly string[]): Promise<void> {
     print(`${configured.id} was removed from its cluster, and joins as a new node`);
   }
   const config = { ...configured, preallocates: true, print };
-  const onFatal = (reason: string): void => {
+  const onFatal = (reason: string, removal?: Removal): void => {
     // Like a node with a damaged store, a removed node must start again with a new one.
-    const isRemoved = reason.includes("was removed");
-    if (isRemoved && config.rejoins) markRemoved(config.data, reason.includes("was replaced"));
+    const isRemoved = removal !== undefined;
+    if (isRemoved && config.rejoins) markRemoved(config.data, removal);
     fail(`${config.id}: ${reason}`, 1, isRemoved);
   };
   requireAddressable(config.memoryBytes);

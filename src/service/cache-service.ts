@@ -14,12 +14,12 @@ import {
   valueBytesOf,
   waitMsOf,
 } from "../model/data-request.js";
+import { hasReason } from "../model/error-reason.js";
 import { introducedIn } from "../model/feature-versions.js";
 import { IdentitySource } from "../model/identity-source.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { clientId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { isLongStepTimeout } from "../model/long-steps/signals.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import { slotOf } from "../model/slot.js";
 import type { TraceContext } from "../model/trace-context.js";
@@ -414,7 +414,7 @@ export class CacheService {
   ): void {
     if (outcome.kind === "answered") {
       const { answer } = outcome;
-      if (!answer.ok && isLongStepTimeout(answer.error) && extendDeadlines(context)) {
+      if (!answer.ok && hasReason(answer.error, "long-step-timeout") && extendDeadlines(context)) {
         this.#unreachableShards.delete(shard);
         this.#dispatch(context, this.#node.clock.now());
         return;

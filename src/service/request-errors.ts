@@ -4,8 +4,7 @@ import { ReplacedAttemptError } from "../driver/shard/refusals.js";
 import type { ShardResult } from "../driver/shard/shard-call.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import { type DataRequest, isRead } from "../model/data-request.js";
-import { isDuplicateWrite } from "../model/duplicate-write.js";
-import { replyLostText } from "../model/long-steps/signals.js";
+import { hasReason } from "../model/error-reason.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { DataNode } from "./data-node.js";
@@ -33,8 +32,8 @@ export function mayRetry(context: RequestContext, error: CacheError, clock: Cloc
       return context.options.mayForward && context.options.epoch === 0;
     case "INDETERMINATE":
       // ⚑ lost-reply-is-final
-      if (error.message === replyLostText) return false;
-      if (isDuplicateWrite(error)) return false;
+      if (hasReason(error, "reply-lost")) return false;
+      if (hasReason(error, "duplicate-write")) return false;
       return context.options.mayForward && isRepeatable(context.request);
     default:
       return false;

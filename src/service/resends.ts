@@ -7,8 +7,8 @@
 import { after, type Duration, earlier, type Instant } from "../base/time.js";
 import type { PeerCall } from "../driver/peer-calls.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
+import { hasReason } from "../model/error-reason.js";
 import { introducedIn } from "../model/feature-versions.js";
-import { replyLostText } from "../model/long-steps/signals.js";
 import type { Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
 
@@ -67,7 +67,7 @@ export class EarlierAttempts {
   /** Responds with the last attempt's result, or with the reply that it could not replay. */
   respond(executed: ShardResult, respond: Respond): void {
     this.#onChange = undefined;
-    if (executed.ok || executed.error.message !== replyLostText) respond(executed);
+    if (executed.ok || !hasReason(executed.error, "reply-lost")) respond(executed);
     else if (this.#reply !== undefined || this.#pending.size === 0)
       respond(this.#reply ?? executed);
     else this.#onChange = () => this.respond(executed, respond);

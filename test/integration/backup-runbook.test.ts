@@ -108,7 +108,7 @@ it("keeps the durable data of a surviving directory", async () => {
 it("sets a removed node's journal aside, and exports what is intact in it", async () => {
   await run("set", "-n", "sessions", "last", "to be damaged");
   await stop("SIGKILL");
-  markRemoved(join(folder, "third"));
+  markRemoved(join(folder, "third"), "removed");
   await start("--id", "n1", "--data", "third", "--rejoin");
   await expectOutput(/--from-data \S+set-aside.*rm -r/s, "status");
   await expectOutput(/^healthy/, "health");

@@ -1,7 +1,7 @@
 // The client while nodes die, hang and refuse requests: retry targets, request identities and
 // deadlines, against fake nodes over the real protocol.
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { workerLostText } from "../../src/model/duplicate-write.js";
+import { reasonTexts } from "../../src/model/released-texts.js";
 import { type CacheClient, CacheError, connect, text } from "../../src/sdk/index.js";
 import { until } from "../eventually.js";
 import { onVirtualTime } from "../virtual-time.js";
@@ -101,9 +101,9 @@ describe("a node that died", () => {
 
 describe("a write that was relayed to an importer", () => {
   it.each([
-    ["increment", workerLostText, "INDETERMINATE", 1],
+    ["increment", reasonTexts["worker-lost"], "INDETERMINATE", 1],
     ["increment", "this node stopped during the write", "done", 2],
-    ["delete", workerLostText, "done", 2],
+    ["delete", reasonTexts["worker-lost"], "done", 2],
   ] as const)("%s after '%s' ends as %s", async (method, message, expected, expectedAttempts) => {
     const failure = new Refusal("INDETERMINATE", message);
     await using singleNode = await FakeCluster.start({ nodes: 1 });

@@ -5,13 +5,13 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesEqual, concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
 import { limits } from "../../model/limits.js";
+import { smallerReadHint } from "../../model/released-texts.js";
 import {
   type ErrorReply,
   encodedBytes,
   errorReply,
   type Reply,
 } from "../../protocol/resp/reply.js";
-import { smallerReadHint } from "../../protocol/resp/reply-writer.js";
 import type { StepCall } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";

@@ -15,10 +15,10 @@ import {
   type StepRequest,
   valueBytesOf,
 } from "../../model/data-request.js";
+import { errorFor } from "../../model/error-reason.js";
 import type { NamespaceId } from "../../model/ids.js";
-import { holdLostError, holdMs, type KeyHold } from "../../model/key-hold.js";
+import { holdMs, type KeyHold } from "../../model/key-hold.js";
 import { limits } from "../../model/limits.js";
-import { longStepTimeoutError } from "../../model/long-steps/signals.js";
 import { unaliasEmptyKey } from "../../model/one-slot.js";
 import { PlainItem } from "../../model/plain-item.js";
 import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
@@ -86,7 +86,7 @@ export class KeyHolds {
     }
     // A write is checked when it commits, so that a repeated one still gets its first result.
     const isRequired = action === "require" || action === "prepare-delete";
-    if (isRequired && request.isRead) refuse(call, holdLostError());
+    if (isRequired && request.isRead) refuse(call, errorFor("hold-lost"));
     else if (action !== "acquire") return true;
     else if (hold !== undefined) this.#wait(name, { primary, request, call });
     else if (this.#holds.size >= limits.parkedRequestsMax) refuse(call, overloaded());
@@ -171,7 +171,7 @@ export class KeyHolds {
       for (const [name, { until }] of this.#holds) if (until <= now) this.#holds.delete(name);
       const isOverdue = ({ call }: Waiter): boolean =>
         now - call.now >= (deadlineOf(call) - call.now) * waitFraction;
-      this.#reject(isOverdue, longStepTimeoutError);
+      this.#reject(isOverdue, () => errorFor("long-step-timeout"));
       this.#resume(now);
       if (this.#holds.size + this.#waiting.length > 0) this.#watchDeadlines();
     });

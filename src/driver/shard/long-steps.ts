@@ -16,6 +16,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity } from "../../model/data-request.js";
 import { type DataRequest, type StepRequest, valueBytesOf } from "../../model/data-request.js";
+import { errorFor } from "../../model/error-reason.js";
 import type { ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
@@ -24,7 +25,6 @@ import {
   longJob,
   longOutcome,
 } from "../../model/long-steps/messages.js";
-import { longStepTimeoutError } from "../../model/long-steps/signals.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { MutationRequest, StoreWrites } from "../../model/shard-store.js";
 import {
@@ -127,7 +127,8 @@ export class LongSteps {
 
   /** Accepts a step that has exceeded its slice. */
   add(primary: Primary, request: StepRequest, call: ShardCall): true {
-    if (deadlineOf(call) - call.now < startMsMin) return refuse(call, longStepTimeoutError());
+    if (deadlineOf(call) - call.now < startMsMin)
+      return refuse(call, errorFor("long-step-timeout"));
     this.#enqueue(this.#laneOf(request).queued, undefined, { primary, request, call });
     this.#advanceSoon();
     return true;
@@ -199,7 +200,7 @@ export class LongSteps {
       const now = this.#options.clock.now();
       this.#reject(
         ({ until, call }) => until <= now || call.isAwaited?.() === false,
-        longStepTimeoutError,
+        () => errorFor("long-step-timeout"),
       );
       const isBusy = ({ queued, running }: Lane) => queued.length > 0 || running !== undefined;
       if (this.#blocked.length > 0 || this.#lanes.some(isBusy)) this.#watchDeadlines();

@@ -12,9 +12,8 @@ import {
   isRead,
   valueBytesOf,
 } from "../../model/data-request.js";
+import { errorFor, hasReason } from "../../model/error-reason.js";
 import type { Sequence } from "../../model/ids.js";
-import { holdLostError } from "../../model/key-hold.js";
-import { isSliceExceeded } from "../../model/long-steps/signals.js";
 import { isUnevictable } from "../../model/namespace-config.js";
 import { PlainItem } from "../../model/plain-item.js";
 import { counterOf, counterThresholds } from "../../model/sequence.js";
@@ -131,7 +130,7 @@ export class ShardWrites {
 
   #reject(request: MutationRequest, evaluation: Rejected, call: ShardCall): boolean {
     const { driver, node, loads, append, markDirty } = this.#deps;
-    if (request.kind === "step" && isSliceExceeded(evaluation)) {
+    if (request.kind === "step" && hasReason(evaluation, "slice-exceeded")) {
       return node.longSteps.add(driver, request, call);
     }
     if (evaluation.records !== undefined) {
@@ -182,7 +181,7 @@ export class ShardWrites {
     if (isLocked) return undefined;
     // ⚑ write-needs-its-hold
     if (source !== undefined && holds.isLost(driver, source.request, change))
-      return holdLostError();
+      return errorFor("hold-lost");
     // A long operation has left the background thread by now. The owner may need that thread.
     // ⚑ held-key-blocks-writes
     if (holds.blocks(driver, change, source)) return undefined;

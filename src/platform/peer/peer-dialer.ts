@@ -4,6 +4,7 @@
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
+import { rejectingCluster } from "../../model/released-texts.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Admission, ForeignPeer } from "../../ports/peer-transport.js";
 import type { DialSecurity } from "../../protocol/stream/dialed-stream.js";
@@ -11,7 +12,7 @@ import type { CloseStatus, FrameStream } from "../../protocol/stream/frame-strea
 import { awaitHello, type ConnectionOptions, type PeerConnection } from "./peer-connection.js";
 import { dialPeer } from "./peer-dialing.js";
 import { encodePeerFrame } from "./peer-frames.js";
-import { type Handshake, peerInfoOf, rejectingCluster } from "./peer-hello.js";
+import { type Handshake, peerInfoOf } from "./peer-hello.js";
 
 /** The timeout for the peer to respond to the hello, or to close a retiring connection. */
 const helloMsMax = 1000;

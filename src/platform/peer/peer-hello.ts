@@ -9,6 +9,7 @@ import {
   supportsVersion,
 } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
+import { foreignPeerText } from "../../model/released-texts.js";
 import type { PeerInfo } from "../../ports/peer-transport.js";
 
 /** What a node advertises about itself and its cluster. */
@@ -70,8 +71,7 @@ export class Handshake {
   rejectionReason(peer: NodeId, remote: HelloInfo): string | undefined {
     const { cluster } = remote;
     if (this.isForeign(cluster)) {
-      // The caller parses this text; see `rejectingCluster`.
-      return `${peer} belongs to cluster ${cluster}, but ${this.#self} to ${this.cluster}`;
+      return foreignPeerText({ node: peer, cluster }, { node: this.#self, cluster: this.cluster });
     }
     const version = Math.max(this.#version, remote.version);
     const tooOld = [
@@ -85,13 +85,6 @@ export class Handshake {
       `${rangeText(versions)}: install a compatible release`
     );
   }
-}
-
-/**
- * The cluster of a peer that has rejected a hello, which every release names only in the reason.
- */
-export function rejectingCluster(reason: string): string {
-  return / belongs to cluster \S+, (?:but )?\S+ to (\S+)$/.exec(reason)?.[1] ?? "";
 }
 
 export function peerInfoOf(hello: cache.v1.PeerHello): HelloInfo {

@@ -5,6 +5,7 @@ import { copyRange, emptyView, viewOf } from "../../base/byte-ranges.js";
 import { utf8 } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
+import { smallerReadHint } from "../../model/released-texts.js";
 import { ok, type Reply } from "./reply.js";
 
 /** A client's RESP version. */
@@ -298,9 +299,6 @@ export function encodeReplies(
 
 /** A cached writer, whose remaining buffer is reused. Dropped after a failure or a large reply. */
 let idleWriter: ReplyWriter | undefined;
-
-/** Ends every error that a smaller read would avoid. Nodes of all versions match on this text. */
-export const smallerReadHint = "ask for less at once";
 
 export function replyTooLong(bytesMax: number): CacheError {
   const text = `the reply would exceed ${bytesMax} bytes: ${smallerReadHint}`;

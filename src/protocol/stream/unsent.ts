@@ -2,10 +2,8 @@
 // can be retried on another node.
 
 import { status } from "@grpc/grpc-js";
+import { unsentPrefix } from "../../model/released-texts.js";
 import type { CloseStatus } from "./frame-stream.js";
-
-/** Marks such a status: grpc-js passes on only its code and text. */
-export const unsentPrefix = "not sent: ";
 
 /** The closing status of a call or stream that was never sent to its node. */
 export function unsentCloseStatus(reason: string, code: status = status.UNAVAILABLE): CloseStatus {

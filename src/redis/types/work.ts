@@ -2,8 +2,8 @@
 // moves to the background thread; one that exceeds a limit is rejected.
 
 import { CacheError } from "../../model/cache-error.js";
-import { sliceExceededError } from "../../model/long-steps/signals.js";
-import { smallerReadHint } from "../../protocol/resp/reply-writer.js";
+import { errorFor } from "../../model/error-reason.js";
+import { smallerReadHint } from "../../model/released-texts.js";
 import { type Elements, lengthOf } from "./collection-access.js";
 
 /** Each command's free element allowance, since small commands cost no more than their requests. */
@@ -35,7 +35,7 @@ export class WorkMeter {
   /** Counts work against the slice only. @throws {CacheError} when that is used up */
   charge(elements: number): void {
     this.sliceLeft -= elements;
-    if (this.sliceLeft < 0) throw sliceExceededError();
+    if (this.sliceLeft < 0) throw errorFor("slice-exceeded");
   }
 
   chargeBytes(bytes: number): void {

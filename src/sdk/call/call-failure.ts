@@ -4,9 +4,9 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
 import { CacheError, isErrorCode, type Outcome } from "../../model/cache-error.js";
+import { unsentPrefix } from "../../model/released-texts.js";
 import type { CloseStatus } from "../../protocol/stream/frame-stream.js";
 import { closeStatusOf } from "../../protocol/stream/grpc-stream.js";
-import { unsentPrefix } from "../../protocol/stream/unsent.js";
 import { dialFailure } from "../../protocol/wire/dialing.js";
 import { FrameError } from "../../protocol/wire/frame-reader.js";
 import type { ShardView } from "../map/shard-view.js";

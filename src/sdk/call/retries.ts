@@ -3,7 +3,7 @@
 // writes by request id.
 
 import type { CacheError } from "../../model/cache-error.js";
-import { isDuplicateWrite, workerLostText } from "../../model/duplicate-write.js";
+import { hasReason } from "../../model/error-reason.js";
 import { type Epoch, epoch } from "../../model/ids.js";
 import { isProbe, notifyRetry, stopsRetrying } from "../call-options.js";
 import type { FailedAttempt, Route } from "../map/router.js";
@@ -106,7 +106,7 @@ export class Retries implements RouteHistory {
     this.#inFlight--;
     this.#prompt.delete(attempt);
     if (this.#waiting !== undefined) this.#discountPause(attempt);
-    if (failure.outcome === "indeterminate" && !isDuplicateWrite(failure))
+    if (failure.outcome === "indeterminate" && !hasReason(failure, "duplicate-write"))
       this.#maybeApplied = true;
     if (this.#closingError !== undefined || this.#endsRetries(failure)) {
       this.#awaitOpenAttempts(failure);
@@ -156,9 +156,9 @@ export class Retries implements RouteHistory {
     if (this.#run.options[stopsRetrying]?.() === true) return true;
     if (!isMutation(this.#operation.kind)) return false;
     // Only the lost importer could recognize a retry. Its successor would count it again.
-    if (this.#operation.kind === "increment" && failure.message === workerLostText) return true;
+    if (this.#operation.kind === "increment" && hasReason(failure, "worker-lost")) return true;
     // ⚑ client-awaits-owner
-    return isDuplicateWrite(failure) || failure.code === "ORIGIN_FAILED";
+    return hasReason(failure, "duplicate-write") || failure.code === "ORIGIN_FAILED";
   }
 
   #awaitOpenAttempts(failure: CacheError): void {
@@ -167,7 +167,7 @@ export class Retries implements RouteHistory {
     // The origin's response says more than that of an attempt which did not reach it.
     const earlier = this.#closingError;
     const keepsEarlier =
-      earlier?.retryable === false ? failure.retryable : isDuplicateWrite(failure);
+      earlier?.retryable === false ? failure.retryable : hasReason(failure, "duplicate-write");
     this.#closingError = keepsEarlier ? (earlier ?? failure) : failure;
     if (this.#inFlight === 0) this.#run.fail(this.#closingError);
   }

@@ -2,7 +2,7 @@
 // retries and failover to the next endpoint.
 
 import type { ErrorCode } from "../../model/cache-error.js";
-import { isDuplicateWrite } from "../../model/duplicate-write.js";
+import { duplicateWriteText } from "../../model/released-texts.js";
 import type { CallOptions } from "../call-options.js";
 import { type HttpTarget, httpTargetOf } from "../http-target.js";
 import { CacheError, invalid } from "./fetch-error.js";
@@ -202,7 +202,7 @@ export class FetchCalls {
           running.delete(from);
           if (result instanceof ProtoMessage) return result;
           // Only the attempt that owns a write to the origin has its result, so it is awaited.
-          if (isDuplicateWrite(result)) mayRetry = false;
+          if (result.message === duplicateWriteText) mayRetry = false;
           else isInDoubt ||= result.outcome !== "refused";
           if (result.code === "ORIGIN_FAILED") originError = result;
           const hints = result.cause as Hints;

@@ -3,6 +3,7 @@
 
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Removal } from "../../driver/node-options.js";
 import { requireUnlocked } from "../../platform/level-log-store.js";
 import { syncPathBlocking } from "../../platform/sync-path.js";
 
@@ -13,15 +14,12 @@ const markerFile = "removed";
  */
 const storeFiles = ["raft", "store-id", "durable-mark", "copies", "cluster.json"];
 
-/**
- * Records that the cluster has removed the node of this data directory.
- * @param isReplaced whether a recovery replaced the cluster. The node then handed nothing over, so
- * its store may be the last copy, and the marker names a folder for it
- */
-export function markRemoved(directory: string, isReplaced = false): void {
-  const text = isReplaced
-    ? `This node's cluster was replaced. Its store moves to replaced-${Date.now()}.`
-    : "This node was removed from its cluster.";
+/** Records that the node of this data directory is no longer a member. */
+export function markRemoved(directory: string, removal: Removal): void {
+  const text =
+    removal === "replaced"
+      ? `This node's cluster was replaced. Its store moves to replaced-${Date.now()}.`
+      : "This node was removed from its cluster.";
   try {
     writeFileSync(join(directory, markerFile), `${text}\n`, { flush: true });
   } catch {

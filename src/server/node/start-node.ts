@@ -101,7 +101,7 @@ type OpenDirectory = OpenLogStore & { readonly start: NodeStart };
  */
 export async function startNode(
   given: StartConfig,
-  onFatal: (reason: string) => void,
+  onFatal: NodeOptions["onFatal"],
   fields: () => ReadonlyMap<string, string> = () => new Map(),
 ): Promise<RunningNode> {
   const opened = await openLogStore(given.data);
@@ -152,7 +152,7 @@ async function compose(
   config: StartConfig,
   opened: OpenDirectory,
   { logger, metrics, reload }: NodeParts,
-  onFatal: (reason: string) => void,
+  onFatal: NodeOptions["onFatal"],
 ): Promise<RunningNode> {
   const { id: self, advertise: address } = config;
   const process = randomIdentity.unique();
@@ -448,7 +448,7 @@ function nodeOptions(
     ports,
     steps,
   }: { readonly ports: Omit<NodeOptions["ports"], "stepRunner">; readonly steps: StepEngine },
-  onFatal: (reason: string) => void,
+  onFatal: NodeOptions["onFatal"],
 ): NodeOptions {
   return {
     self: start.self,

@@ -3,7 +3,7 @@
 
 import { after, distantFuture, earlier, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import { workerLostText } from "../../model/duplicate-write.js";
+import { failureFor } from "../../model/error-reason.js";
 import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
@@ -190,7 +190,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
         worker.tasks.delete(id);
         pending?.done(outcome);
       },
-      close: (reason = workerLostText) => {
+      close: (reason = failureFor("worker-lost").message) => {
         if (!this.#workers.delete(worker)) return;
         for (const pending of worker.tasks.values()) {
           // Another worker can repeat anything but a write.

@@ -14,7 +14,7 @@ import type {
   SetRequest,
   WriteClaim,
 } from "../../model/data-request.js";
-import { duplicateWriteText, isDuplicateWrite } from "../../model/duplicate-write.js";
+import { errorFor, hasReason } from "../../model/error-reason.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
@@ -147,7 +147,7 @@ export class WriteThrough {
     const { claim } = claimed;
     if (claim?.kind === "granted") this.#takeLease(write, claimed);
     else if (claim?.kind === "mismatch") write.respond(conditionNotMet(claimed, claim.version));
-    else write.respond({ ok: false, error: new CacheError("INDETERMINATE", duplicateWriteText) });
+    else write.respond({ ok: false, error: errorFor("duplicate-write") });
   }
 
   #onClaimError(write: Write, error: CacheError): void {
@@ -269,6 +269,6 @@ function conditionNotMet({ fence, achieved }: DeleteReply, version: number): Sha
 
 /** The error for a caller whose write never reached the origin. */
 function notWrittenError(error: CacheError): CacheError {
-  if (error.outcome === "refused" || isDuplicateWrite(error)) return error;
+  if (error.outcome === "refused" || hasReason(error, "duplicate-write")) return error;
   return new CacheError("NO_PRIMARY", `nothing was written: ${error.message}`);
 }

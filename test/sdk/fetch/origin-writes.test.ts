@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
 import { type ErrorCode, errorTable } from "../../../src/model/cache-error.js";
-import { duplicateWriteText } from "../../../src/model/duplicate-write.js";
+import { duplicateWriteText } from "../../../src/model/released-texts.js";
 import { connect } from "../../../src/sdk/fetch.js";
 
 const { DeleteRequest, DeleteResponse } = cache.v1;

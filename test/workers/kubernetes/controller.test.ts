@@ -226,7 +226,7 @@ it("--rejoin discards the store of a removed node, and nothing else", async () =
   mkdirSync(join(data, "lost+found"));
   expect(await discardIfRemoved(data)).toBe(false);
   expect(existsSync(join(data, "raft"))).toBe(true);
-  markRemoved(data);
+  markRemoved(data, "removed");
   expect(await discardIfRemoved(data)).toBe(true);
   expect(readdirSync(data)).toEqual(["lost+found"]);
   expect(await formatStore(data)).not.toBe(store);
@@ -235,7 +235,7 @@ it("--rejoin discards the store of a removed node, and nothing else", async () =
 it("--rejoin keeps the store of a replaced cluster in a subdirectory", async () => {
   const data = scratch();
   const store = await formatStore(data);
-  markRemoved(data, true);
+  markRemoved(data, "replaced");
   expect(await discardIfRemoved(data)).toBe(true);
   const names = readdirSync(data);
   expect(names).toEqual([expect.stringMatching(/^replaced-/)]);

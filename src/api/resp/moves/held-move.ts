@@ -4,7 +4,8 @@
 //   └─────── a lost hold: no effect, start again ────────────┘ └ a lost hold: the version decides
 
 import { CacheError } from "../../../model/cache-error.js";
-import { holdMs, isHoldLost, type KeyHold } from "../../../model/key-hold.js";
+import { hasReason } from "../../../model/error-reason.js";
+import { holdMs, type KeyHold } from "../../../model/key-hold.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import { CommandError } from "../../../redis/types/args.js";
 import type { Move, MovedValue } from "./move.js";
@@ -106,4 +107,8 @@ class Holds {
       });
     }
   }
+}
+
+function isHoldLost(error: unknown): boolean {
+  return error instanceof CacheError && hasReason(error, "hold-lost");
 }

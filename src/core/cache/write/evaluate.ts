@@ -4,8 +4,7 @@
 
 import { unreachable } from "../../../base/assert.js";
 import type { RequestIdentity } from "../../../model/data-request.js";
-import { duplicateWriteText } from "../../../model/duplicate-write.js";
-import { replyLostText } from "../../../model/long-steps/signals.js";
+import { failureFor } from "../../../model/error-reason.js";
 import type { Evaluation, EvaluationContext, MutationRequest } from "../../../model/shard-store.js";
 import { codedResult, type StepProgram } from "../../../model/step.js";
 import { isOtherWrite, reusedIdentityText } from "../../../model/write-fingerprint.js";
@@ -115,13 +114,14 @@ function replayResponse(
   }
   // The write policy has changed between two attempts, and only the first knows the result.
   if (outcome.status === "CLAIMED" && (kind !== "delete" || request.claim === undefined)) {
-    return refuse("INDETERMINATE", duplicateWriteText);
+    return { kind: "refuse", ...failureFor("duplicate-write") };
   }
   const isCoded = kind === "step" && outcome.value > 0;
   const logged = isCoded ? codedResult.encode(outcome.value) : earlier.row.result;
   // ⚑ large-result-is-retained
   const result = logged ?? retained?.find(identity, version);
-  if (kind === "step" && result === undefined) return refuse("INDETERMINATE", replyLostText);
+  if (kind === "step" && result === undefined)
+    return { kind: "refuse", ...failureFor("reply-lost") };
   const concern = writeConcern ?? target?.config.writeConcern ?? "insync";
   return {
     kind: "answer",

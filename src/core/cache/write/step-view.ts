@@ -6,10 +6,10 @@ import { assertValid } from "../../../model/argument-check.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { GroupChange, PageChange, PageRef } from "../../../model/data-record.js";
 import type { StepRequest, TtlChoice } from "../../../model/data-request.js";
+import { errorFor } from "../../../model/error-reason.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { Sequence, ShardTime, Slot } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
-import { sliceExceededError } from "../../../model/long-steps/signals.js";
 import { aliasEmptyKey } from "../../../model/one-slot.js";
 import { pagesId } from "../../../model/page-key.js";
 import { scanEnd } from "../../../model/shard-store.js";
@@ -322,7 +322,7 @@ export class StepView implements StepItems {
     this.#bytes += bytes;
     if (this.#bytes <= limits.stepBytesMax) return;
     if (!this.mayDefer) throw tooManyBytes(limits.stepBytesMax);
-    if (!this.isReplay) throw sliceExceededError();
+    if (!this.isReplay) throw errorFor("slice-exceeded");
     if (this.#bytes > limits.longStepBytesMax) throw tooManyBytes(limits.longStepBytesMax);
   }
 

@@ -4,6 +4,7 @@
 import { introducedIn } from "../../../model/feature-versions.js";
 import { type Incarnation, isNodeId, type NodeId, type ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
+import { removedStoreText } from "../../../model/released-texts.js";
 import { firstSequence } from "../../../model/sequence.js";
 import {
   followersOf,
@@ -81,7 +82,7 @@ function registerRefusal(draft: Draft, command: Register): Refusal | undefined {
   const before = draft.nodes.get(command.node);
   // The old store also holds state from before the removal, such as the node being a voter.
   if (before?.state === "GONE" && before.storeId === command.storeId) {
-    return invalid(`${command.node} was removed; it may come back with an empty data directory`);
+    return invalid(removedStoreText(command.node));
   }
   if (exceedsNodeLimit(draft, before)) {
     return invalid(`the limit of ${limits.nodesMax} nodes is reached; remove one first`);

@@ -1,0 +1,32 @@
+// Typed reasons for the errors that need other handling than the rest of their code (PROTOCOL §14
+// and §16). Released peers know a reason only by its sentence, so that remains its encoding.
+
+import { CacheError, type ErrorCode } from "./cache-error.js";
+import { reasonTexts } from "./released-texts.js";
+
+export type ErrorReason = keyof typeof reasonTexts;
+
+type Failure = { readonly code: ErrorCode; readonly message: string };
+
+const codes: Readonly<Record<ErrorReason, ErrorCode>> = {
+  "duplicate-write": "INDETERMINATE",
+  "worker-lost": "INDETERMINATE",
+  "hold-lost": "CONFLICT",
+  "slice-exceeded": "OVERLOADED",
+  "long-step-timeout": "OVERLOADED",
+  "reply-lost": "INDETERMINATE",
+};
+
+export function failureFor(reason: ErrorReason): Failure {
+  return { code: codes[reason], message: reasonTexts[reason] };
+}
+
+export function errorFor(reason: ErrorReason): CacheError {
+  return new CacheError(codes[reason], reasonTexts[reason]);
+}
+
+export function hasReason({ code, message }: Failure, reason: ErrorReason): boolean {
+  if (reason !== "hold-lost") return code === codes[reason] && message === reasonTexts[reason];
+  // This one passes through a Redis reply, and a node that has retried it adds its own doubt.
+  return (code === "CONFLICT" || code === "INDETERMINATE") && message.includes(reasonTexts[reason]);
+}
