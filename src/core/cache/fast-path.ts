@@ -18,9 +18,9 @@ import { hasNodeRoom } from "./budget/node-room.js";
 import { zeroAmount } from "./budget/shared-budget.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { footprintOf, plainFootprint } from "./footprint.js";
-import { awaitsDeferred } from "./large-groups.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
+import { checkItem, checkShard } from "./write/admission.js";
 import { type DraftPages, storedPages } from "./write/step-pages.js";
 import { computeExpiry } from "./write/ttl.js";
 
@@ -82,9 +82,8 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   const bytes = isTagged
     ? footprintOf({ key: keyLength, value: valueLength, tags, rare: false })
     : plainFootprint(keyLength + valueLength);
-  if (namespace.budget.wanted !== zeroAmount || !namespace.admits(bytes)) return undefined;
-  if (config.maxItems > 0 && namespace.budget.itemsMax < 1) return undefined;
-  if (awaitsDeferred(state, namespace, bytes)) return undefined;
+  const refusal = checkItem(namespace, bytes) ?? checkShard(state, namespace, bytes);
+  if (refusal !== undefined || namespace.budget.wanted !== zeroAmount) return undefined;
   const evictions =
     namespace.hasSpare(bytes) && hasNodeRoom(state, namespace, bytes)
       ? noEvictions

@@ -3,20 +3,18 @@
 import { supportedVersions, versionRequiredError } from "../../../model/cluster-version.js";
 import { type EvictRecord, hasOptionalFields, rareFields } from "../../../model/data-record.js";
 import type { Sequence } from "../../../model/ids.js";
-import type { Evaluation, Eviction } from "../../../model/shard-store.js";
-import { evictionsFor, marginBytesOf, noItems } from "../budget/budget.js";
+import type { Eviction } from "../../../model/shard-store.js";
+import { evictionsFor, noItems } from "../budget/budget.js";
 import type { Demand, Shortage } from "../budget/demand.js";
 import { type Amount, zeroAmount } from "../budget/shared-budget.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { footprintOf } from "../footprint.js";
-import { awaitsDeferred } from "../large-groups.js";
 import type { Namespace } from "../namespace.js";
 import type { NewItem } from "../node-memory.js";
 import type { ShardState } from "../shard-state.js";
+import { checkItem, checkShard, type Refusal } from "./admission.js";
 import type { Decision } from "./decision.js";
 import { refuse } from "./request-check.js";
-
-const writePending = "an earlier large write is pending; retry";
 
 /** An item that a write stores, and the item that it replaces, or `none`. */
 export type ItemWrite = NewItem & {
@@ -27,9 +25,6 @@ export type ItemWrite = NewItem & {
 
 const nodeFull =
   "a node that hosts this shard is full and has nothing to evict; add memory or nodes";
-const diskFull = "the disk of this shard's journal is nearly full; free space or delete data";
-
-type Refusal = Extract<Evaluation, { kind: "refuse" }>;
 
 /**
  * If the node has no memory for an item, it evicts at least this many times its size,
@@ -50,7 +45,7 @@ export function planEvictions(
   deleted: readonly Handle[] = noItems,
 ): readonly EvictRecord[] | Refusal {
   if (items.length === 0) return [];
-  const { state, namespace, last, now } = decision;
+  const { state, namespace, last, now, mayExceedLimit } = decision;
   const growth = { bytes: 0, items: 0 };
   const replaced: Handle[] = [];
   let stored = 0;
@@ -67,7 +62,8 @@ export function planEvictions(
     const isPaged = paged !== undefined;
     const isBounded = !isPaged || grown > 0;
     const refusal =
-      checkFields(state, item) ?? (isBounded ? checkItemSize(decision, bytes, isPaged) : undefined);
+      checkFields(state, item) ??
+      (isBounded ? checkItem(namespace, bytes, isPaged, mayExceedLimit) : undefined);
     if (refusal !== undefined) return refusal;
     written += bytes - (paged?.footprint ?? 0);
     stored += bytes;
@@ -83,17 +79,13 @@ export function planEvictions(
     growth.items--;
     replaced.push(item);
   }
-  const { mayExceedLimit } = decision;
-  if (isDiskFull(decision)) return refuse("OUT_OF_MEMORY", diskFull);
   const demand: Demand = { growth, replaced, now, largest, isPersistent, mayExceedLimit };
   const overLimit =
     items.length > 1 && !mayExceedLimit
       ? checkBudget(namespace, { bytes: stored, items: items.length }, demand)
       : undefined;
-  if (overLimit !== undefined) return overLimit;
-  if (awaitsDeferred(state, namespace, growth.bytes)) {
-    return { ...refuse("OVERLOADED", writePending), awaitsEviction: true };
-  }
+  const refusal = overLimit ?? checkShard(state, namespace, growth.bytes, mayExceedLimit);
+  if (refusal !== undefined) return refusal;
   const victims = evictionsFor(state, namespace, demand);
   if (typeof victims === "string") return refusalFor(victims, decision, growth);
   const evictions: EvictRecord[] = [];
@@ -120,10 +112,6 @@ function isOverwrite(state: ShardState, write: ItemWrite, version: Sequence): bo
   if (!isSingle || replaced === none) return false;
   if (item.tags.length > 0 || hasOptionalFields(item)) return false;
   return state.items.isSameSize(replaced, item.value.length, item.stamp, version);
-}
-
-function isDiskFull({ state, namespace, mayExceedLimit }: Decision): boolean {
-  return state.isDiskFull && !mayExceedLimit && state.durable.includes(namespace.id);
 }
 
 /** The refusal of a write whose bytes cannot be allocated although they fit all limits. */
@@ -171,21 +159,6 @@ function checkFields({ rules }: ShardState, item: NewItem["item"]): Refusal | un
   if (versions.needed <= versions.present) return undefined;
   const { code, message } = versionRequiredError("a field of this item", versions);
   return refuse(code, message);
-}
-
-/** @param isPaged exempts the item from `max_item_bytes`, since no change writes all of it */
-function checkItemSize(decision: Decision, bytes: number, isPaged: boolean): Refusal | undefined {
-  const { namespace, mayExceedLimit } = decision;
-  const max = namespace.itemBytesMax(isPaged);
-  // A full namespace may consist of a single stream.
-  const hasMargin = mayExceedLimit && namespace.mayRefuse && max.limit === "max_bytes";
-  if (bytes > max.bytes + (hasMargin ? marginBytesOf(max.bytes) : 0)) {
-    const text = `the item's footprint of ${bytes} bytes exceeds ${max.limit}`;
-    return refuse("ITEM_TOO_LARGE", `${text}, ${max.bytes} bytes`);
-  }
-  const { maxItems } = namespace.config;
-  if (maxItems === 0 || namespace.budget.itemsMax >= 1) return undefined;
-  return refuse("ITEM_TOO_LARGE", `max_items=${maxItems} allows no items in this shard; raise it`);
 }
 
 /** A step is one record, so all of its items must fit at the same time. */
