@@ -3,17 +3,13 @@
 
 import { performance } from "node:perf_hooks";
 import { countTraffic } from "../../base/buffer-traffic.js";
-import type { Action, AllowedNamespaces } from "../../model/access.js";
-import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
-import { type ErrorReply, errorReply, ok, type Reply } from "../../protocol/resp/reply.js";
+import { errorReply, ok, type Reply } from "../../protocol/resp/reply.js";
 import { ProtocolError, RequestParser } from "../../protocol/resp/request-parser.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
-import type { Caller } from "../admission/guard.js";
-import type { RateLimiter } from "../admission/rate-limiter.js";
-import { admissionError, failureReply, noAuthReply, rateLimitError } from "./admission.js";
+import { admissionError, failureReply, rateLimitError } from "./admission.js";
 import {
   type Client,
   type Command,
@@ -21,14 +17,13 @@ import {
   retainedBytes,
   type Services,
 } from "./client.js";
+import { ClientAccess } from "./client-access.js";
 import type { BufferOwner } from "./client-memory.js";
-import { ClientState } from "./client-state.js";
 import { isVisible } from "./client-visibility.js";
 import { CommandPipeline } from "./command-pipeline.js";
 import { type Call, callName } from "./command-stats.js";
 import type { ConnectionOptions, SharedDeps } from "./connection-options.js";
 import { withCrossSlotAdvice } from "./cross-slot-advice.js";
-import { errorOf } from "./data.js";
 import { FirstUse, notCreatedError } from "./database/first-use.js";
 import type { Viewer } from "./peers.js";
 import { checkPermission, readsAnyDatabase } from "./permissions.js";
@@ -38,7 +33,7 @@ import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
 import { enqueue } from "./transaction-check.js";
 import { recordFailedWatch } from "./transaction-watch.js";
 import { BlockingState } from "./waiting.js";
-import { authenticateSocket, canReadAhead, closeGracefully, type Wire } from "./wire.js";
+import { canReadAhead, closeGracefully, type Wire } from "./wire.js";
 
 /** A turn's replies are sent in chunks of about this size. */
 const chunkBytes = 256 * 1024;
@@ -49,7 +44,7 @@ const throttledMax = { bytes: 128 * 1024, requests: 256 };
 /** With this many pending replies, a command such as PUBLISH blocks later requests. */
 const pipelinedMax = 256;
 
-export class Connection extends ClientState implements Client, BufferOwner {
+export class Connection extends ClientAccess implements Client, BufferOwner {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
   readonly address: string;
@@ -58,10 +53,6 @@ export class Connection extends ClientState implements Client, BufferOwner {
   readonly services: Services;
   database: number;
   namespace: string;
-  caller: Caller | undefined;
-  readonly #initialCaller: Caller | undefined;
-  /** The namespaces that the caller could read at the last check; undefined means all. */
-  #readable: AllowedNamespaces | undefined;
   readonly waits: BlockingState;
   slotsGeneration: number;
   /** The number of input chunks received. */
@@ -73,7 +64,6 @@ export class Connection extends ClientState implements Client, BufferOwner {
   readonly #isTunneled: boolean;
   readonly #options: SharedDeps;
   readonly #socket: Wire;
-  #rateLimiter: RateLimiter | undefined;
   readonly #firstUse = new FirstUse(() => this.#wake());
   readonly #parser = new RequestParser();
   readonly #output = new ReplyQueue(() => this.#wake());
@@ -112,9 +102,8 @@ export class Connection extends ClientState implements Client, BufferOwner {
   readonly #backlog: Uint8Array[] = [];
 
   constructor(socket: Wire, options: ConnectionOptions, shared: SharedDeps) {
-    super();
+    super(socket, options, shared);
     const { id, kind, localAddress, services, tunnel } = options;
-    const { guard, limiters } = shared;
     this.#options = shared;
     this.#socket = socket;
     this.id = id;
@@ -130,12 +119,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
     this.isOrdered = tunnel?.isUnordered !== true;
     this.#isTunneled = tunnel !== undefined;
     this.isOneShot = tunnel?.isOneShot ?? false;
-    this.caller = tunnel?.caller ?? authenticateSocket(socket, guard);
-    this.#initialCaller = this.caller;
     this.recheckAccess();
-    this.#parser.isAuthenticated = this.caller !== undefined;
-    this.#rateLimiter =
-      tunnel === undefined ? limiters.open(this.caller?.name) : tunnel.rateLimiter;
     if (socket.borrow === undefined) socket.on("data", (chunk) => this.#onData(chunk));
     else socket.borrow((bytes, length) => this.#onBorrowedData(bytes, length));
     socket.on("end", () => {
@@ -153,42 +137,19 @@ export class Connection extends ClientState implements Client, BufferOwner {
     return this.#output.firstPending() !== undefined;
   }
 
-  signIn(name: string | undefined, token: string): ErrorReply | undefined {
-    // Clients send the user name "default" when they have only a password.
-    const user = name === "default" ? undefined : name;
-    const address = this.#socket.remoteAddress ?? "";
-    try {
-      this.#setCaller(this.#options.guard.authenticate({ address, user, token }));
-      return undefined;
-    } catch (error) {
-      if (!(error instanceof CacheError)) throw error;
-      return errorReply(`WRONGPASS ${error.message}`);
-    }
-  }
-
-  signOut(): void {
-    this.#setCaller(this.#initialCaller);
-  }
-
-  #setCaller(caller: Caller | undefined): void {
-    if (caller?.name !== this.caller?.name)
-      this.#rateLimiter = this.#options.limiters.open(caller?.name);
-    this.caller = caller;
-    this.#parser.isAuthenticated = caller !== undefined;
-    this.recheckAccess();
-  }
-
   /** Stops push messages that the client is no longer allowed to read. */
   recheckAccess(): void {
+    this.#parser.isAuthenticated = this.caller !== undefined;
     const { awaited } = this.waits;
     const denied = awaited && checkPermission(this, this.namespace, awaited.command, awaited.args);
     if (denied !== undefined) this.waits.end(denied);
     // Disconnect, or the client would silently miss messages and keep stale values.
     if ((this.isSubscriber || this.tracker !== undefined) && !readsAnyDatabase(this)) this.end();
-    if (this.caller === undefined || !this.may("see")) return;
-    const readable = this.#options.guard.view(this.caller, "read");
-    if (readable !== this.#readable) this.tracker?.invalidate(null);
-    this.#readable = readable;
+    this.recheckTracking();
+  }
+
+  isVisibleTo(viewer: Viewer): boolean {
+    return isVisible(this, viewer);
   }
 
   push(message: Reply, kind?: "invalidation"): void {
@@ -221,26 +182,12 @@ export class Connection extends ClientState implements Client, BufferOwner {
     this.#producedBytes += bytes;
   }
 
-  isVisibleTo(viewer: Viewer): boolean {
-    return isVisible(this, viewer);
-  }
-
   end(): void {
     this.#isEnding = true;
     // The connection stays open until the primary cancels the wait, since an element may be in
     // flight.
     this.waits.end("silence");
     this.#wake();
-  }
-
-  may(action: Action, namespace?: string): boolean {
-    return this.caller !== undefined && this.#options.guard.allows(this.caller, action, namespace);
-  }
-
-  denial(action: Action, namespace?: string): ErrorReply | undefined {
-    if (this.caller === undefined) return noAuthReply(this.#socket);
-    const denied = this.#options.guard.checkAccess(this.caller, action, namespace);
-    return denied && errorOf(denied);
   }
 
   disconnect(reason: string): void {
@@ -409,7 +356,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
     const earlier =
       this.#output.length > 0 || this.#pipeline?.isBusy ? this.#getPipeline() : undefined;
     if (earlier?.isJoining || this.#scripts?.inFlight) return false;
-    const served = this.#options.batch.serve(this.#parser, this, this.#rateLimiter, earlier);
+    const served = this.#options.batch.serve(this.#parser, this, this.rateLimiter, earlier);
     if (typeof served !== "boolean") this.#getPipeline().forward(served);
     return served !== false;
   }
@@ -424,8 +371,8 @@ export class Connection extends ClientState implements Client, BufferOwner {
     }
     const command = index.find(parser.bytes, parser.starts[0] ?? 0, parser.ends[0] ?? 0);
     // A deferred request was already counted on arrival.
-    if (this.#rateLimiter !== undefined && !this.#isDeferred) {
-      const refusal = rateLimitError(this.#rateLimiter, command, parser.args());
+    if (this.rateLimiter !== undefined && !this.#isDeferred) {
+      const refusal = rateLimitError(this.rateLimiter, command, parser.args());
       if (refusal !== undefined) {
         this.#reject(command, refusal);
         return true;
