@@ -143,12 +143,38 @@ export interface MethodDefinition<
 }
 `;
 
+function loadSchema(files) {
+  const schema = new protobuf.Root();
+  schema.resolvePath = (_origin, target) => join(protoRoot, target);
+  return schema.loadSync(files, { keepCase: false }).resolveAll();
+}
+
+/** The methods that `holdfast/fetch` encodes without the generated classes. */
+const fetchMethods = ["Get", "Set", "Delete", "Fill", "Invalidate", "ListNamespaces"];
+
+/** Generates their field numbers and enum values as flat constants, which bundlers inline. */
+function generateFields(schema) {
+  const types = new Set(
+    servicesBelow(schema)
+      .flatMap(({ methodsArray }) => methodsArray)
+      .filter(({ name }) => fetchMethods.includes(name))
+      .flatMap((method) => [method.resolve().resolvedRequestType, method.resolvedResponseType]),
+  );
+  const constants = [];
+  for (const { name, parent, values = {}, fieldsArray = [] } of types) {
+    const prefix = parent instanceof protobuf.Type ? `${parent.name}_${name}` : name;
+    const members = [...Object.entries(values), ...fieldsArray.map((one) => [one.name, one.id])];
+    constants.push(...members.map(([member, id]) => `const ${prefix}_${member} = ${id};\n`));
+    for (const { resolvedType } of fieldsArray) if (resolvedType) types.add(resolvedType);
+  }
+  const fileOf = (keywords) => notice + constants.map((one) => `${keywords} ${one}`).join("");
+  if (constants.length === 0) return {};
+  return { "fields.js": fileOf("export"), "fields.d.ts": fileOf("export declare") };
+}
+
 /** Generates the service definitions: each method's path, streaming flags and serializers. */
-function generateServices(files) {
-  const all = new protobuf.Root();
-  all.resolvePath = (_origin, target) => join(protoRoot, target);
-  all.loadSync(files, { keepCase: false }).resolveAll();
-  const services = servicesBelow(all);
+function generateServices(schema) {
+  const services = servicesBelow(schema);
   const names = [...new Set(services.map((service) => service.fullName.slice(1).split(".")[0]))];
   const importLine =
     names.length > 0 ? `import { ${names.join(", ")} } from "./messages.js";\n` : "";
@@ -170,7 +196,12 @@ function main() {
     console.log("proto: no .proto file yet");
     return;
   }
-  const made = { ...generateMessages(files), ...generateServices(files) };
+  const schema = loadSchema(files);
+  const made = {
+    ...generateMessages(files),
+    ...generateServices(schema),
+    ...generateFields(schema),
+  };
   const target = join(root, "src", "gen");
   if (!options.check) {
     mkdirSync(target, { recursive: true });

@@ -1,6 +1,7 @@
 // The transport of `holdfast/fetch`: sends gRPC API messages as HTTP requests, with timeouts,
 // retries and failover to the next endpoint.
 
+import * as pb from "../../gen/fields.js";
 import type { ErrorCode } from "../../model/cache-error.js";
 import { duplicateWriteText } from "../../model/released-texts.js";
 import type { CallOptions } from "../call-options.js";
@@ -144,16 +145,20 @@ export class FetchCalls {
         await probeAndPause();
       throw error;
     } finally {
-      // Field 2 is the key. A tag invalidation has none.
-      if (!/Get$|Fill$/.test(method)) outage.clearValues(new Map(fields).get(2));
+      // All requests have their key in this field. A tag invalidation has none.
+      if (!/Get$|Fill$/.test(method)) outage.clearValues(new Map(fields).get(pb.GetRequest_key));
     }
   }
 
   /** Reads the item of a failed request. With `accept_stale`, only its primary can respond. */
   #probe(fields: readonly ProtoField[]): void {
-    const item = fields.filter(([number]) => number <= 2);
+    const item = fields.filter(([number]) => number <= pb.GetRequest_key);
     const probing = this.outage.probe(() =>
-      this.#send("CacheService/Get", [[2, "?"], ...item, [8, true]], { timeoutMs: probeTimeoutMs }),
+      this.#send(
+        "CacheService/Get",
+        [[pb.GetRequest_key, "?"], ...item, [pb.GetRequest_acceptStale, true]],
+        { timeoutMs: probeTimeoutMs },
+      ),
     );
     if (probing !== undefined) this.options.waitUntil?.(probing);
   }

@@ -1,5 +1,6 @@
 // Validates the arguments of `holdfast/fetch` and converts them to protobuf fields.
 
+import * as pb from "../../gen/fields.js";
 import { parseDuration } from "../../model/quantity.js";
 import type { Key, Ttl } from "../item-fields.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
@@ -83,10 +84,10 @@ export function checkTags(tags: readonly string[], countMax = tagsPerItemMax): r
 export function conditionOf(options: SetOptions): ProtoField | undefined {
   const { ifAbsent, ifPresent, ifVersion, sourceVersion } = options;
   const given: ProtoField[] = [
-    [1, ifAbsent || undefined],
-    [2, ifPresent || undefined],
-    [3, checkInteger("ifVersion", ifVersion)],
-    [4, checkInteger("sourceVersion", sourceVersion)],
+    [pb.Condition_ifAbsent, ifAbsent || undefined],
+    [pb.Condition_ifPresent, ifPresent || undefined],
+    [pb.Condition_ifVersion, checkInteger("ifVersion", ifVersion)],
+    [pb.Condition_sourceVersion, checkInteger("sourceVersion", sourceVersion)],
   ];
   const specified = given.filter(([, value]) => value !== undefined);
   if (specified.length > 1)

@@ -1,5 +1,6 @@
 // Tag invalidation for `holdfast/fetch`, in one namespace or in all that the user may write.
 
+import * as pb from "../../gen/fields.js";
 import type { InvalidateOptions } from "../invalidator.js";
 import type { Receipt, ShardReceipt } from "../receipt.js";
 import type { FetchCalls } from "./fetch-calls.js";
@@ -9,6 +10,8 @@ import type { ProtoField, ProtoMessage } from "./proto-bytes.js";
 
 const waitLevels: readonly unknown[] = [undefined, "primary", "in-sync", "region", "all"];
 const outcomes = ["REFUSED", "DONE", "REFUSED", "INDETERMINATE"] as const;
+/** The fields of an entry in any protobuf map. */
+const [mapKey, mapValue] = [1, 2];
 /** Tags in one request. */
 const targetsMax = 1024;
 
@@ -37,8 +40,10 @@ export class FetchInvalidation {
   async everywhere(): Promise<Receipt> {
     if (this.#tags.length === 0) return this.#receipt;
     const listed = await this.#calls.call("AdminService/ListNamespaces", [], this.#options);
-    const names = listed.messages(1).map((one) => one.text(1));
-    const unwritable = listed.texts(2);
+    const names = listed
+      .messages(pb.ListNamespacesResponse_namespaces)
+      .map((one) => one.text(pb.Namespace_name));
+    const unwritable = listed.texts(pb.ListNamespacesResponse_unwritable);
     // If none is writable, the node's denial says which role is missing.
     const skipped = unwritable.length < names.length ? unwritable : [];
     const targets = names.filter((name) => !skipped.includes(name));
@@ -60,30 +65,32 @@ export class FetchInvalidation {
     let confirmed = names;
     for (let from = 0; from < this.#tags.length; from += targetsMax) {
       const fields: ProtoField[] = [
-        [1, names[0]],
-        [3, this.#tags.slice(from, from + targetsMax)],
-        [4, soft || undefined],
-        [5, waitLevels.indexOf(wait) || undefined],
-        [8, local || undefined],
-        [9, names.slice(1)],
+        [pb.InvalidateRequest_namespace, names[0]],
+        [pb.InvalidateRequest_tags, this.#tags.slice(from, from + targetsMax)],
+        [pb.InvalidateRequest_mode, soft || undefined],
+        [pb.InvalidateRequest_wait, waitLevels.indexOf(wait) || undefined],
+        [pb.InvalidateRequest_local, local || undefined],
+        [pb.InvalidateRequest_namespaces, names.slice(1)],
       ];
       const reply = await this.#calls.call("CacheService/Invalidate", fields, this.#options);
       this.#record(reply);
-      const invalidated = [names[0], ...reply.texts(5)];
+      const invalidated = [names[0], ...reply.texts(pb.InvalidateResponse_namespaces)];
       confirmed = confirmed.filter((name) => invalidated.includes(name));
     }
     return confirmed;
   }
 
   #record(reply: ProtoMessage): void {
-    const shards = reply.messages(1).map(shardReceiptOf);
+    const shards = reply.messages(pb.InvalidateResponse_shards).map(shardReceiptOf);
     this.#calls.writes.recordAll(shards);
-    const times = reply.messages(2).map((entry) => [entry.text(1), entry.number(2)] as const);
+    const times = reply
+      .messages(pb.InvalidateResponse_appliedMs)
+      .map((entry) => [entry.text(mapKey), entry.number(mapValue)] as const);
     this.#receipt = {
-      id: reply.text(4),
+      id: reply.text(pb.InvalidateResponse_id),
       shards: [...this.#receipt.shards, ...shards],
       appliedMs: { ...this.#receipt.appliedMs, ...Object.fromEntries(times) },
-      mapVersion: reply.number(3),
+      mapVersion: reply.number(pb.InvalidateResponse_mapVersion),
     };
   }
 }
@@ -95,14 +102,14 @@ function ignoreSingleFailure(error: CacheError): readonly string[] {
 }
 
 function shardReceiptOf(part: ProtoMessage): ShardReceipt {
-  const [slots] = part.messages(2);
+  const [slots] = part.messages(pb.InvalidatedShard_slots);
   return {
-    shard: part.number(1),
-    slots: { lo: slots?.number(1) ?? 0, hi: slots?.number(2) ?? 0 },
-    epoch: part.number(3),
-    sequence: part.number(4),
-    achieved: part.number(5),
-    outcome: outcomes[part.number(6)] ?? "REFUSED",
-    missing: part.texts(7),
+    shard: part.number(pb.InvalidatedShard_shard),
+    slots: { lo: slots?.number(pb.SlotRange_lo) ?? 0, hi: slots?.number(pb.SlotRange_hi) ?? 0 },
+    epoch: part.number(pb.InvalidatedShard_epoch),
+    sequence: part.number(pb.InvalidatedShard_sequence),
+    achieved: part.number(pb.InvalidatedShard_achieved),
+    outcome: outcomes[part.number(pb.InvalidatedShard_outcome)] ?? "REFUSED",
+    missing: part.texts(pb.InvalidatedShard_missing),
   } as unknown as ShardReceipt;
 }

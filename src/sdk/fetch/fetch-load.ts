@@ -1,6 +1,7 @@
 // `getOrLoad` for `holdfast/fetch`. The cluster's load leases prevent cache stampedes: one caller
 // across all processes loads a value, and it is not stored if it was invalidated in the meantime.
 
+import * as pb from "../../gen/fields.js";
 import type { Codec } from "../codec.js";
 import { graceAlias } from "../grace-alias.js";
 import type { Key, Ttl } from "../item-fields.js";
@@ -27,22 +28,21 @@ import {
 } from "./load-groups.js";
 import type { ProtoField, ProtoMessage } from "./proto-bytes.js";
 
-const ifMissOrStale = 2;
-/** The values of `GetResponse.Status`. */
-const [hit, stale, negative, loading] = [1, 2, 4, 5];
-/** A value of `FillResponse.Status`. */
-const superseded = 2;
+const hit = pb.GetResponse_Status_HIT;
+const stale = pb.GetResponse_Status_STALE;
+const negative = pb.GetResponse_Status_NEGATIVE;
+const loading = pb.GetResponse_Status_LOADING;
 /** The fields of a `FillRequest` that end a lease without a value. */
-const failed: ProtoField[] = [[6, true]];
-const releaseFields: ProtoField[] = [...failed, [17, true]];
+const failed: ProtoField[] = [[pb.FillRequest_failed, true]];
+const releaseFields: ProtoField[] = [...failed, [pb.FillRequest_unused, true]];
 /** The fields of an `InvalidateRequest` for the mode DROP_COPY, in this cluster only. */
 const dropCopyFields: ProtoField[] = [
-  [4, 2],
-  [8, true],
+  [pb.InvalidateRequest_mode, pb.InvalidateRequest_Mode_DROP_COPY],
+  [pb.InvalidateRequest_local, true],
 ];
-const notFound: ProtoField = [5, true];
-const linearizable: ProtoField = [3, 1];
-const boundedIfDefault: ProtoField = [13, true];
+const notFound: ProtoField = [pb.FillRequest_notFound, true];
+const linearizable: ProtoField = [pb.GetRequest_readMode, pb.ReadMode_LINEARIZABLE];
+const boundedIfDefault: ProtoField = [pb.GetRequest_boundedIfDefault, true];
 /** The default of `ttl_negative`, for nodes that do not report the setting. */
 const defaultNegativeMs = 1000;
 const defaultHardMs = 10_000;
@@ -97,7 +97,7 @@ export class FetchLoad<Value> {
     if (onStatus !== undefined && typeof onStatus !== "function")
       throw invalid("onStatus must be a function");
     if (typeof tags !== "function") checkTags(tags);
-    if (typeof ttl !== "function") ttlFields(ttl, 7);
+    if (typeof ttl !== "function") ttlFields(ttl, pb.FillRequest_ttlMs);
     this.#codec = codec;
     this.#calls = calls;
     this.#item = [name, checkKey(key)];
@@ -114,9 +114,9 @@ export class FetchLoad<Value> {
         : Math.min(hardMsMax, parseMs("cacheTimeout", cacheTimeout, 1));
     this.#outageMs = parseMs("outageTtl", outageTtl);
     this.#fillFields = [
-      [9, checkInteger("ttlJitterPct", options.ttlJitterPct, 100)],
-      [11, grace === undefined ? undefined : parseMs("grace", grace)],
-      [12, concernOf(options)],
+      [pb.FillRequest_ttlJitterPct, checkInteger("ttlJitterPct", options.ttlJitterPct, 100)],
+      [pb.FillRequest_graceMs, grace === undefined ? undefined : parseMs("grace", grace)],
+      [pb.FillRequest_writeConcern, concernOf(options)],
     ];
   }
 
@@ -141,9 +141,12 @@ export class FetchLoad<Value> {
     for (let waitMs = 0; ; waitMs = Math.max(1, until - Date.now())) {
       const reply = await (waitMs === 0 ? this.#firstReply() : this.#getOrLease(waitMs));
       if (reply !== undefined) this.#calls.outage.removeValue(group.name);
-      const status = reply?.number(1);
+      const status = reply?.number(pb.GetResponse_status);
       const lease = leaseOf(reply);
-      const cached = status === hit || status === stale ? this.#decode(reply?.bytes(2)) : undefined;
+      const cached =
+        status === hit || status === stale
+          ? this.#decode(reply?.bytes(pb.GetResponse_value))
+          : undefined;
       const fromCache: Result<Value> = {
         value: cached,
         status: status === stale ? "STALE" : "HIT",
@@ -176,7 +179,7 @@ export class FetchLoad<Value> {
         return cached === undefined ? fresh : this.#freshOrCached(fromCache, fresh);
       }
       if (Date.now() < until) continue;
-      const isOriginBusy = reply?.number(18) === 1;
+      const isOriginBusy = reply?.number(pb.GetResponse_originBusy) === 1;
       const mayBeOrphaned = this.#calls.outage.wasRecovering(until - this.#hardMs);
       if (isOriginBusy || this.#options.strict || !mayBeOrphaned) throw this.#timeout(isOriginBusy);
       return this.#load(group, reply, cached);
@@ -220,10 +223,10 @@ export class FetchLoad<Value> {
   /** Requests the value or the load lease. Returns undefined if the cache is unavailable. */
   async #getOrLease(waitMs: number): Promise<ProtoMessage | undefined> {
     const fields: ProtoField[] = [
-      [6, ifMissOrStale],
-      [7, waitMs],
-      [8, true],
-      [10, this.#hardMs],
+      [pb.GetRequest_lease, pb.GetRequest_LeaseMode_IF_MISS_OR_STALE],
+      [pb.GetRequest_waitMs, waitMs],
+      [pb.GetRequest_acceptStale, true],
+      [pb.GetRequest_leaseMs, this.#hardMs],
     ];
     const timeoutMs = Math.min(this.#calls.timeoutMs, this.#hardMs);
     const onUnused = (reply: ProtoMessage): void => void this.#fill(leaseOf(reply), releaseFields);
@@ -240,7 +243,7 @@ export class FetchLoad<Value> {
       if (code === "PERMISSION_DENIED") {
         // The reader role gets no lease, but may read cached values.
         const reply = await (mayUseReplica ? read([]) : get([linearizable]));
-        if ([hit, stale, negative].includes(reply.number(1))) return reply;
+        if ([hit, stale, negative].includes(reply.number(pb.GetResponse_status))) return reply;
       }
       // The loader would miss unflushed changes, or add to the load of a busy origin.
       if (code === "ORIGIN_BUSY") throw error;
@@ -303,7 +306,7 @@ export class FetchLoad<Value> {
     // A value that cannot be encoded cannot be shared either, so the other callers load their own.
     if (bytes === undefined && value !== undefined) load.until = 0;
     else load.outcome = { bytes };
-    const ttlMs = fields.find(([number]) => number === 7)?.[1];
+    const ttlMs = fields.find(([number]) => number === pb.FillRequest_ttlMs)?.[1];
     if (load.outcome) keep?.(bytes, typeof ttlMs === "number" ? ttlMs : this.#outageMs);
     const filled = this.#store(load, reply, fields);
     const { waitUntil } = this.#calls.options;
@@ -331,10 +334,13 @@ export class FetchLoad<Value> {
       else if (error.outcome === "refused") warnNotStored(this.#item[0], error);
       isUnstorable = valueErrors.test(error.code);
     });
-    load.status ??= response?.number(1) === superseded ? "STALE" : "LOADED";
+    load.status ??=
+      response?.number(pb.FillResponse_status) === pb.FillResponse_Status_SUPERSEDED
+        ? "STALE"
+        : "LOADED";
     if (response !== undefined) return;
     // No refresh can replace the old value, so it would be served for its whole grace period.
-    if (isUnstorable && reply?.number(1) === stale) await this.#dropCopy();
+    if (isUnstorable && reply?.number(pb.GetResponse_status) === stale) await this.#dropCopy();
     // Other callers would wait for the lease of a rejected value until it expires.
     await this.#fill(lease, releaseFields);
   }
@@ -362,15 +368,18 @@ export class FetchLoad<Value> {
     }
     const { value } = loaded;
     const own = checkTags(tagsFor(value, this.#options.tags), Number.POSITIVE_INFINITY);
-    const tags: ProtoField = [10, checkTags([...new Set([...own, ...added])])];
-    const ttl = ttlFields(value === undefined ? negativeTtl : ttlFor(value, this.#options.ttl), 7);
+    const tags: ProtoField = [pb.FillRequest_tags, checkTags([...new Set([...own, ...added])])];
+    const ttl = ttlFields(
+      value === undefined ? negativeTtl : ttlFor(value, this.#options.ttl),
+      pb.FillRequest_ttlMs,
+    );
     const common = [tags, ...this.#fillFields];
     if (value === undefined)
       return { value, bytes: undefined, fields: [...common, notFound, ...ttl] };
     const bytes = this.#encode(value);
     if (bytes === undefined) return { value, bytes, fields: releaseFields };
     const stored: ProtoField[] =
-      value === null ? nullFields(bytes, ttl, lease) : [[4, bytes], ...ttl];
+      value === null ? nullFields(bytes, ttl, lease) : [[pb.FillRequest_value, bytes], ...ttl];
     return { value, bytes, fields: [...common, ...stored] };
   }
 
@@ -393,8 +402,11 @@ export class FetchLoad<Value> {
   ): Promise<ProtoMessage | undefined> {
     try {
       if (lease === undefined) return undefined;
-      const reply = await this.#send("Fill", [[3, lease.bytes(1)], ...fields]);
-      this.#calls.writes.record(this.#item[1], reply, 6);
+      const reply = await this.#send("Fill", [
+        [pb.FillRequest_token, lease.bytes(pb.Lease_token)],
+        ...fields,
+      ]);
+      this.#calls.writes.record(this.#item[1], reply, pb.FillResponse_fence);
       return reply;
     } catch (error) {
       onError?.(error as CacheError);
@@ -417,7 +429,7 @@ export class FetchLoad<Value> {
     const [namespace, key] = this.#item;
     return this.#calls.call(
       `CacheService/${method}`,
-      [[1, namespace], [2, key], ...fields],
+      [[pb.GetRequest_namespace, namespace], [pb.GetRequest_key, key], ...fields],
       options,
     );
   }
@@ -431,7 +443,7 @@ export class FetchLoad<Value> {
 }
 
 function leaseOf(reply: ProtoMessage | undefined): Lease {
-  return reply?.messages(8)[0];
+  return reply?.messages(pb.GetResponse_lease)[0];
 }
 
 /**
@@ -439,12 +451,14 @@ function leaseOf(reply: ProtoMessage | undefined): Lease {
  * the negative caching TTL, and without a grace period.
  */
 function nullFields(bytes: Uint8Array, [ttl]: readonly ProtoField[], lease: Lease): ProtoField[] {
-  const negativeMs = lease?.has(4) ? lease.number(4) : defaultNegativeMs;
+  const negativeMs = lease?.has(pb.Lease_ttlNegativeMs)
+    ? lease.number(pb.Lease_ttlNegativeMs)
+    : defaultNegativeMs;
   if (negativeMs === 0) return [notFound];
   const ttlMs = typeof ttl?.[1] === "number" ? Math.min(ttl[1], negativeMs) : negativeMs;
   return [
-    [4, bytes],
-    [7, ttlMs],
-    [11, 0],
+    [pb.FillRequest_value, bytes],
+    [pb.FillRequest_ttlMs, ttlMs],
+    [pb.FillRequest_graceMs, 0],
   ];
 }

@@ -1,5 +1,6 @@
 // The namespace client of `holdfast/fetch`: get, set, delete, `getOrLoad` and tag invalidation.
 
+import * as pb from "../../gen/fields.js";
 import type { SetResult } from "../call/operation.js";
 import type { CallOptions } from "../call-options.js";
 import type { Codec, TextFor } from "../codec.js";
@@ -24,10 +25,6 @@ import {
 import { FetchInvalidation } from "./fetch-invalidation.js";
 import { FetchLoad } from "./fetch-load.js";
 import { encodeMessage, type ProtoField, type ProtoMessage } from "./proto-bytes.js";
-
-const hit = 1;
-const stored = 1;
-const staleValue = 2;
 
 /**
  * Numbers this process's writes so that retries are deduplicated. The id is generated on the first
@@ -55,11 +52,15 @@ export class FetchNamespace<Value> {
   async get(key: Key, options: CallOptions = {}): Promise<Value | undefined> {
     const item = checkKey(key);
     const reply = await this.#calls.writes.read(item, [], (fields) =>
-      this.#calls.call("CacheService/Get", [[1, this.name], [2, item], ...fields], options),
+      this.#calls.call(
+        "CacheService/Get",
+        [[pb.GetRequest_namespace, this.name], [pb.GetRequest_key, item], ...fields],
+        options,
+      ),
     );
-    const status = reply.number(1);
-    return status === hit || status === staleValue
-      ? decodeValue(this.#codec, reply.bytes(2))
+    const status = reply.number(pb.GetResponse_status);
+    return status === pb.GetResponse_Status_HIT || status === pb.GetResponse_Status_STALE
+      ? decodeValue(this.#codec, reply.bytes(pb.GetResponse_value))
       : undefined;
   }
 
@@ -91,33 +92,37 @@ export class FetchNamespace<Value> {
     const item = checkKey(key);
     const condition = conditionOf(options);
     const fields: ProtoField[] = [
-      [1, this.name],
-      [2, item],
-      [3, encodeValue(this.#codec, value)],
-      ...ttlFields(options.ttl, 4),
-      [6, checkInteger("ttlJitterPct", ttlJitterPct, 100)],
-      [7, checkTags(tags)],
-      [8, grace === undefined ? undefined : parseMs("grace", grace)],
-      [9, condition && encodeMessage([condition])],
-      [10, concernOf(options)],
-      [11, checkInteger("loadStamp", loadStamp)],
+      [pb.SetRequest_namespace, this.name],
+      [pb.SetRequest_key, item],
+      [pb.SetRequest_value, encodeValue(this.#codec, value)],
+      ...ttlFields(options.ttl, pb.SetRequest_ttlMs),
+      [pb.SetRequest_ttlJitterPct, checkInteger("ttlJitterPct", ttlJitterPct, 100)],
+      [pb.SetRequest_tags, checkTags(tags)],
+      [pb.SetRequest_graceMs, grace === undefined ? undefined : parseMs("grace", grace)],
+      [pb.SetRequest_condition, condition && encodeMessage([condition])],
+      [pb.SetRequest_writeConcern, concernOf(options)],
+      [pb.SetRequest_loadStamp, checkInteger("loadStamp", loadStamp)],
     ];
     const reply = await this.#write("CacheService/Set", fields, options);
-    this.#calls.writes.record(item, reply, 6);
-    const isStored = reply.number(1) === stored;
-    return { stored: isStored, version: reply.number(2), achieved: reply.number(3) };
+    this.#calls.writes.record(item, reply, pb.SetResponse_fence);
+    const isStored = reply.number(pb.SetResponse_status) === pb.SetResponse_Status_STORED;
+    return {
+      stored: isStored,
+      version: reply.number(pb.SetResponse_version),
+      achieved: reply.number(pb.SetResponse_achieved),
+    };
   }
 
   /** Removes an item and invalidates running loads of its key. Returns whether it existed. */
   async delete(key: Key, options: CallOptions = {}): Promise<boolean> {
     const item = checkKey(key);
     const fields: ProtoField[] = [
-      [1, this.name],
-      [2, item],
+      [pb.DeleteRequest_namespace, this.name],
+      [pb.DeleteRequest_key, item],
     ];
     const reply = await this.#write("CacheService/Delete", fields, options);
-    this.#calls.writes.record(item, reply, 5);
-    return reply.number(1) === 1;
+    this.#calls.writes.record(item, reply, pb.DeleteResponse_fence);
+    return reply.number(pb.DeleteResponse_existed) === 1;
   }
 
   /** Invalidates every item in this namespace that has one of these tags. */
@@ -134,10 +139,11 @@ export class FetchNamespace<Value> {
     const number = ++identity.last;
     // A set iterates in insertion order, so this is the oldest write in flight.
     const [oldest = number] = identity.running.add(number);
+    // A delete has the same field numbers.
     const dedupFields: ProtoField[] = [
-      [12, identity.clientId],
-      [13, number],
-      [14, oldest - 1],
+      [pb.SetRequest_clientId, identity.clientId],
+      [pb.SetRequest_requestSeq, number],
+      [pb.SetRequest_ackedUpTo, oldest - 1],
     ];
     try {
       return await this.#calls.call(method, [...fields, ...dedupFields], options);

@@ -1,20 +1,19 @@
 // Read-your-writes for `holdfast/fetch`. Its requests may use any connection or node, so each read
 // tells the replica which of this process's writes it must have.
 
+import * as pb from "../../gen/fields.js";
 import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
 import { SlotSequences } from "../../model/slot-sequences.js";
 import type { Key } from "../item-fields.js";
 import type { ProtoField, ProtoMessage } from "./proto-bytes.js";
 
-const stale = 2;
-const backup = 2;
-const anyReplica: ProtoField = [3, 4];
+const anyReplica: ProtoField = [pb.GetRequest_readMode, pb.ReadMode_ANY];
 
 export class OwnWrites extends SlotSequences {
   /** @param fenceField the number of the response's `fence` field */
   record(key: Key, response: ProtoMessage, fenceField: number): void {
-    this.note(slotOfKey(key), response.messages(fenceField)[0]?.number(3) ?? 0);
+    this.note(slotOfKey(key), response.messages(fenceField)[0]?.number(pb.Fence_sequence) ?? 0);
   }
 
   /** Sends a `Get` that a replica may serve. `send` adds the namespace and the key. */
@@ -25,10 +24,14 @@ export class OwnWrites extends SlotSequences {
   ): Promise<ProtoMessage> {
     const sequence = this.requiredFor(slotOfKey(key));
     if (sequence === 0) return send(fields);
-    const atLeast: ProtoField = [11, sequence];
+    const atLeast: ProtoField = [pb.GetRequest_atLeast, sequence];
     const reply = await send([...fields, atLeast]);
     // `stale_if_cut_off` ignores the sequence. This read fails if the replica has not reached it.
-    if (reply.number(1) === stale && reply.messages(11)[0]?.number(2) === backup)
+    if (
+      reply.number(pb.GetResponse_status) === pb.GetResponse_Status_STALE &&
+      reply.messages(pb.GetResponse_servedBy)[0]?.number(pb.ServedBy_role) ===
+        pb.ServedBy_Role_BACKUP
+    )
       await send([anyReplica, atLeast]);
     return reply;
   }
