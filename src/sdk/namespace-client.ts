@@ -44,6 +44,7 @@ import {
   valueBytes,
 } from "./item-fields.js";
 import { decodeKey, firstPageRequest, type KeysOptions } from "./key-scanner.js";
+import { BatchLoads } from "./load/batch-loads.js";
 import { type Claim, nearbyClaim } from "./load/load-operations.js";
 import {
   type Loader,
@@ -235,7 +236,7 @@ export class NamespaceClient<Value> {
     options: LoadOptions<Value> = noOptions,
   ): Promise<(Value | undefined)[]> {
     if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadOptionNames);
-    return this.#getLoads().getOrLoadMany(keys, loader, options);
+    return new BatchLoads(this.#getLoads()).getOrLoadMany(keys, loader, options);
   }
 
   /** Without a codec, writes a string as UTF-8. */

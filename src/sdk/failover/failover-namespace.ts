@@ -11,6 +11,7 @@ import type { LimitOptions, LimitResult } from "../coordination/limit.js";
 import type { InvalidateOptions } from "../invalidator.js";
 import { checkedArray, checkedKey, copyKey, type Key, tagList } from "../item-fields.js";
 import type { KeysOptions } from "../key-scanner.js";
+import { originalIfUnchanged } from "../load/batch-loads.js";
 import { DeclinedLoad } from "../load/declined-load.js";
 import {
   type Loader,
@@ -19,7 +20,6 @@ import {
   loadSettings,
   type ManyLoader,
 } from "../load/load-options.js";
-import { originalIfUnchanged } from "../load/loads.js";
 import type { Lookup } from "../lookup.js";
 import type { NamespaceRules } from "../map/namespace-rules.js";
 import type { SeenSlots } from "../map/seen-slots.js";

@@ -1,6 +1,7 @@
-// Time limits for the steps of a load.
+// Time limits and cancellation for the steps of a load.
 
 import { CacheError } from "../../model/cache-error.js";
+import { whenAborted } from "../call-options.js";
 
 /** The promise's result, or undefined if it takes longer than `ms` milliseconds. */
 export async function within<Result>(
@@ -44,4 +45,17 @@ export async function withTimeout<Result>(
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** The promise, or a rejection with the signal's reason as soon as it is aborted. */
+export function abortable<Result>(promise: Promise<Result>, signal?: AbortSignal): Promise<Result> {
+  return signal === undefined ? promise : untilAborted(promise, signal);
+}
+
+function untilAborted<Result>(promise: Promise<Result>, signal: AbortSignal): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    if (signal.aborted) reject(signal.reason);
+    const stopListening = whenAborted(signal, () => reject(signal.reason));
+    promise.then(resolve, reject).finally(stopListening);
+  });
 }

@@ -1,0 +1,200 @@
+// `getOrLoadMany`: claims all keys at once, and loads the missing ones in one call of the loader.
+// A key that another caller is loading continues as a single load.
+
+import { assertValid } from "../../model/argument-check.js";
+import { checkedArray, copyKey, type Key, slotOfKey } from "../item-fields.js";
+import { actionFor } from "./claim-action.js";
+import { loadQueryOf } from "./load-calls.js";
+import type { Claim } from "./load-operations.js";
+import {
+  checkFunction,
+  type Loader,
+  type LoadOptions,
+  type LoadSettings,
+  type LoadStatus,
+  loadSettings,
+  type ManyLoader,
+} from "./load-options.js";
+import {
+  cachedIn,
+  checkLoaderResults,
+  type KeyToLoad,
+  type LoadedValue,
+  unavailableClaim,
+} from "./loader-runs.js";
+import type { Loads } from "./loads.js";
+import { outdated, unverified } from "./provenance.js";
+import { toStoredForm } from "./run-loader.js";
+import { currentLoader } from "./running-loads.js";
+import { mapKeyOf } from "./shared-by-key.js";
+import { abortable } from "./within.js";
+
+type KeyResult<Value> = { readonly value: Value | undefined; readonly status: LoadStatus };
+
+export class BatchLoads<Value> {
+  readonly #loads: Loads<Value>;
+
+  constructor(loads: Loads<Value>) {
+    this.#loads = loads;
+  }
+
+  /** See {@link NamespaceClient.getOrLoadMany}. */
+  async getOrLoadMany<Name extends Key>(
+    keys: readonly Name[],
+    loader: ManyLoader<Name, Value>,
+    options: LoadOptions<Value>,
+  ): Promise<(Value | undefined)[]> {
+    assertValid(this.#loads.host.nameProblem);
+    const settings = loadSettings(options);
+    checkFunction("loader", loader);
+    checkedArray("keys", keys);
+    // An invalid key fails the whole call before any key is claimed.
+    for (const key of keys) slotOfKey(key);
+    options.signal?.throwIfAborted();
+    const names = keys.map(mapKeyOf);
+    const keysByName = new Map(keys.map((key, at) => [names[at], key]));
+    // The caller may reuse its buffers. Its loader gets them if they still hold the keys.
+    const given = new Map([...keysByName.values()].map((key) => [copyKey(key) as Name, key]));
+    const distinct = [...given.keys()];
+    const withOriginals: ManyLoader<Name, Value> = (subset, context) => {
+      return loader(
+        subset.map((key) => originalIfUnchanged(given.get(key), key)),
+        context,
+      );
+    };
+    const outer = distinct.length > 0 ? currentLoader() : undefined;
+    const effective = outer ? this.#loads.nestedSettings(outer, settings) : settings;
+    const load = () => this.#getOrLoadDistinct(distinct, withOriginals, options, effective);
+    const needsFresh = effective.freshMs > 0;
+    const loading =
+      outer?.track({ names: this.#loads.runs.loadIdsOf(distinct), needsFresh }, load) ?? load();
+    const results = await abortable(loading, options.signal);
+    const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]?.value]));
+    for (const [at, { status }] of results.entries())
+      options.onStatus?.(status, distinct[at] as Name);
+    const returned = new Set<string>();
+    return names.map((name) => {
+      const value = values.get(name);
+      // A key may be in the list twice.
+      if (returned.has(name)) return toStoredForm(this.#loads.host.codec, value)?.copy();
+      returned.add(name);
+      return value;
+    });
+  }
+
+  /** Loads distinct keys. Returns the results in the same order. */
+  async #getOrLoadDistinct<Name extends Key>(
+    keys: readonly Name[],
+    loader: ManyLoader<Name, Value>,
+    options: LoadOptions<Value>,
+    settings: LoadSettings<Value>,
+  ): Promise<readonly KeyResult<Value>[]> {
+    const outer = currentLoader();
+    const claims = await this.#claimAll(keys, settings, options.signal);
+    const results = new Array<KeyResult<Value>>(keys.length);
+    const use = (at: number, { value, provenance }: LoadedValue<Value>): void => {
+      results[at] = { value, status: provenance.status };
+      this.#loads.calls.recordInput(outer, keys[at] as Name, provenance);
+    };
+    const toLoad: KeyToLoad<Value>[] = [];
+    const stale: Name[] = [];
+    const waits: Promise<void>[] = [];
+    const held = claims.some(({ token }) => token !== undefined);
+    /** Keys deferred by the origin's load limit. They are loaded next, also in one loader call. */
+    const deferred: number[] = [];
+    for (const [at, key] of keys.entries()) {
+      const claim = claims[at] ?? unavailableClaim;
+      const action = actionFor(claim, settings.freshMs);
+      const reused =
+        claim === unavailableClaim ? this.#loads.uncached.find(key, settings) : undefined;
+      if (reused !== undefined) use(at, { provenance: outdated, ...reused });
+      else if (held && claim.originBusy) deferred.push(at);
+      else if (action === "wait") {
+        const singleLoader: Loader<Value> = async (context) => {
+          return checkLoaderResults([key], await loader([key], context))[0];
+        };
+        const query = this.#loads.queryOf(key, { ...settings, freshMs: 0 });
+        waits.push(
+          this.#loads.getOne(query, singleLoader, options.signal).then((value) => {
+            results[at] = { value, status: query.status };
+          }),
+        );
+      } else if (action === "load" || action === "refresh") toLoad.push({ key, at, claim });
+      else use(at, cachedIn(claim));
+      if (action === "claim-refresh") stale.push(key);
+    }
+    if (stale.length > 0)
+      void this.#loads.runs.freshOrStale(0, this.#refreshMany(stale, loader, settings), 0);
+    const isMissing = toLoad.some(({ claim }) => claim.status === "MISS");
+    // The error of a refresh never reaches the outer loader.
+    const load = () =>
+      this.#loads.runs.loadMany(toLoad, loader, settings, isMissing ? outer : undefined);
+    const uncached = toLoad.every(({ claim }) => claim === unavailableClaim) && toLoad[0];
+    for (const { key, claim } of toLoad)
+      if (claim === unavailableClaim) this.#loads.calls.recordInput(outer, key, unverified);
+    const fresh = uncached ? this.#loads.uncached.run(uncached.key, load, settings) : load();
+    const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
+    const softMs = isStale ? Math.max(settings.softMs, settings.freshMs) : 0;
+    // If one key has to be waited for anyway, the others get their new values too.
+    const loading = isMissing ? fresh : this.#loads.runs.freshOrStale([], fresh, softMs);
+    const [loaded] = await Promise.all([loading, ...waits]);
+    for (const [index, { at, claim }] of toLoad.entries())
+      use(at, loaded[index] ?? cachedIn(claim));
+    if (deferred.length === 0) return results;
+    const rest = deferred.map((at) => keys[at] as Name);
+    const next = await this.#getOrLoadDistinct(rest, loader, options, settings);
+    for (const [index, at] of deferred.entries()) results[at] = next[index] as KeyResult<Value>;
+    return results;
+  }
+
+  /**
+   * The claim of each key. If one fails, or the caller aborts, all leases are released, since other
+   * callers would otherwise keep waiting.
+   */
+  async #claimAll(
+    keys: readonly Key[],
+    settings: LoadSettings<Value>,
+    signal: AbortSignal | undefined,
+  ): Promise<readonly Claim<Value>[]> {
+    // No claim waits yet: two callers could each wait for a key that the other must load.
+    const responses = await Promise.allSettled(
+      keys.map((key) => this.#cachedOrClaimed(key, settings)),
+    );
+    const claims = responses.map((one) =>
+      one.status === "fulfilled" ? one.value : unavailableClaim,
+    );
+    const failure = responses.find((one) => one.status === "rejected");
+    if (failure === undefined && !signal?.aborted) return claims;
+    for (const [at, key] of keys.entries())
+      this.#loads.calls.release(key, claims[at] ?? unavailableClaim);
+    throw failure === undefined ? signal?.reason : failure.reason;
+  }
+
+  async #cachedOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
+    const query = loadQueryOf(key, settings, currentLoader());
+    return (
+      (await this.#loads.usableCopy(query)) ??
+      (await this.#loads.claims.request(query)) ??
+      unavailableClaim
+    );
+  }
+
+  /** Refreshes values that a replica has served stale, unless other callers do. */
+  async #refreshMany<Name extends Key>(
+    keys: readonly Name[],
+    loader: ManyLoader<Name, Value>,
+    settings: LoadSettings<Value>,
+  ): Promise<unknown> {
+    const pending = keys.map(async (key, at) => {
+      const claim = await this.#loads.claims.claimRefresh(loadQueryOf(key, settings));
+      return claim === undefined ? [] : [{ key, at, claim }];
+    });
+    return this.#loads.runs.loadMany((await Promise.all(pending)).flat(), loader, settings);
+  }
+}
+
+/** Returns the caller's key object, or the copy if the caller has since modified its bytes. */
+export function originalIfUnchanged<Name extends Key>(given: Name | undefined, copy: Name): Name {
+  if (given === undefined || typeof given === "string" || typeof copy === "string") return copy;
+  return Buffer.compare(given, copy) === 0 ? given : copy;
+}
