@@ -550,7 +550,7 @@ export class NodeDriver {
   readonly #turn = (): void => {
     this.#scheduled = false;
     const { clock } = this.options.ports;
-    if (this.#ticker.tickEarly(clock.now())) return;
+    if (this.#ticker.tickEarly(clock.now(), this.#hasActivity)) return;
     const hasActivity = this.#settle();
     if (!this.#stopped) this.#ticker.reschedule(clock.now(), hasActivity);
   };

@@ -72,7 +72,9 @@ export class Ticker {
   }
 
   /** On an idle node, runs a tick early if it is due soon. Returns whether it did. */
-  tickEarly(now: Instant): boolean {
+  tickEarly(now: Instant, hasActivity: boolean): boolean {
+    // A node that serves requests is awake so often that it would tick twice as often as it must.
+    if (hasActivity && this.pace === "watchful") return false;
     if (this.pace === "busy" || this.#isStopped || now < this.#tickedAt + earlyTickMs) return false;
     this.#timer?.cancel();
     this.#tick();

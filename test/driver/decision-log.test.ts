@@ -75,7 +75,7 @@ describe("an outage", () => {
       logger: log,
       metrics: { count: () => undefined, gauge: () => undefined },
       state: () => machine.state,
-      shards: () => ({ reports: () => ({ reports: [], released: [] }) }) as unknown as ShardTable,
+      shards: () => ({ all: () => [], memory: {} }) as unknown as ShardTable,
       origins: new Origins(new Random(1)),
       leader: () => nodeId("n1"),
       raftTerm: () => 1 as never,

@@ -116,7 +116,7 @@ describe("an idle cluster", () => {
       });
       cluster.runFor(10);
     }
-    expect(ticks.get(shard.id)).toBeGreaterThan(70);
+    expect(ticks.get(shard.id)).toBeGreaterThanOrEqual(19);
     ticks.delete(shard.id);
     expect([Math.min(...ticks.values()), Math.max(...ticks.values())]).toEqual([4, 4]);
   });
@@ -141,6 +141,7 @@ describe("an idle cluster", () => {
       });
       cluster.runFor(40);
       expect(isApplied).toBe(true);
+      cluster.runFor(70);
       expect(ticks.at(-1)).toBeGreaterThan(startedAt);
     }
   });

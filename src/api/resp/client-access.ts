@@ -1,3 +1,5 @@
+// Who a Redis client is and what it may do: authentication, roles and its rate limit.
+
 import type { Action, AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type ErrorReply, errorReply } from "../../protocol/resp/reply.js";

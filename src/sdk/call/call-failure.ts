@@ -99,7 +99,7 @@ export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): C
         ? callError("DEADLINE_EXCEEDED", "silent", `timed out connecting to ${address}`)
         : callError("INDETERMINATE", "silent", `${address} did not respond in time`);
     case status.RESOURCE_EXHAUSTED:
-      return /larger than max/.test(text)
+      return text.includes("larger than")
         ? callError("ITEM_TOO_LARGE", "answered", text)
         : callError("OVERLOADED", "answered", text);
     case status.INVALID_ARGUMENT:
