@@ -23,10 +23,9 @@ export class DurableGate {
     this.#deps = { store, journal, state };
   }
 
-  /** Whether requests can skip {@link blocker} and the full-disk check. */
+  /** Whether requests can skip {@link blocker}. */
   isOpen(shard: Shard | undefined): boolean {
-    const { isReady, isShortOfSpace } = this.#deps.journal;
-    return shard?.recovery === undefined && isReady && !isShortOfSpace;
+    return shard?.recovery === undefined && this.#deps.journal.isReady;
   }
 
   isClosed(namespace: string, { recovery, slots }: Shard): boolean {
