@@ -50,7 +50,7 @@ const worldly = {
   // Nodes and clients read certificates in the same way.
   "src/protocol/tls": ["src/model", "src/base"],
   // They also open streams of frames in the same way.
-  "src/protocol/stream": ["src/protocol/wire", "src/base"],
+  "src/protocol/stream": ["src/protocol/wire", "src/model", "src/base"],
   "src/platform": [
     "src/protocol/stream",
     "src/protocol/tls",

@@ -19,8 +19,14 @@ it("ticks fast only while replication is stalled", async () => {
     ticks = 0;
     for (let write = 0; write < 60; write++) {
       const request = {
-        ...{ kind: "increment", namespace: "default", key: utf8(`${write}`), ttl: "none" },
-        ...{ delta: 1, initial: 0, writeConcern: "insync", identity: undefined },
+        kind: "increment",
+        namespace: "default",
+        key: utf8(`${write}`),
+        ttl: "none",
+        delta: 1,
+        initial: 0,
+        writeConcern: "insync",
+        identity: undefined,
       } as const;
       listener.ask(primary.id, { kind: "data", epoch: 0, request }, 2000, ({ kind }) => {
         if (kind === "reply") replies++;

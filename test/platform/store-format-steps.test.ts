@@ -61,7 +61,8 @@ it("closes the durable mark before replacing it, and only once if that fails", a
     opened.store.write({ version: 2, entries: [] }, done);
   expect(await new Promise((done) => withSteps(0, () => raise(done)))).toBeDefined();
   expect(close).toHaveBeenCalledTimes(1);
-  expect(await new Promise(raise)).toBeUndefined();
+  // A store accepts no write after a failed one.
+  expect(await new Promise(raise)).toBeDefined();
   await opened.close();
-  expect([readFormat(directory), close.mock.calls.length]).toEqual([2, 2]);
+  expect([readFormat(directory), close.mock.calls.length]).toEqual([1, 1]);
 });

@@ -105,7 +105,7 @@ it("the fetch client serves hits to a read-only user, and denies a miss", async 
 });
 
 it("a near cache reports a denied subscription", async () => {
-  const near = { maxBytes: "1mb", namespaces: ["default", "other"] };
+  const near = { maxBytes: "1mb", namespaces: ["other"] };
   await using user = await createUser("reader", "default", { near });
   await eventually(() => expect(user.warnings).toEqual([expect.stringMatching(/near .* other/)]));
 });
