@@ -6,11 +6,11 @@ import {
   type ControlState,
   initialControlState,
 } from "../../src/core/control/state/control-state.js";
-import { findStateViolation, findViolation } from "../../src/core/control/state/invariants.js";
 import { stateHash } from "../../src/core/control/state/state-hash.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { lastRenumbering } from "../../src/model/shard-map.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
+import { findStateViolation, findViolation } from "./control-state.js";
 import { countCheck, demand, type InvariantName, Violation } from "./violation.js";
 
 export class ControlChecker {

@@ -2,6 +2,8 @@
 // map. So changes are cheap even in a large map, and results computed for a part, such as its hash,
 // can be reused.
 
+import { getOrCreate } from "./maps.js";
+
 /** Adjacent entries. A part is never changed. */
 export type MapPart<K, V> = { readonly keys: readonly K[]; readonly values: readonly V[] };
 
@@ -11,12 +13,7 @@ export function memoizeByPart<K, V, Result>(
 ): (part: MapPart<K, V>) => Result {
   const results = new WeakMap<MapPart<K, V>, Result>();
   return (part) => {
-    let result = results.get(part);
-    if (result === undefined) {
-      result = compute(part);
-      results.set(part, result);
-    }
-    return result;
+    return getOrCreate(results, part, () => compute(part));
   };
 }
 

@@ -2,6 +2,7 @@
 // are (PROTOCOL §9). It sends one request per node: five times a second while there are
 // bounded-staleness reads or a home region, and otherwise once a second.
 
+import { appendTo } from "../base/maps.js";
 import { after, distantPast, type Instant, isSameInterval } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { type AgeRequest, ageRequest, ageResponse } from "../core/replication/age-message.js";
@@ -181,9 +182,7 @@ export class AgeDriver {
       primaries.add(primary.node);
       if (!sameMember(primary, self)) continue;
       for (const { node } of allReplicasOf(shard)) {
-        const shardIds = shardsByReplica.get(node);
-        if (shardIds === undefined) shardsByReplica.set(node, [id]);
-        else shardIds.push(id);
+        appendTo(shardsByReplica, node, id);
       }
     }
     this.#primaries = primaries;

@@ -346,3 +346,7 @@ export function exitCodeOf(outcome: Outcome): 1 | 4 {
       return unreachable(outcome);
   }
 }
+
+export function invalid(message: string): CacheError {
+  return new CacheError("INVALID_ARGUMENT", message);
+}

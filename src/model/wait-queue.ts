@@ -1,6 +1,7 @@
 // A queue of requests that wait inside a node, grouped by a key such as their shard. It is bounded
 // in count and in bytes, so that a stalled shard cannot exhaust the node's memory.
 
+import { appendTo } from "../base/maps.js";
 import { limits } from "./limits.js";
 
 const always = (): boolean => true;
@@ -33,9 +34,7 @@ export class WaitQueue<Item, Key = void> {
     const bytes = this.#bytesOf(item);
     if (this.#length >= limits.parkedRequestsMax) return false;
     if (this.#length > 0 && this.#bytes + bytes > limits.parkedBytesMax) return false;
-    const waiting = this.#byKey.get(key);
-    if (waiting === undefined) this.#byKey.set(key, [item]);
-    else waiting.push(item);
+    appendTo(this.#byKey, key, item);
     this.#length++;
     this.#bytes += bytes;
     return true;

@@ -1,7 +1,7 @@
 // The per-call options (timeout, abort signal, retry callback) and their validation, which runs
 // before anything is sent. Many calls may share one signal, and callbacks may throw.
 
-import { CacheError } from "../model/cache-error.js";
+import { type CacheError, invalid } from "../model/cache-error.js";
 import { notify } from "./events.js";
 import type { OptionNames } from "./unknown-options.js";
 
@@ -88,10 +88,6 @@ function listenTo(signal: AbortSignal): AbortListeners {
   bySignal.set(signal, waiting);
   signal.addEventListener("abort", listener, { once: true });
   return waiting;
-}
-
-function invalid(text: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", text);
 }
 
 /**

@@ -4,7 +4,7 @@
 //   0 magic F5 48 46 5A   4 algorithm   5 uncompressed length (u32, little-endian)
 
 import * as zlib from "node:zlib";
-import { CacheError } from "../model/cache-error.js";
+import { CacheError, invalid } from "../model/cache-error.js";
 import type { Codec } from "./codec.js";
 
 /** A compression algorithm. `zstd` requires Node.js 22.15 or newer in all readers and writers. */
@@ -158,8 +158,4 @@ function zstd<Name extends keyof Zstd>(name: Name): NonNullable<Zstd[Name]> {
   const method = (zlib as Zstd)[name];
   if (method !== undefined) return method;
   throw invalid(`zstd needs Node.js 22.15 or newer, and this is ${process.version}; use brotli`);
-}
-
-function invalid(text: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", text);
 }

@@ -1,6 +1,7 @@
 // Sends invalidations by key, tag or namespace, and retries them. Any node accepts one and fans it
 // out to the shards. Repeating one at worst removes extra items, so they are not deduplicated.
 
+import { appendTo } from "../base/maps.js";
 import { cache } from "../gen/messages.js";
 import { cacheServiceDefinition } from "../gen/services.js";
 import { CacheError } from "../model/cache-error.js";
@@ -200,9 +201,7 @@ export class Invalidator {
     const byNode = new Map<string | undefined, Uint8Array[]>();
     for (const key of targets.keys) {
       const address = router.primaryAddress(router.shardOf(slotOf(key)));
-      const existing = byNode.get(address);
-      if (existing === undefined) byNode.set(address, [key]);
-      else existing.push(key);
+      appendTo(byNode, address, key);
     }
     return [...byNode.values()].map((keys) => ({ keys, tags: [] }));
   }

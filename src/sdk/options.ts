@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { redactUrl } from "../base/redaction.js";
 import { assertValid, textProblem } from "../model/argument-check.js";
-import { CacheError } from "../model/cache-error.js";
+import { invalid } from "../model/cache-error.js";
 import { type ClientId, clientId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
@@ -351,10 +351,6 @@ function checkedTelemetry(api: OpenTelemetry | undefined): OpenTelemetry | undef
 function checkedPositive(name: string, value: number, max: number): number {
   if (Number.isFinite(value) && value > 0 && value <= max) return value;
   throw invalid(`${name} must be a number above 0 and at most ${max}, not ${value}`);
-}
-
-function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
 }
 
 /** Release 0.6.0 ignored `maxAttempts`, so values such as 0 and Infinity must still connect. */

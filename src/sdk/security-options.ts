@@ -1,7 +1,7 @@
 // The `tls` and `token` options, with their validation and environment variables.
 
 import { unknownFieldName } from "../base/redaction.js";
-import { CacheError } from "../model/cache-error.js";
+import { invalid } from "../model/cache-error.js";
 import { parseToken } from "../model/user.js";
 import type { SecuritySettings, TlsOptions, TokenSource } from "./call/secure-channel.js";
 
@@ -69,8 +69,4 @@ function checkedTls(tls: TlsOptions): TlsOptions {
     throw invalid("tls.cert and tls.key must be set together");
   }
   return tls;
-}
-
-function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
 }

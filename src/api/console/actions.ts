@@ -3,7 +3,7 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Permission } from "../../model/access.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { Action } from "./view.js";
 import type { Viewer } from "./viewer.js";
@@ -115,8 +115,4 @@ export function requireAllowed(action: Action, viewer: Viewer): void {
   const who = viewer.name ?? "an anonymous user";
   const role = isWrite ? "writer" : "operator";
   throw new CacheError("PERMISSION_DENIED", `${who} needs the ${role} role for this action`);
-}
-
-function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
 }

@@ -3,6 +3,7 @@
 // protobuf allows.
 
 import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
+import { getOrCreate } from "../../base/maps.js";
 import { cache } from "../../gen/messages.js";
 import { invalidationServiceDefinition } from "../../gen/services.js";
 import type { AllowedNamespaces } from "../../model/access.js";
@@ -216,12 +217,7 @@ function encodeOnce<T extends ShardUpdate | EventRun>(
   value: T,
   encode: (value: T) => Uint8Array,
 ): Uint8Array {
-  let bytes = encoded.get(value);
-  if (bytes === undefined) {
-    bytes = encode(value);
-    encoded.set(value, bytes);
-  }
-  return bytes;
+  return getOrCreate(encoded, value, () => encode(value));
 }
 
 function encodeNotification({ shards, answers, mark, following }: Notification): Buffer {

@@ -6,7 +6,7 @@ import { after } from "../../base/time.js";
 import { plainFootprint } from "../../core/cache/footprint.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
-import { keyProblem } from "../../model/argument-check.js";
+import { assertValid, keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
 import type {
@@ -30,12 +30,7 @@ import {
   type Reply,
 } from "../../protocol/resp/reply.js";
 import type { RespVersion } from "../../protocol/resp/reply-writer.js";
-import {
-  type CommandInfo,
-  type ItemCommand,
-  keysOf,
-  throwIfProblem,
-} from "../../redis/commands/command.js";
+import { type CommandInfo, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
@@ -466,7 +461,7 @@ export class Data {
     const { isRelayed: isAtSource, config } = meta.of(namespace);
     if (isAtSource) return;
     for (const key of keysOf(command, args))
-      throwIfProblem(keyProblem(slots.storedKey(namespace, key)));
+      assertValid(keyProblem(slots.storedKey(namespace, key)));
     if (
       command.writes !== true ||
       (command.group !== "string" && command.name !== "holdfast.set")

@@ -4,6 +4,7 @@
 import type { Reply } from "../../protocol/resp/reply.js";
 import { encodedBytes } from "../../protocol/resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../protocol/resp/reply-writer.js";
+import { isList } from "../../protocol/resp/reply-writer.js";
 import { textOf } from "../../redis/types/args.js";
 import type { Call } from "./command-stats.js";
 
@@ -224,8 +225,4 @@ function estimateSize(reply: Reply): number {
 
 function totalSize(replies: readonly Reply[]): number {
   return replies.reduce<number>((sum, one) => sum + estimateSize(one), 0);
-}
-
-function isList(reply: Reply): reply is readonly Reply[] {
-  return Array.isArray(reply);
 }

@@ -2,6 +2,7 @@
 // Older items and client sessions still refer to the sequence numbers and clock of their original
 // shard, which their hash slot identifies.
 
+import { getOrCreate } from "../../base/maps.js";
 import { counter, list, struct, type ValueOf } from "../../base/shape.js";
 import type { Sequence, Slot } from "../../model/ids.js";
 import type { StoreHistory } from "../../model/shard-store.js";
@@ -66,9 +67,7 @@ export class MergeHistory {
 
   writeTimesOf(slot: Slot): WriteTimes {
     const { lo } = this.#strandOf(slot);
-    const times = this.#writeTimes.get(lo) ?? new WriteTimes();
-    this.#writeTimes.set(lo, times);
-    return times;
+    return getOrCreate(this.#writeTimes, lo, () => new WriteTimes());
   }
 
   #strandOf(slot: Slot): Strand {

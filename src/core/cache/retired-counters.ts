@@ -1,5 +1,6 @@
 // Retains the counters of dropped replicas, so that a node's totals stay monotonic.
 
+import { getOrCreate } from "../../base/maps.js";
 import type { NamespaceId, ShardId } from "../../model/ids.js";
 import {
   countNames,
@@ -17,11 +18,7 @@ export class RetiredCounters {
       const { namespace, name } = one;
       const counted = { ...one, items: 0, bytes: 0, shareBytes: 0 };
       if (countNames.every((count) => counted[count] === 0)) continue;
-      let sums = this.#byNamespace.get(namespace);
-      if (sums === undefined) {
-        sums = new Map();
-        this.#byNamespace.set(namespace, sums);
-      }
+      const sums = getOrCreate(this.#byNamespace, namespace, () => new Map());
       const before = sums.get(shard);
       const sum = before === undefined ? counted : sumOfCounts(before, counted);
       sums.set(shard, { ...sum, namespace, name });

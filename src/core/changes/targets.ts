@@ -1,5 +1,7 @@
 // A deduplicated set of keys and tags to invalidate, grouped by namespace.
 
+import { getOrCreate } from "../../base/maps.js";
+
 type NamespaceTargets = {
   isWhole: boolean;
   readonly keys: Set<string>;
@@ -62,12 +64,11 @@ export class Targets {
   }
 
   #targetsFor(namespace: string): NamespaceTargets {
-    let targets = this.#namespaces.get(namespace);
-    if (targets === undefined) {
-      targets = { isWhole: false, keys: new Set(), tags: new Set() };
-      this.#namespaces.set(namespace, targets);
-    }
-    return targets;
+    return getOrCreate(this.#namespaces, namespace, () => ({
+      isWhole: false,
+      keys: new Set(),
+      tags: new Set(),
+    }));
   }
 
   #add(targets: NamespaceTargets, kind: "keys" | "tags", name: string): void {

@@ -1,6 +1,7 @@
 // Limits the catch-up data that one process sends, over all its shards. Otherwise a node that
 // became primary of everything would encode the whole cache at once and lose its leases.
 
+import { getOrCreate } from "../../base/maps.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { RemoteWindow } from "./remote-window.js";
 
@@ -54,9 +55,7 @@ export class CatchUpPacer {
 
   /** The window that all scans to a node in another region share. */
   windowTo(node: NodeId): RemoteWindow {
-    const window = this.#remoteWindows.get(node) ?? new RemoteWindow();
-    this.#remoteWindows.set(node, window);
-    return window;
+    return getOrCreate(this.#remoteWindows, node, () => new RemoteWindow());
   }
 
   /** Forgets a removed node. */

@@ -1,6 +1,7 @@
 // Drives write-behind for one shard: logs batches of dirty items, submits each once all in-sync
 // replicas have it, and logs which items were flushed (PROTOCOL §14).
 
+import { getOrCreate } from "../../base/maps.js";
 import type { Instant } from "../../base/time.js";
 import {
   type BatchItem,
@@ -144,9 +145,7 @@ export class ShardFlushes {
   }
 
   #queueOf(id: NamespaceId): FlushQueue {
-    const queue = this.#queues.get(id) ?? new FlushQueue();
-    this.#queues.set(id, queue);
-    return queue;
+    return getOrCreate(this.#queues, id, () => new FlushQueue());
   }
 
   #begin(id: NamespaceId, queue: FlushQueue, isWriteBehind: boolean, now: Instant): void {

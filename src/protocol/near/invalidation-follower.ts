@@ -1,6 +1,7 @@
 // Keeps a subscription to every shard at its primary, across failovers, moves and broken streams.
 // The near cache, the CDN purger, the link worker and CLIENT TRACKING consume its events.
 
+import { appendTo } from "../../base/maps.js";
 import type { cache } from "../../gen/messages.js";
 import type { ShardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -79,9 +80,7 @@ export class InvalidationFollower<View extends FollowedShard> {
       const shard = this.#deps.consumer.shard(view.id, view.slots);
       if (this.#streams.get(address)?.stream.isSubscribed(shard)) continue;
       for (const { stream } of this.#streams.values()) stream.unsubscribe(shard);
-      const shards = moved.get(address);
-      if (shards === undefined) moved.set(address, [shard]);
-      else shards.push(shard);
+      appendTo(moved, address, shard);
     }
     for (const [address, shards] of moved) this.#streamTo(address).subscribe(shards);
     this.#closeIdle();

@@ -311,7 +311,7 @@ export function doubleText(value: number): string {
   return Number.isNaN(value) ? "nan" : value > 0 ? "inf" : "-inf";
 }
 
-function isList(value: Reply): value is readonly Reply[] {
+export function isList(value: Reply): value is readonly Reply[] {
   return Array.isArray(value);
 }
 

@@ -2,8 +2,6 @@
 // Command tables, help and docs/reference/redis-compatibility.md are derived from it. Data commands
 // run in an atomic operation (step) on the shard's primary.
 
-import type { Problem } from "../../model/argument-check.js";
-import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, crossSlot, textOf, unsupported, upper, wrongArity } from "../types/args.js";
@@ -185,11 +183,6 @@ export function keysOf(command: CommandInfo, args: Args): Uint8Array[] {
   const keys: Uint8Array[] = [];
   for (const at of keyIndexesOf(command, args)) if (args[at] !== undefined) keys.push(args[at]);
   return keys;
-}
-
-/** @throws {CacheError} when a check has found a problem */
-export function throwIfProblem(problem: Problem | undefined): void {
-  if (problem !== undefined) throw new CacheError(problem.code, problem.message);
 }
 
 /** @throws {CacheError} when the keys are in several slots */

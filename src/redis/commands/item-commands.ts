@@ -1,10 +1,10 @@
 // The table of all Redis data commands, which run on a shard, with lookup by name.
 
-import { tagsProblem } from "../../model/argument-check.js";
+import { assertValid, tagsProblem } from "../../model/argument-check.js";
 import { tagVersionProblem } from "../../model/tag-limit.js";
 import { bitCommands } from "./bits.js";
 import { blockingListCommands, blockingSetCommands } from "./blocking.js";
-import { type ItemCommand, itemCommands, throwIfProblem } from "./command.js";
+import { type ItemCommand, itemCommands } from "./command.js";
 import { CommandIndex } from "./command-index.js";
 import { dumpCommands } from "./dump.js";
 import { fieldExpiryCommands } from "./field-expiry.js";
@@ -36,7 +36,7 @@ const taggedCommands = itemCommands("tags", {
       run: set,
       precheck: (args, _slotOf, clusterVersion) => {
         const { tags } = setOptions(args, 0);
-        throwIfProblem(tagsProblem(tags) ?? tagVersionProblem(tags, clusterVersion));
+        assertValid(tagsProblem(tags) ?? tagVersionProblem(tags, clusterVersion));
       },
     },
   ],

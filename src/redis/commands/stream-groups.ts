@@ -80,7 +80,7 @@ function pending(items: Items, args: Args): Reply {
   return replies;
 }
 
-function latin1(name: string): Uint8Array {
+export function latin1(name: string): Uint8Array {
   return Buffer.from(name, "latin1");
 }
 

@@ -9,16 +9,13 @@ import { entryReplies, entryReply, openStream } from "../types/streams/replies.j
 import type { Stream } from "../types/streams/stream.js";
 import { highestId, idText, lowestId } from "../types/streams/stream-id.js";
 import { itemCommands } from "./command.js";
+import { latin1 } from "./stream-groups.js";
 
 const none = emptyBytes;
 /** Entries per radix tree node in Redis. Tools display the node count. */
 const nodeEntries = 100;
 /** The default COUNT of the FULL form. */
 const fullCount = 10;
-
-function latin1(name: string): Uint8Array {
-  return Buffer.from(name, "latin1");
-}
 
 function mapOf(fields: Readonly<Record<string, Reply>>): Reply {
   return { kind: "map", entries: Object.entries(fields) };

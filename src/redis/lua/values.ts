@@ -2,7 +2,7 @@
 
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { errorReply, type Reply } from "../../protocol/resp/reply.js";
-import { doubleText, type RespVersion } from "../../protocol/resp/reply-writer.js";
+import { doubleText, isList, type RespVersion } from "../../protocol/resp/reply-writer.js";
 import type { Args } from "../types/args.js";
 import { type LuaState, lua, reserveStack } from "./interpreter.js";
 import type { Table } from "./tuning.js";
@@ -239,8 +239,4 @@ function listAt(state: LuaState, index: number, mode: ScriptMode, depth: number)
     lua.lua_pop(state, 1);
     if (isEnd) return items;
   }
-}
-
-function isList(reply: Reply): reply is readonly Reply[] {
-  return Array.isArray(reply);
 }

@@ -11,7 +11,7 @@ import {
 } from "node:tls";
 import { CallCredentials, type ChannelCredentials, Metadata } from "@grpc/grpc-js";
 import { decodeTextFile } from "../../base/saved-text.js";
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import { parseCertificateIdentity } from "../../model/certificate-identity.js";
 import { parseToken } from "../../model/user.js";
 import type { DialSecurity } from "../../protocol/stream/dialed-stream.js";
@@ -161,8 +161,4 @@ function pem(name: string, given: string | undefined): PemText | undefined {
     const { code, message } = error as NodeJS.ErrnoException;
     throw invalid(`${source} cannot be read: ${code ?? message}`);
   }
-}
-
-function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
 }

@@ -1,6 +1,7 @@
 // Protects the application and its database while the cache is unavailable. A circuit breaker keeps
 // callers from waiting for a dead cache, and a limit bounds the loads that bypass it.
 
+import { getOrCreate } from "../../base/maps.js";
 import { FallbackValues } from "./fallback-values.js";
 import { OriginRateLimiter } from "./origin-rate-limiter.js";
 import { SharedByKey } from "./shared-by-key.js";
@@ -84,22 +85,12 @@ export class Fallback {
 
   /** In-flight cache requests, which also serve as availability probes for other callers. */
   probesOf(namespace: string): SharedByKey<Promise<unknown>> {
-    let probes = this.#probes.get(namespace);
-    if (probes === undefined) {
-      probes = new SharedByKey();
-      this.#probes.set(namespace, probes);
-    }
-    return probes;
+    return getOrCreate(this.#probes, namespace, () => new SharedByKey());
   }
 
   /** How fast this client may load the namespace's values without the cache. */
   limiterOf(namespace: string): OriginRateLimiter {
-    let limiter = this.#limiters.get(namespace);
-    if (limiter === undefined) {
-      limiter = new OriginRateLimiter();
-      this.#limiters.set(namespace, limiter);
-    }
-    return limiter;
+    return getOrCreate(this.#limiters, namespace, () => new OriginRateLimiter());
   }
 
   /** Waits this many milliseconds, or until the cache responds. Returns whether it did. */

@@ -1,5 +1,6 @@
 // Waits until a local cluster is healthy, by polling the nodes' admin API.
 
+import { setTimeout as pause } from "node:timers/promises";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition } from "../../gen/services.js";
@@ -47,8 +48,4 @@ function isHealthy(status: Status, options: HealthOptions): boolean {
   const present = new Set(status.nodes.map(({ id }) => id));
   if (!options.nodes().every((id) => present.has(id))) return false;
   return !options.replicated || shards.underReplicated === 0;
-}
-
-function pause(milliseconds: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, milliseconds));
 }

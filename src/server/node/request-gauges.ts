@@ -1,6 +1,7 @@
 // Request metrics by listener and operation, and optionally by namespace.
 
 import { Latencies } from "../../base/latencies.js";
+import { getOrCreate } from "../../base/maps.js";
 import type { DurationRow } from "../../platform/exposition.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import type { MeteredRequests, RequestMeter } from "../../service/traffic/request-meter.js";
@@ -45,11 +46,13 @@ function sumNamespaces(rows: Iterable<RequestRow>): Iterable<RequestRow> {
   const sums = new Map<string, RequestRow & { failures: number }>();
   for (const { door, operation, failures, latencies } of rows) {
     const key = `${door} ${operation}`;
-    let sum = sums.get(key);
-    if (sum === undefined) {
-      sum = { door, operation, namespace: "", failures: 0, latencies: new Latencies() };
-      sums.set(key, sum);
-    }
+    const sum = getOrCreate(sums, key, () => ({
+      door,
+      operation,
+      namespace: "",
+      failures: 0,
+      latencies: new Latencies(),
+    }));
     sum.failures += failures;
     sum.latencies.merge(latencies);
   }

@@ -2,6 +2,7 @@
 // cost more than the work itself. Invalidations are idempotent, so failed parts are retried.
 // Hot path: bench:mix.
 
+import { appendTo } from "../../base/maps.js";
 import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { CallOutcome } from "../../driver/peer-calls.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
@@ -118,9 +119,7 @@ export class FanOut {
     for (const shard of shards) {
       const isUnavailable = this.#node.availability.isUnavailable(shard);
       const to = (isUnavailable ? undefined : shard.primary?.node) ?? this.#node.self;
-      const parts = byNode.get(to);
-      if (parts === undefined) byNode.set(to, [shard]);
-      else parts.push(shard);
+      appendTo(byNode, to, shard);
     }
     let local: Shard[] = [];
     for (const [to, parts] of byNode) {

@@ -1,6 +1,7 @@
 // Tracks this node's recent invalidations until all replicas and near caches have applied them, so
 // that operators can check on any node whether a purge is complete.
 
+import { appendTo } from "../../base/maps.js";
 import { counter, list, message, optional, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import { isNodeId, type NodeId, type ShardId, sequence } from "../../model/ids.js";
@@ -199,9 +200,7 @@ export class Receipts {
     for (const shard of receipt.missing()) {
       const to = map.shards[shard]?.primary?.node;
       if (to === undefined) continue;
-      const shards = byNode.get(to);
-      if (shards === undefined) byNode.set(to, [shard]);
-      else shards.push(shard);
+      appendTo(byNode, to, shard);
     }
     receipt.nextAt = after(now, retryMs);
     for (const [to, shards] of byNode) this.#query(receipt, to, shards);

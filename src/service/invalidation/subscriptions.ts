@@ -1,6 +1,7 @@
 // The near cache subscriptions of a node. Only a shard's primary sends invalidations, since only it
 // can prove that none are missing. There is no cost without subscribers.
 
+import { getOrCreate } from "../../base/maps.js";
 import { distantPast, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
@@ -128,12 +129,7 @@ export class Subscriptions {
   }
 
   #readerOf(shard: ShardId): ShardReader {
-    let reader = this.#readers.get(shard);
-    if (reader === undefined) {
-      reader = new ShardReader(shard);
-      this.#readers.set(shard, reader);
-    }
-    return reader;
+    return getOrCreate(this.#readers, shard, () => new ShardReader(shard));
   }
 
   /** Runs in every event loop turn with changes, and performs a full check once per tick. */

@@ -1,6 +1,7 @@
 // Aggregates the last hour of traffic from all nodes while a console is open.
 
 import { latencyBuckets, latencyQuantile } from "../../base/latencies.js";
+import { getOrCreate } from "../../base/maps.js";
 import type { NodeId } from "../../model/ids.js";
 import type { TrafficResponse, TrafficRow, TrafficSlot } from "./traffic-history.js";
 
@@ -86,11 +87,7 @@ export class ClusterTraffic {
   }
 
   #close({ at, rows }: TrafficSlot): void {
-    let slot = this.#completed.get(at);
-    if (slot === undefined) {
-      slot = { revision: 0, sums: new Map() };
-      this.#completed.set(at, slot);
-    }
+    const slot = getOrCreate(this.#completed, at, () => ({ revision: 0, sums: new Map() }));
     slot.revision = this.#revision;
     addRows(slot.sums, rows);
   }

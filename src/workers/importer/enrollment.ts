@@ -2,7 +2,7 @@
 // operator chose databases, an empty database is added when either side first uses it. Creating all
 // namespaces in advance would divide the cluster's memory among them.
 
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { type Cluster, mayImportInto } from "./cluster-side.js";
@@ -277,8 +277,4 @@ export async function requireSource(
 async function isEmpty(cache: CacheClient, namespace: string): Promise<boolean> {
   for await (const _key of cache.namespace(namespace).keys({ pageSize: 1 })) return false;
   return true;
-}
-
-function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
 }

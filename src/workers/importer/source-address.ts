@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectSecurely } from "node:tls";
 import { decodeTextFile } from "../../base/saved-text.js";
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import { ServerError } from "../../protocol/resp/reply-parser.js";
 import { PemError, type PemText, parseCertificates, parseKeyPair } from "../../protocol/tls/pem.js";
 import { encodingHint } from "../../sdk/http-target.js";
@@ -151,8 +151,4 @@ function percentDecode(part: string): string {
   } catch {
     return part;
   }
-}
-
-function invalid(message: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", message);
 }

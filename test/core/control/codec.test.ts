@@ -1,6 +1,7 @@
 // Encoding of log entries, results and snapshots: round trips and detection of invalid input.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { findStateViolation } from "../../../jepsen-like/invariants/control-state.js";
 import { DecodeError } from "../../../src/base/binary.js";
 import {
   decodeCommandResult,
@@ -16,7 +17,6 @@ import type {
   LoggedCommand,
 } from "../../../src/core/control/commands/command.js";
 import { initialControlState } from "../../../src/core/control/state/control-state.js";
-import { findStateViolation } from "../../../src/core/control/state/invariants.js";
 import { stateHash } from "../../../src/core/control/state/state-hash.js";
 import { errorTable } from "../../../src/model/cache-error.js";
 import { supportedVersions } from "../../../src/model/cluster-version.js";

@@ -1,6 +1,7 @@
 // A control state under test: applies commands at increasing indexes, provides accessors, and
 // checks the invariants after every step.
 import { expect } from "vitest";
+import { findViolation } from "../../../jepsen-like/invariants/control-state.js";
 import { applyCommand, initialControlState } from "../../../src/core/control/commands/apply.js";
 import type {
   Command,
@@ -9,7 +10,6 @@ import type {
   SealedReplicas,
 } from "../../../src/core/control/commands/command.js";
 import type { ControlState, HistoryRow } from "../../../src/core/control/state/control-state.js";
-import { findViolation } from "../../../src/core/control/state/invariants.js";
 import { clusterId, nodeId, type ShardId, shardId, storeId } from "../../../src/model/ids.js";
 import { defaultSettings, type Settings } from "../../../src/model/settings.js";
 import { expectationOf, type Member, type Shard } from "../../../src/model/shard-map.js";

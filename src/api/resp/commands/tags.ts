@@ -1,10 +1,9 @@
 // HOLDFAST.INVALIDATE: invalidation by tag for Redis clients.
 
-import { tagsProblem } from "../../../model/argument-check.js";
+import { assertValid, tagsProblem } from "../../../model/argument-check.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { limits } from "../../../model/limits.js";
 import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
-import { throwIfProblem } from "../../../redis/commands/command.js";
 import { type Args, syntaxError, upper } from "../../../redis/types/args.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
@@ -29,7 +28,7 @@ export const tagCommands = clientCommands("tags", {
     {
       writes: true,
       serve: invalidate,
-      precheck: (args) => throwIfProblem(tagsProblem(tagsIn(args), limits.invalidateTargetsMax)),
+      precheck: (args) => assertValid(tagsProblem(tagsIn(args), limits.invalidateTargetsMax)),
     },
   ],
 });

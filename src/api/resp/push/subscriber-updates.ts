@@ -2,6 +2,7 @@
 // (PROTOCOL §16). Each peer has one update in flight. If that is lost, or either process restarts,
 // the full state is resent.
 
+import { appendTo } from "../../../base/maps.js";
 import {
   bytes,
   counter,
@@ -151,9 +152,7 @@ export class SubscriberUpdates {
 
   #awaitAck(node: NodeId, until: number): Promise<boolean> {
     return new Promise((done) => {
-      const waits = this.#waits.get(node) ?? [];
-      waits.push({ version: this.#version, until, done });
-      this.#waits.set(node, waits);
+      appendTo(this.#waits, node, { version: this.#version, until, done });
       this.#scheduleCheck();
     });
   }

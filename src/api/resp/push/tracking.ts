@@ -2,6 +2,7 @@
 // sends them invalidations. An invalidation is ordered after the reply that it concerns, so that a
 // client cannot cache a stale value that was still in flight.
 
+import { appendTo } from "../../../base/maps.js";
 import type { Sequence, Slot } from "../../../model/ids.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
@@ -451,9 +452,7 @@ function notifyTracker(tracker: Tracker, all: readonly ChangedKey[]): void {
   }
   const byRecord = new Map<number, ChangedKey[]>();
   for (const one of changed) {
-    const group = byRecord.get(one.record.sequence);
-    if (group === undefined) byRecord.set(one.record.sequence, [one]);
-    else group.push(one);
+    appendTo(byRecord, one.record.sequence, one);
   }
   for (const group of byRecord.values()) {
     const record = group[0]?.record;

@@ -2,6 +2,8 @@
 // result is the same whether a cache turns over in seconds or in days. Items store no access time,
 // so it is tracked for a sample of them, weighted by size. Hot path: bench:mix.
 
+import { getOrCreate } from "../../../base/maps.js";
+
 /** The number of items in the samples of a full node. */
 const sampleSize = 4096;
 /** Most items that nobody has read yet will never be read, so they age faster. */
@@ -69,11 +71,12 @@ export class IdleSample {
 
   /** Records a use of a sampled item, `age` ticks ago. */
   record(hash: number, bytes: number, hasTtl: boolean, isRead: boolean, age: number): void {
-    let entry = this.#entries.get(hash | 0);
-    if (entry === undefined) {
-      entry = { weight: 0, wasRead: false, hasTtl, usedAt: 0 };
-      this.#entries.set(hash | 0, entry);
-    }
+    const entry = getOrCreate(this.#entries, hash | 0, () => ({
+      weight: 0,
+      wasRead: false,
+      hasTtl,
+      usedAt: 0,
+    }));
     this.#count(entry, -1);
     entry.weight = this.#clock.weightOf(bytes);
     entry.wasRead ||= isRead;

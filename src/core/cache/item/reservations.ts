@@ -2,6 +2,7 @@
 // may have 65,536 items, so beyond a few they are indexed: linear search would block the node for
 // seconds.
 
+import { appendTo } from "../../../base/maps.js";
 import { type Handle, none } from "../eviction/item-access.js";
 
 /** `first` is the first piece, if the contents are too large for the slot. `none` means taken. */
@@ -95,7 +96,5 @@ function addToIndex({ byHandle, free }: Index, entry: Reservation): void {
 }
 
 function addBySize(free: Map<number, Reservation[]>, entry: Reservation): void {
-  const same = free.get(entry.content);
-  if (same === undefined) free.set(entry.content, [entry]);
-  else same.push(entry);
+  appendTo(free, entry.content, entry);
 }

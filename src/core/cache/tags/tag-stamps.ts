@@ -6,6 +6,7 @@
 
 import { assert } from "../../../base/assert.js";
 import { utf8 } from "../../../base/bytes.js";
+import { appendTo } from "../../../base/maps.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import { TagChanges } from "./tag-changes.js";
@@ -244,9 +245,7 @@ export class TagStamps {
     const numbers = new Map<NamespaceId, number[]>();
     this.#forEachStamp((number) => {
       const owner = this.#names.ownerOf(number);
-      const existing = numbers.get(owner);
-      if (existing === undefined) numbers.set(owner, [number]);
-      else existing.push(number);
+      appendTo(numbers, owner, number);
     });
     if (isSorted) for (const list of numbers.values()) list.sort((a, b) => this.at(a) - this.at(b));
     return numbers;

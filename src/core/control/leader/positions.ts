@@ -1,6 +1,7 @@
 // Queries failover candidates for their replication positions (PROTOCOL §6.2), one round at a time.
 // Responses to older rounds are dropped. An unresponsive candidate may still be alive.
 
+import { appendTo } from "../../../base/maps.js";
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../../model/ids.js";
 import type { Member, Shard } from "../../../model/shard-map.js";
@@ -83,9 +84,7 @@ export class PositionRounds {
     round.awaited.delete(from);
     for (const report of response.answers) {
       if (round.shards.get(report.shard)?.epoch !== report.epoch) continue;
-      const reports = round.reports.get(report.shard) ?? [];
-      reports.push({ ...report, member });
-      round.reports.set(report.shard, reports);
+      appendTo(round.reports, report.shard, { ...report, member });
     }
     return true;
   }

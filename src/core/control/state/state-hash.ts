@@ -3,6 +3,7 @@
 
 import { Writer } from "../../../base/binary.js";
 import { hash32, mix32 } from "../../../base/hash.js";
+import { getOrCreate } from "../../../base/maps.js";
 import { counter, type Shape, since, struct } from "../../../base/shape.js";
 import { type MapPart, memoizeByPart, SortedMap } from "../../../base/sorted-map.js";
 import type { ClusterVersion } from "../../../model/cluster-version.js";
@@ -37,11 +38,11 @@ const hashers = new Map<ClusterVersion, StateHasher>();
  * few nanoseconds for every record of a changed list, and for every part of a changed map.
  */
 export function stateHash(state: ControlState): number {
-  let hasher = hashers.get(state.clusterVersion);
-  if (hasher === undefined) {
-    hasher = new StateHasher(state.clusterVersion);
-    hashers.set(state.clusterVersion, hasher);
-  }
+  const hasher = getOrCreate(
+    hashers,
+    state.clusterVersion,
+    () => new StateHasher(state.clusterVersion),
+  );
   return hasher.hash(state);
 }
 

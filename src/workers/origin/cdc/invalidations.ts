@@ -4,6 +4,7 @@
 // no load.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { appendTo } from "../../../base/maps.js";
 import type { Targets } from "../../../core/changes/targets.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { slotOfText } from "../../../model/slot.js";
@@ -111,9 +112,7 @@ export class Invalidations {
     const byNode = new Map<string, string[]>(kind === "keys" ? [] : [[allNodes, [...names]]]);
     for (const name of kind === "keys" ? names : []) {
       const node = this.#nodeOf(name);
-      const existing = byNode.get(node);
-      if (existing === undefined) byNode.set(node, [name]);
-      else existing.push(name);
+      appendTo(byNode, node, name);
     }
     for (const [node, all] of byNode) {
       const laneKey = `${kind} ${namespace} ${node}`;

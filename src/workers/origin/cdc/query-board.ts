@@ -3,6 +3,7 @@
 // worker.
 
 import { createHash, randomUUID } from "node:crypto";
+import { getOrCreate } from "../../../base/maps.js";
 import type { ChangeFeed } from "../../../core/changes/change-feed.js";
 import type { LogPosition } from "../../../core/changes/log-position.js";
 import { type QueriedColumn, QueriedRows } from "../../../core/changes/queried-rows.js";
@@ -165,9 +166,7 @@ export class QueryBoard {
   }
 
   #columnsOf(table: string): TaggedColumn[] {
-    const columns = this.#columns.get(table) ?? [];
-    this.#columns.set(table, columns);
-    return columns;
+    return getOrCreate(this.#columns, table, () => []);
   }
 
   #build(description: CatalogState, feed: ChangeFeed): Board {

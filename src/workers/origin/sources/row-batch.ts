@@ -2,6 +2,7 @@
 // other transactions have locked, are skipped and reported.
 
 import type { PoolClient } from "pg";
+import { appendTo } from "../../../base/maps.js";
 import type { Template } from "../../../core/changes/template.js";
 import type {
   Flushed,
@@ -111,9 +112,7 @@ export class RowBatch {
       const values = parseKeyValues(text, key);
       const fields = value && (await this.#rows.fieldsOf(value, values, carried));
       const columns = JSON.stringify(fields && [...fields.keys()].sort());
-      const group = this.#groups.get(columns) ?? [];
-      group.push({ ...item, key: text, values, fields, cached: value });
-      this.#groups.set(columns, group);
+      appendTo(this.#groups, columns, { ...item, key: text, values, fields, cached: value });
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       this.#refused.push({ ...item, message: error.message });

@@ -3,6 +3,10 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import {
+  findStateViolation,
+  findViolation,
+} from "../../../../jepsen-like/invariants/control-state.js";
+import {
   decodeControlState,
   decodeLoggedCommand,
   encodeControlState,
@@ -10,10 +14,6 @@ import {
 } from "../../../../src/core/control/codec.js";
 import { applyCommand } from "../../../../src/core/control/commands/apply.js";
 import type { Command } from "../../../../src/core/control/commands/command.js";
-import {
-  findStateViolation,
-  findViolation,
-} from "../../../../src/core/control/state/invariants.js";
 import { stateHash } from "../../../../src/core/control/state/state-hash.js";
 import { type Machine, threeNodes } from "../machine.js";
 import { resolve, type Step, stepArbitrary } from "./random-commands.js";

@@ -1,13 +1,13 @@
 // Each invariant detects a state that violates it, and accepts valid states.
 import { describe, expect, it } from "vitest";
+import {
+  findStateViolation,
+  findViolation,
+} from "../../../../jepsen-like/invariants/control-state.js";
 import type {
   ControlState,
   NamespaceRecord,
 } from "../../../../src/core/control/state/control-state.js";
-import {
-  findStateViolation,
-  findViolation,
-} from "../../../../src/core/control/state/invariants.js";
 import type { Shard } from "../../../../src/model/shard-map.js";
 import { Machine, threeNodes } from "../machine.js";
 

@@ -2,6 +2,7 @@
 // repeats its request until the primary confirms that it has stopped serving (Release), then
 // proposes the new primary (Transfer). On a timeout it aborts.
 
+import { appendTo } from "../../../../base/maps.js";
 import { after, type Duration, distantPast, type Instant } from "../../../../base/time.js";
 import type { NodeId, ShardId } from "../../../../model/ids.js";
 import { limits } from "../../../../model/limits.js";
@@ -177,9 +178,12 @@ export class HandOvers {
       time.hasPassed(after(this.#requestedAt.get(id) ?? distantPast, state.settings.heartbeatMs))
     ) {
       this.#requestedAt.set(id, time.now);
-      const requests = actions.requests.get(primary.record.id) ?? [];
-      requests.push({ shard: shard.id, epoch: shard.epoch, operation: id, to });
-      actions.requests.set(primary.record.id, requests);
+      appendTo(actions.requests, primary.record.id, {
+        shard: shard.id,
+        epoch: shard.epoch,
+        operation: id,
+        to,
+      });
     }
     return false;
   }
@@ -225,9 +229,7 @@ export class HandOvers {
   }
 
   #add(shard: Shard, target: Member, reason: string, actions: PlannedActions): void {
-    const items = actions.begin.get(reason) ?? [];
-    items.push({ expect: expectationOf(shard), to: target });
-    actions.begin.set(reason, items);
+    appendTo(actions.begin, reason, { expect: expectationOf(shard), to: target });
   }
 
   #pruneEnded({ state, time }: LeaderView): void {

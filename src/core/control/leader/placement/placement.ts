@@ -211,6 +211,6 @@ export class NodeLoads {
   }
 }
 
-function weightOf(node: PlacementNode): number {
+export function weightOf(node: Pick<PlacementNode, "memoryBytes">): number {
   return Math.max(1, node.memoryBytes);
 }

@@ -1,5 +1,6 @@
 // Plans the fewest moves that give every node its share of replicas. Pure and deterministic.
 
+import { getOrCreate } from "../../../../base/maps.js";
 import { machineOf, zoneOf } from "../../../../model/failure-domains.js";
 import type { NodeId, ShardId } from "../../../../model/ids.js";
 import { limits } from "../../../../model/limits.js";
@@ -14,7 +15,7 @@ import type { ControlState, NodeRecord } from "../../state/control-state.js";
 import { movesByShard } from "../../state/operation.js";
 import { holdsItems, memberOf } from "../../state/registry.js";
 import { isAtSite, type Site, sitesOf } from "../../state/sites.js";
-import { loadTolerance } from "./placement.js";
+import { loadTolerance, weightOf } from "./placement.js";
 import { type Ring, ringOf } from "./ring.js";
 
 /** Moves one replica, or only the primary's role if `to` has a replica already. */
@@ -363,9 +364,7 @@ class PlacementDraft {
   }
 
   #movableOf(node: NodeId): Set<Shard> {
-    const shards = this.#movable.get(node) ?? new Set();
-    this.#movable.set(node, shards);
-    return shards;
+    return getOrCreate(this.#movable, node, () => new Set());
   }
 
   #addCount(kind: "copy" | "role", node: NodeId, by: number): void {
@@ -390,8 +389,4 @@ class PlacementDraft {
 function displacedPrimary({ chosen }: Shard, { nodes }: ControlState): NodeId | undefined {
   // ⚑ chosen-primary-stays
   return chosen && nodes.get(chosen.over)?.state === "ACTIVE" ? chosen.over : undefined;
-}
-
-function weightOf(node: NodeRecord): number {
-  return Math.max(1, node.memoryBytes);
 }

@@ -1,6 +1,7 @@
 // Plans replica placement from the control state, separately for each region that should hold
 // replicas (state/sites.ts). Plans take effect through Raft.
 
+import { appendTo } from "../../../../base/maps.js";
 import type { NodeId, ShardId } from "../../../../model/ids.js";
 import { followersOf, type Member, replicasOf, type Shard } from "../../../../model/shard-map.js";
 import type { ControlState, NodeRecord } from "../../state/control-state.js";
@@ -67,9 +68,7 @@ function planSite(site: Site, { state, shards, excluding, leaving, joins }: Plan
       );
       const record = node === undefined ? undefined : state.nodes.get(node);
       if (record === undefined) break;
-      const join = joins.get(shard.id) ?? [];
-      joins.set(shard.id, join);
-      join.push(memberOf(record));
+      appendTo(joins, shard.id, memberOf(record));
       counted.push(record.id);
       loads.add(record.id);
     }

@@ -2,6 +2,7 @@
 // delay, and drops surplus ones once the primary has removed them from the in-sync set. It also
 // asks primaries to remove the replicas of nodes that are shutting down.
 
+import { appendTo } from "../../../../base/maps.js";
 import { after, type Instant } from "../../../../base/time.js";
 import type { NodeId, ShardId } from "../../../../model/ids.js";
 import {
@@ -251,9 +252,7 @@ export class ReplicaRepair {
       const { id, epoch, configVersion } = shard;
       const item = { shard: id, epoch, configVersion, member };
       this.#requested.set(shard.id, { item, at: time.now });
-      const items = requests.get(shard.primary.node) ?? [];
-      items.push(item);
-      requests.set(shard.primary.node, items);
+      appendTo(requests, shard.primary.node, item);
     }
     return [...requests].map(([to, items]) => ({ to, message: { kind: "drop-request", items } }));
   }

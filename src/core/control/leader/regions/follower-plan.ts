@@ -1,6 +1,7 @@
 // Places read replicas in every region that has no primary or backup of a shard, and removes
 // surplus ones (PROTOCOL §13). Only clusters with a home region have read replicas.
 
+import { appendTo } from "../../../../base/maps.js";
 import { after, type Duration, type Instant } from "../../../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../../../model/ids.js";
 import {
@@ -157,9 +158,7 @@ function regionsOf(
   const { state, roster } = cluster;
   const byRegion = new Map<string, NodeRecord[]>();
   for (const { record } of roster.active) {
-    const nodes = byRegion.get(record.region) ?? [];
-    byRegion.set(record.region, nodes);
-    nodes.push(record);
+    appendTo(byRegion, record.region, record);
   }
   return [...byRegion]
     .filter(([region, nodes]) => !newRegions.isStarting(region, nodes, cluster))

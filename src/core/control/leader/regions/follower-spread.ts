@@ -4,7 +4,7 @@ import type { NodeId } from "../../../../model/ids.js";
 import { allReplicasOf, type Member, type Shard } from "../../../../model/shard-map.js";
 import type { NodeRecord } from "../../state/control-state.js";
 import { memberOf } from "../../state/registry.js";
-import { loadTolerance } from "../placement/placement.js";
+import { loadTolerance, weightOf } from "../placement/placement.js";
 
 export type ShardFollowers = {
   readonly shard: Shard;
@@ -77,7 +77,3 @@ type Load = {
   readonly shards: readonly ShardFollowers[];
   count: number;
 };
-
-function weightOf(node: NodeRecord): number {
-  return Math.max(1, node.memoryBytes);
-}

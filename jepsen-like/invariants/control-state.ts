@@ -1,9 +1,12 @@
 // Checks the invariants of the control plane's state and its transitions, such as one primary per
 // epoch and one shard per slot (PROTOCOL §10: I5, I6, I12, I15). Only changed records are checked,
-// which is cheap enough for every batch of commands in production.
+// which is cheap enough for every batch of commands.
 
-import type { ShardId } from "../../../model/ids.js";
-import { limits } from "../../../model/limits.js";
+import type { ControlState } from "../../src/core/control/state/control-state.js";
+import { handOverOf, isInProgress } from "../../src/core/control/state/operation.js";
+import { isCurrent, memberCount } from "../../src/core/control/state/registry.js";
+import type { ShardId } from "../../src/model/ids.js";
+import { limits } from "../../src/model/limits.js";
 import {
   allReplicasOf,
   hasMember,
@@ -13,11 +16,8 @@ import {
   memberText,
   replicasOf,
   type Shard,
-} from "../../../model/shard-map.js";
-import { slotCount } from "../../../model/slot.js";
-import type { ControlState } from "./control-state.js";
-import { handOverOf, isInProgress } from "./operation.js";
-import { isCurrent, memberCount } from "./registry.js";
+} from "../../src/model/shard-map.js";
+import { slotCount } from "../../src/model/slot.js";
 
 /** Describes the first violated invariant; undefined if all hold. */
 type Violation = string | undefined;
