@@ -45,6 +45,14 @@ client.watchPools(DefaultConnectionProvider);
 client.watchPinning(SingleConnectionProvider);\n`,
 };
 
+/**
+ * Bundling renames a class that refers to itself, but loggers report an error by its class name.
+ * The option `keepNames` would slow down the creation of every closure.
+ */
+const restoreClassNames = `for (const [name, value] of Object.entries(module.exports.index)) {
+  if (value.name === "_" + name) Object.defineProperty(value, "name", { value: name });
+}`;
+
 export const common = {
   absWorkingDir: root,
   bundle: true,
@@ -70,7 +78,9 @@ export async function bundleClient(dist) {
   const stdin = { contents: lines.join("\n"), resolveDir: dist };
   const outfile = join(target, "client.cjs");
   const plugins = [...common.plugins, withoutKysely];
-  const { metafile } = await build({ ...common, plugins, stdin, outfile, format: "cjs" });
+  // Node.js prints the whole source line of an uncaught error.
+  const output = { outfile, format: "cjs", lineLimit: 100, footer: { js: restoreClassNames } };
+  const { metafile } = await build({ ...common, plugins, stdin, ...output });
   const client = createRequire(import.meta.url)(outfile);
   mkdirSync(join(target, "node"));
   for (const { name } of entries) writeStubs(target, name, Object.keys(client[name]).sort());

@@ -48,6 +48,15 @@ it("recognizes errors from a second copy of the client", () => {
   expect(run(process.execPath, ["copies.mjs"], folder)).toBe("true true true true true false");
 });
 
+it("prints an uncaught error briefly, under the name of its class", () => {
+  const program = `import { connect } from "holdfast-client"; await connect({ endpoints: ["x"] });`;
+  writeFileSync(join(folder, "uncaught.mjs"), program);
+  const options = { cwd: folder, encoding: "utf8" } as const;
+  const { stderr } = spawnSync(process.execPath, ["uncaught.mjs"], options);
+  expect(stderr.length).toBeLessThan(5000);
+  expect(stderr).toMatch(/^CacheError: /m);
+});
+
 it("has types for compilers that do not support package exports", () => {
   const modules = ["", "/testing", "/keyv", "/next", "/session", "/limit", "/fetch"];
   modules.push("/kysely", "/prisma");
