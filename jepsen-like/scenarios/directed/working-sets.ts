@@ -239,6 +239,32 @@ const hugeItems: Directed = {
   },
 };
 
+const smallItems: Directed = {
+  name: "rows-beside-large-pages",
+  rule: "§C2 small items that were read outlast large ones, but only while they are in use",
+  knobs: { ...knobs, shards: 1 },
+  script(stage) {
+    const [small, large] = [new CacheAside(stage, valueBytes), new CacheAside(stage, 8000)];
+    small.create(["rows", "pages"]);
+    const rows = small.newItems(["rows"], 500);
+    small.write(rows);
+    small.missing(rows);
+    const browse = (rounds: number): void => {
+      for (let round = 0; round < rounds; round++) {
+        const pages = large.newItems(["pages"], 30);
+        large.write(pages);
+        large.missing(pages);
+        small.missing(rows.slice(0, 1));
+      }
+    };
+    browse(6);
+    requireFewLost(stage, small.missing(rows).length, 0, "rows");
+    browse(60);
+    const left = rows.length - small.missing(rows).length;
+    stage.demand(left < rows.length / 2, "I42", `${left} abandoned rows remain`);
+  },
+};
+
 export const workingSetScenarios: readonly Directed[] = [
   workingSet("working-set-turnover-in-seconds", 100),
   workingSet("working-set-turnover-in-minutes", 35_000),
@@ -254,4 +280,5 @@ export const workingSetScenarios: readonly Directed[] = [
   permanentKeys,
   freshWrites,
   hugeItems,
+  smallItems,
 ];

@@ -56,6 +56,10 @@ export function emptyTotals(): IdleTotals {
   return { weight: 0, rate: 0, usedAt: 0 };
 }
 
+export function readFractionOf({ weight, rate }: IdleTotals): number {
+  return (unreadRate * weight - rate) / ((unreadRate - 1) * Math.max(1, weight));
+}
+
 type Entry = { weight: number; wasRead: boolean; hasTtl: boolean; usedAt: number };
 
 /** The sampled items of one namespace in one replica. */

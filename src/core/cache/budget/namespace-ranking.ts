@@ -3,7 +3,7 @@
 
 import type { MemoryAccount } from "../../../model/memory/room.js";
 import type { ItemHolder, ShardState } from "../shard-state.js";
-import { emptyTotals, IdleClock, type IdleTotals } from "./idle-sample.js";
+import { emptyTotals, IdleClock, type IdleTotals, readFractionOf } from "./idle-sample.js";
 import type { Budget } from "./shared-budget.js";
 
 /** The fraction of a node's memory for which one ranking stays valid. */
@@ -14,6 +14,8 @@ const rescoreFraction = 1 / 32;
 const floorFraction = { one: 1 / 16, all: 1 / 4 };
 /** A burst of writes can turn a cache over between two reads, so hot data counts as younger. */
 const hotDiscount = 3 / 4;
+/** How many times longer small items may stay idle. Unbounded, abandoned ones would never go. */
+const densityMax = 16;
 
 /** The evictable items that a namespace's primary shards have on the full node. */
 export type Donor = {
@@ -21,6 +23,7 @@ export type Donor = {
   readonly holder: ItemHolder;
   readonly budget: Budget;
   readonly bytes: number;
+  readonly meanItemBytes: number;
   readonly idle: IdleTotals;
   readonly isInUse: boolean;
   /** The highest score is evicted first. */
@@ -68,7 +71,7 @@ export class NamespaceRanking {
     const pool = donors.filter(({ budget }) => budget.weight > 0);
     assignFloors(pool);
     budgets.clock.neutralAge = medianAge(pool, budgets.clock.now);
-    this.donors = donors.sort(byEvictionOrder);
+    this.donors = inEvictionOrder(donors);
     this.#evictsFixed = evictsFixed;
     this.#bytesLeft = capacity * rerankFraction;
     this.#hasStaleScores = false;
@@ -88,7 +91,7 @@ export class NamespaceRanking {
       donor.floor = old.floor;
       donors.push(donor);
     }
-    this.donors = donors.sort(byEvictionOrder);
+    this.donors = inEvictionOrder(donors);
     this.#hasStaleScores = false;
   }
 }
@@ -105,8 +108,18 @@ function isStale({ given, bytes, floor }: Donor): boolean {
   return given > 0 && given >= Math.min(bytes * rescoreFraction, bytes - floor);
 }
 
-function byEvictionOrder(a: Donor, b: Donor): number {
-  return tierOf(a) - tierOf(b) || b.score - a.score;
+/**
+ * Freeing a byte of small items causes more misses, so those that were read may stay idle longer
+ * than the items of the pool's largest namespace. This ends when theirs becomes the largest.
+ */
+function inEvictionOrder(donors: Donor[]): Donor[] {
+  const [largest] = donors.filter(({ isInUse }) => isInUse).sort((a, b) => b.bytes - a.bytes);
+  const scoreOf = ({ score, meanItemBytes, idle, isInUse }: Donor): number => {
+    if (!isInUse || largest === undefined) return score;
+    const density = Math.min(densityMax, largest.meanItemBytes / meanItemBytes);
+    return score / Math.max(1, density * readFractionOf(idle));
+  };
+  return donors.sort((a, b) => tierOf(a) - tierOf(b) || scoreOf(b) - scoreOf(a));
 }
 
 /** Fixed-size namespaces are donors only once the pool has shrunk to its minimum. */
@@ -119,6 +132,7 @@ function tierOf({ budget, bytes, floor }: Donor): number {
 function measure(budget: Budget, account: MemoryAccount, state: ShardState): Donor | undefined {
   const idle = emptyTotals();
   let bytes = 0;
+  let items = 0;
   let hot = 0;
   let share = 1;
   let holder: ItemHolder | undefined;
@@ -128,6 +142,7 @@ function measure(budget: Budget, account: MemoryAccount, state: ShardState): Don
     if (!member.order.suppliesVictims || member.evictableBytes() === 0) continue;
     holder = state.holders[owner];
     bytes += member.evictableBytes();
+    items += (member.heldItems() * member.evictableBytes()) / member.heldBytes();
     hot += member.hotBytes;
     share += member.settings.shareBytes;
     member.idle?.addTo(idle, member.isVolatile);
@@ -144,7 +159,8 @@ function measure(budget: Budget, account: MemoryAccount, state: ShardState): Don
   const discount = hotDiscount * Math.min(1, hot / bytes);
   // ⚑ cold-namespace-pays
   const score = weight === 0 ? bytes / share : (age * (1 - discount)) / weight;
-  return { holder, budget, bytes, idle, isInUse, score, floor: 0, given: 0 };
+  const meanItemBytes = bytes / Math.max(1, items);
+  return { holder, budget, bytes, meanItemBytes, idle, isInUse, score, floor: 0, given: 0 };
 }
 
 /** Small namespaces often hold sessions or counters, which are rarely read but costly to lose. */
