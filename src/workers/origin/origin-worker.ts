@@ -14,6 +14,7 @@ import { NodeLinks, type NodeLinksParts } from "../../sdk/node-links.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import { checkHint, Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
+import { probeWhileUsed } from "../postgres/primary-probe.js";
 import { ServerRole } from "../postgres/server-role.js";
 import { Invalidations } from "./cdc/invalidations.js";
 import { followLog } from "./cdc/log-stream.js";
@@ -267,6 +268,9 @@ export class OriginWorker implements AsyncDisposable {
     const isIdle = tables.length === 0 && this.#settings.queries === undefined;
     if (databases === undefined || isIdle) {
       this.#setState("serving");
+      const { postgres } = this.#settings;
+      const uses = (): number => this.#tasks.counts.loads + this.#tasks.counts.writes;
+      if (databases && postgres) probeWhileUsed(postgres, databases.role, uses, signal);
       return;
     }
     let pauseMs = retryMsMin;

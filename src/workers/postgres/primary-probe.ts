@@ -7,6 +7,23 @@ import type { ServerRole } from "./server-role.js";
 import { inspectSession } from "./session-settings.js";
 
 export const probeEveryMs = 5000;
+/** How long probes continue after a use, since the name may lag behind a failover. */
+const afterUseMs = 60_000;
+
+/** Probes until the signal is aborted, but not when idle: a serverless database may suspend. */
+export function probeWhileUsed(
+  url: string,
+  role: ServerRole,
+  uses: () => number,
+  signal: AbortSignal,
+): void {
+  let last = { uses: 0, until: 0 };
+  const timer = setInterval(() => {
+    if (uses() !== last.uses) last = { uses: uses(), until: performance.now() + afterUseMs };
+    if (performance.now() < last.until) probePrimary(url, role).catch(() => undefined);
+  }, probeEveryMs);
+  signal.addEventListener("abort", () => clearInterval(timer));
+}
 
 /** Opens a connection, and reports to `role` which primary it has reached, if any. */
 export async function probePrimary(url: string, role: ServerRole): Promise<void> {

@@ -7,6 +7,8 @@ type Reached = Pick<SessionFacts, "isStandby" | "isReadOnly" | "server" | "time"
 
 /** How long a demoted server is refused. Afterwards, the change counts as intended. */
 const refusalMs = 30_000;
+/** A name that leads elsewhere this often, without such a pause, balances over equal servers. */
+const balancing = { moves: 8, pauseMs: 300_000 };
 
 /** Shared by all connections to one URL, so that loads and the WAL stream use the same server. */
 export class ServerRole {
@@ -18,6 +20,8 @@ export class ServerRole {
   #primary: Reached | undefined;
   /** Whether connections have reached two running primaries since the latest WAL stream began. */
   #hasSwitched = false;
+  /** The recent changes of primary without a WAL stream, and the time of the last one. */
+  #moves = { count: 0, at: 0 };
   readonly #events = new EventTarget();
 
   get isPrimary(): boolean {
@@ -54,10 +58,18 @@ export class ServerRole {
     this.#refusedSince = undefined;
     if (hasLeftStandby) this.#events.dispatchEvent(new Event("primary"));
     if (isStandby) return;
-    this.#hasSwitched ||= this.#isOther(reached);
+    const isOther = this.#isOther(reached);
     this.#primary = reached;
+    if (this.#stream !== undefined) this.#hasSwitched ||= isOther;
+    else if (isOther) this.#moveWithoutStream(now);
     const isStreamed = this.#stream?.server === server && !this.#stream.isStandby;
     if (!isStreamed) this.#events.dispatchEvent(new Event("moved"));
+  }
+
+  #moveWithoutStream(now: number): void {
+    const { count, at } = this.#moves;
+    this.#moves = { count: now - at < balancing.pauseMs ? count + 1 : 1, at: now };
+    if (this.#moves.count < balancing.moves) this.#events.dispatchEvent(new Event("primary"));
   }
 
   /**
@@ -83,7 +95,8 @@ export class ServerRole {
   isSuperseded({ isStandby, server }: Reached, openedAt: number): boolean {
     if (isStandby) return this.isPrimary;
     const stream = this.#stream;
-    return stream !== undefined && stream.server !== server && openedAt < stream.since;
+    if (stream !== undefined) return stream.server !== server && openedAt < stream.since;
+    return this.#moves.count < balancing.moves && this.#primary?.server !== server;
   }
 
   /** Calls back whenever a primary replaces another server, until the signal is aborted. */

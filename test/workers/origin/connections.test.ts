@@ -56,6 +56,18 @@ it.each([
   expect(listener).toHaveBeenCalledTimes(calls);
 });
 
+it.each([
+  ["a restart", ["21"], 0],
+  ["a switchover with a flapping name", ["15", "10", "15"], 3],
+  ["load balancing", Array.from({ length: 100 }, (_, at) => (at % 2 ? "10" : "15")), 7],
+])("bounds the invalidations for %s without a WAL stream", (_event, servers, calls) => {
+  const role = new ServerRole();
+  const listener = vi.fn();
+  role.onPrimary(listener, new AbortController().signal);
+  for (const server of ["10", ...servers]) role.admit({ ...writable, server, time: 20 });
+  expect(listener).toHaveBeenCalledTimes(calls);
+});
+
 describe.skipIf(isPostgresMissing)("a worker's connections", () => {
   let postgres: TestPostgres;
   let node: OneNode;
@@ -244,6 +256,20 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     await expectToUse(next, table);
     await eventually(async () => expect(await copied.rows.get("1")).toMatchObject({ n: 1 }));
     expect(await pinned.rows.get("9")).toEqual({ n: 9 });
+  });
+
+  it("leave a running former primary without CDC, and invalidate its rows", async () => {
+    using address = await Forwarder.start(`127.0.0.1:${postgres.port}`);
+    const url = `postgres://holdfast@${address.address}/postgres`;
+    const { name, rows, options } = await createTable("unfollowed", url);
+    const tables = { [name]: { namespace: name, key: "{id}", follow: false } };
+    await using next = await postgres.standby();
+    await using _worker = await OriginWorker.start({ ...options, tables });
+    await next.sql("SELECT pg_promote()");
+    await next.sql("UPDATE unfollowed SET n = 1");
+    await eventually(async () => expect(await rows.get("1")).toMatchObject({ n: 0 }));
+    address.repoint(`127.0.0.1:${next.port}`);
+    await eventually(async () => expect(await rows.get("1")).toMatchObject({ n: 1 }));
   });
 
   it("find the new primary although the address first leads to the demoted one", async () => {
