@@ -93,6 +93,10 @@ export const methods = [
   "data-batch-7",
   "ordered-7",
   "near-read-7",
+  "data-8",
+  "data-batch-8",
+  "ordered-8",
+  "near-read-8",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -226,6 +226,8 @@ export const dataRequest = union({
     identity: omittable(since(7, optional(identity), undefined), undefined),
     /** Set if the delete is the invalidation that begins a write-through. */
     claim: omittable(since(7, optional(writeClaim), undefined), undefined),
+    /** Keeps the item, and only invalidates the key in linked clusters. */
+    linksOnly: omittable(since(8, optional(flag), undefined), undefined),
   }),
   touch: struct({ ...item, ttl, ...writeFields }),
   increment: struct({
@@ -317,6 +319,8 @@ export const dataRequest = union({
     waitedMs: omittable(since(3, counter(), 0), 0),
     /** An exclusive hold on `key`. */
     hold: omittable(since(6, optional(keyHold), undefined), undefined),
+    /** Whether its changes are withheld from linked clusters. */
+    local: omittable(since(8, optional(flag), undefined), undefined),
   }),
   /**
    * Lists some keys of the shard that owns a slot, in the order of their hashes. Used since

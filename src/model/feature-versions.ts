@@ -158,4 +158,6 @@ export const introducedIn = {
   namespaceFingerprints: 8,
   /** A user's certificates stay revoked after its deletion. */
   deletedUsers: 8,
+  /** During a live migration, links forward the clients' changes instead of the importer's. */
+  linkedImports: 8,
 } as const;

@@ -32,6 +32,7 @@ const formats: readonly [CallFormat, ...CallFormat[]] = [
   { method: "data-batch", version: introducedIn.forwardBatches },
   { method: "data-batch-6", version: 6 },
   { method: "data-batch-7", version: 7 },
+  { method: "data-batch-8", version: 8 },
 ];
 
 /** A request with larger values is not batched. */

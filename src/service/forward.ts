@@ -102,6 +102,7 @@ export const forwardFormats = [
   forwardFormat("data-4", 4),
   forwardFormat("data-6", 6),
   forwardFormat("data-7", 7),
+  forwardFormat("data-8", 8),
 ] as const;
 
 export function forwardFormatOf(version: ClusterVersion): ForwardFormat {

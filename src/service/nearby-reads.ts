@@ -28,6 +28,7 @@ const formats: readonly [CallFormat, ...CallFormat[]] = [
   { method: "near-read", version: introducedIn.nearbyReads },
   { method: "near-read-6", version: 6 },
   { method: "near-read-7", version: 7 },
+  { method: "near-read-8", version: 8 },
 ];
 
 /** The read, including fields that forwarded requests normally omit. */

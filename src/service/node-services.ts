@@ -91,7 +91,8 @@ export function createNodeServices<Worker extends WorkerView>(
   const backend = createAdminServices(node, admin, splitAbove);
   const keys: KeyScan = new KeyScan({ cache: shards, slots, clock, map, clusterVersion });
   const gate = new ImportGate({
-    cache: shards,
+    cache: new OneSlotCache(shards, slots),
+    clusterVersion,
     workers: origins.workers,
     clock,
     timers,

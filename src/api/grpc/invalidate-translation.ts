@@ -47,6 +47,7 @@ export function parseInvalidation(
     wait: parseWait(message.wait),
     region: message.region,
     local: message.gap ? "gap" : message.local,
+    fromLink: message.fromLink,
     deadline: call.deadline,
     trace: call.trace,
     waitsForFailover: call.waitsForFailover,

@@ -369,7 +369,7 @@ export class Data {
     };
     const { readYourWrites, queue } = client;
     const response = this.execute(
-      requestOf(client, key, options, call),
+      requestOf(client, key, options, call, meta),
       options.repeats === undefined
         ? { readYourWrites, caller: options.turn?.caller, queue, onApplied: options.onApplied }
         : { readYourWrites, isRepeated: true },
@@ -525,6 +525,7 @@ function requestOf(
   key: Uint8Array,
   { isRead, turn, repeats, isForReplicas, hold }: StepOptions,
   call: LocalCall,
+  { clusterVersion }: NamespaceMeta,
 ): StepRequest {
   return {
     kind: "step",
@@ -540,6 +541,8 @@ function requestOf(
     waitMs: turn?.waitMs ?? 0,
     waitedMs: turn?.waitedMs ?? 0,
     hold,
+    // Copying a key is no change, and must not remove it from other regions and their sources.
+    local: client.isImporter ? clusterVersion >= introducedIn.linkedImports : undefined,
   };
 }
 

@@ -23,7 +23,7 @@ export type ScriptTrace = {
   readonly calls: readonly Args[];
 };
 
-/** These bound the cost of the trace. Messages are always recorded in full. */
+/** These bound the cost of the trace. Messages and deletes are always recorded in full. */
 const argumentsMax = 4096;
 const argumentBytesMax = 1024;
 
@@ -37,12 +37,13 @@ const prologue = utf8(
         local reply = call(...)
         if type(reply) == 'table' and reply.err then return reply end
         local args = {...}
-        local isMessage = string.match(string.lower(args[1]), '^s?publish$')
-        if left <= 0 and not isMessage then return reply end
+        local name = string.lower(args[1])
+        local isNeeded = name == 'del' or name == 'unlink' or string.match(name, '^s?publish$')
+        if left <= 0 and not isNeeded then return reply end
         left = left - #args
         for i, one in ipairs(args) do
           if type(one) == 'number' then args[i] = string.format('%.17g', one)
-          elseif #one > ${argumentBytesMax} and not isMessage then args[i] = '' end
+          elseif #one > ${argumentBytesMax} and not isNeeded then args[i] = '' end
         end
         __calls[#__calls + 1] = args
         return reply

@@ -7,6 +7,7 @@ import { after, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { RelayRequest } from "../../model/relay.js";
+import { relayedChanges } from "../../redis/commands/relayed-changes.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
 import { crossSlot, unsupported } from "../../redis/types/args.js";
@@ -47,8 +48,9 @@ export async function relayStep(
   const resultDeadline = after(now, limits.longDeadlineMs);
   const isAwaited = (): boolean => turn?.caller.isDisconnected !== true;
   const options = { namespace, isRead, deadline, resultDeadline, isAwaited };
+  const request = requestOf(step);
   const response = await new Promise<RelayedReply | CacheError | undefined>((resolve) => {
-    gate.relay(requestOf(step), options, resolve);
+    gate.relay(request, options, resolve);
   });
   if (response === undefined || response instanceof CacheError) return response;
   if (response.kind !== "replies")
@@ -57,12 +59,23 @@ export async function relayStep(
   const isNull = reply?.[0] === 0x5f || reply?.[1] === 0x2d;
   if (turn !== undefined && isNull) await delay(Math.min(pollMs, turn.waitMs));
   const { work, version, isOneSlot } = step;
-  if (work.kind !== "script" || reply === undefined) return { messages: [], ...response };
-  const trace = parseTrace(work, reply, version);
+  const scope = { namespace, deadline: resultDeadline };
+  const trace = work.kind === "script" && reply ? parseTrace(work, reply, version) : undefined;
+  const link = gate.linkOf(namespace);
+  if (link !== "none" && request.kind === "commands" && !response.isAborted) {
+    const keys = relayedChanges(
+      link,
+      trace?.calls ?? request.commands,
+      trace ? [] : response.replies,
+      Date.now(),
+    );
+    const error = await new Promise((done) => gate.invalidateLinked(keys, scope, done));
+    if (error instanceof CacheError) return error;
+  }
+  if (work.kind !== "script" || trace === undefined) return { messages: [], ...response };
   // Rejecting the script halfway would leave its earlier writes, so the cutover is refused instead.
   const problem = incompatibilityOf(work, trace.calls, isOneSlot);
   if (problem !== undefined) {
-    const scope = { namespace, deadline: resultDeadline };
     await new Promise<void>((done) => gate.storeMarker("script", problem, scope, done));
   }
   return { isAborted: false, replies: [trace.reply], messages: trace.messages };

@@ -112,7 +112,10 @@ export class LinkRecords {
     if (id === undefined || !this.#linked.has(id)) return [];
     // ⚑ link-no-echo
     if ("local" in request && request.local) return [];
-    if (request.kind === "fill" && request.isWrite)
+    if (
+      (request.kind === "fill" && request.isWrite) ||
+      (request.kind === "delete" && request.linksOnly)
+    )
       return this.#targets(id, { keys: [request.key] });
     const isFill =
       request.kind === "fill" || (request.kind === "set" && request.loadStamp !== undefined);

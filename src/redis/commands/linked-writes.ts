@@ -8,7 +8,7 @@ import { type ItemCommand, keysOf } from "./command.js";
 import { accessOptions } from "./field-options.js";
 
 /** Commands for which having no effect does not mean that the source data has changed. */
-const exempt: ReadonlySet<string> = new Set([
+export const exempt: ReadonlySet<string> = new Set([
   // Consumers poll with these.
   ...["lpop", "rpop", "lmpop", "lmove", "rpoplpush", "spop", "zpopmin", "zpopmax", "zmpop"],
   ...["blpop", "brpop", "blmpop", "blmove", "brpoplpush", "bzpopmin", "bzpopmax", "bzmpop"],
@@ -33,14 +33,21 @@ export function forwardNoOpWrite(items: Items, command: ItemCommand, args: Args)
 }
 
 /** Whether the command changes at most a TTL. A time in the past removes data instead. */
-function isRenewal(name: string, args: Args, wall: number): boolean {
+export function isRenewal(name: string, args: Args, wall: number): boolean {
   const numberAt = (at: number): number => Number(textOf(args[at] ?? emptyBytes));
   switch (name) {
+    case "persist":
+    case "hpersist":
+      return true;
+    case "expire":
+    case "pexpire":
     case "hexpire":
     case "hpexpire":
       return numberAt(2) > 0;
+    case "expireat":
     case "hexpireat":
       return numberAt(2) * 1000 > wall;
+    case "pexpireat":
     case "hpexpireat":
       return numberAt(2) > wall;
     case "hgetex": {
@@ -56,7 +63,7 @@ function isRenewal(name: string, args: Args, wall: number): boolean {
 }
 
 /** Most commands write their first key, and only read any others. */
-function writtenKeys(command: ItemCommand, args: Args): Args {
+export function writtenKeys(command: ItemCommand, args: Args): Args {
   switch (command.name) {
     case "smove":
       return keysOf(command, args);

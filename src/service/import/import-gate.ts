@@ -5,7 +5,8 @@
 import { utf8 } from "../../base/bytes.js";
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { ImportPhase, NamespaceConfig } from "../../model/namespace-config.js";
+import { introducedIn } from "../../model/feature-versions.js";
+import type { ImportPhase, LinkMode, NamespaceConfig } from "../../model/namespace-config.js";
 import {
   type ImportMarker,
   importMarkerKey,
@@ -30,6 +31,7 @@ export type ImportGateDeps = {
   readonly namespaces: () => Namespaces;
   readonly workers: Pick<OriginWorkers, "submit" | "views">;
   readonly cache: Pick<ClientCache, "execute">;
+  readonly clusterVersion: () => number;
   readonly clock: Clock;
   readonly timers: Timers;
 };
@@ -103,6 +105,31 @@ export class ImportGate {
       identity: undefined,
     } as const;
     this.#deps.cache.execute(request, { deadline, mayForward: true, epoch: 0 }, () => done());
+  }
+
+  /** Which relayed changes need {@link invalidateLinked}. */
+  linkOf(namespace: string): LinkMode {
+    const { namespaces, clusterVersion } = this.#deps;
+    const link = namespaces().get(namespace)?.config.link ?? "none";
+    return link === "none" || clusterVersion() < introducedIn.linkedImports ? "none" : link;
+  }
+
+  /** Logs invalidations for linked clusters, after the source server has changed these keys. */
+  invalidateLinked(
+    keys: readonly Uint8Array[],
+    { namespace, deadline }: TaskScope,
+    done: (error: CacheError | undefined) => void,
+  ): void {
+    let left = keys.length;
+    let error: CacheError | undefined;
+    if (left === 0) done(undefined);
+    for (const key of keys) {
+      const request = { kind: "delete", namespace, key, linksOnly: true } as const;
+      this.#deps.cache.execute(request, { deadline, mayForward: true, epoch: 0 }, ({ ok }) => {
+        if (!ok) error ??= new CacheError("INDETERMINATE", "linked clusters may miss this change");
+        if (--left === 0) done(error);
+      });
+    }
   }
 
   /** Whether requests go to the importer. */

@@ -8,6 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
 import { matchesGlob } from "../../model/glob.js";
+import type { LinkMode } from "../../model/namespace-config.js";
 import type { RelayRequest } from "../../model/relay.js";
 import { unconditionalStamp } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
@@ -105,7 +106,12 @@ export class ImportedCache implements ClientCache {
         const { reply } = response;
         const isLoading = reply.kind === "get" && reply.status === "LOADING";
         if (!isLoading || clock.now() >= waitUntil || options.isAwaited?.() === false) {
-          return respond({ ok: true, reply: this.#withShard(request, reply) });
+          const keys = linkedKeys(gate.linkOf(request.namespace), request, reply);
+          return gate.invalidateLinked(keys, callOptions, (error) =>
+            respond(
+              error ? { ok: false, error } : { ok: true, reply: this.#withShard(request, reply) },
+            ),
+          );
         }
         timers.after(loadPauseMs, attempt);
       });
@@ -120,6 +126,14 @@ export class ImportedCache implements ClientCache {
     const fence = { shard: shard.id, epoch: shard.epoch, mapVersion: map.mapVersion, sequence: 0 };
     return { ...reply, fence };
   }
+}
+
+/** The key of a relayed request, if it has made a change that links forward. */
+function linkedKeys(link: LinkMode, request: DataRequest, reply: DataReply): Uint8Array[] {
+  if (link === "none" || !("key" in request) || request.key === undefined) return [];
+  if (request.kind === "delete") return request.local ? [] : [request.key];
+  const isSet = intentOf(request) === "set" && reply.kind === "set" && reply.status === "STORED";
+  return link === "writes" && (isSet || request.kind === "increment") ? [request.key] : [];
 }
 
 function routeOf(gate: ImportGate, namespace: string, intent: Intent): Route {
@@ -138,8 +152,10 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
         respond(result);
       });
     }
-    // A link's gap must not flush the source server, which has unevictable items too.
-    const isLocalOnly = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
+    // A link must not flush the source server: the other region may only have emptied its copies.
+    const { fromLink, wholeNamespace, local } = invalidation;
+    const isLinkFlush = local === "gap" || (fromLink && wholeNamespace);
+    const isLocalOnly = gate.phaseOf(namespace) === undefined || isLinkFlush;
     if (isLocalOnly) return service.invalidate(invalidation, respond);
     // ⚑ cleanup-spares-source
     const route = routeOf(gate, namespace, invalidation.copyOnly ? "drop-copy" : "invalidate");

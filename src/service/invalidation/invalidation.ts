@@ -48,6 +48,7 @@ export type Invalidation = WaitOptions & {
   readonly wait: "PRIMARY" | "IN_SYNC" | "REGION" | "ALL";
   /** Whether it is withheld from linked clusters, and does not wait for them. */
   readonly local?: InvalidateShardRequest["local"];
+  readonly fromLink?: boolean;
   /** The caller's region, if specified. Default: that of this node. */
   readonly region?: string;
   /** The caller's trace context, for logging. */

@@ -46,7 +46,7 @@ export function decideDelete(
       : deleteWithOutcome(namespace, key, dedupe);
   return {
     kind: "apply",
-    records: [record],
+    records: request.linksOnly ? [] : [record],
     insync: true,
     outcome,
     // ⚑ delete-in-sync

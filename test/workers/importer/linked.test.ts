@@ -1,0 +1,65 @@
+// Live migrations in two linked clusters: only the clients' changes reach the other source server.
+import { expect, it } from "vitest";
+import type { Epoch } from "../../../src/model/ids.js";
+import { relayedChanges } from "../../../src/redis/commands/relayed-changes.js";
+import { bytesOf, textOf } from "../../../src/redis/types/args.js";
+import { type CacheClient, text } from "../../../src/sdk/index.js";
+import { forwardFormatOf } from "../../../src/service/forward.js";
+import { clusterOf, Importer, listImports } from "../../../src/workers/importer/index.js";
+import { finishImport } from "../../../src/workers/importer/operations.js";
+import { eventually } from "../../eventually.js";
+import { hasRedis7, RedisProcess } from "../../support/redis-server.js";
+import { startLinkedPair } from "../link/linked-pair.js";
+
+it.each([
+  ["deletes", "DEL a b;RPUSH a 1;SET c 1", ":0 :1 +OK", "ab"],
+  ["net-deletes", "DEL a b;RPUSH a 1", ":0 :1", "b"],
+  ["deletes", "EXPIRE a 9;EXPIRE b 0;GETEX c;RENAME d e", ":1 :0 $1 +OK", "bd"],
+  ["writes", "SET a 1 NX;LPOP b;INCR c;GET d;SETNX e 1", "$-1 _ -ERR $1 :0", ""],
+  [
+    "writes",
+    "MSET a 1 b 1;HDEL c f;SUNIONSTORE d x;COPY x e;SET f 1 GET",
+    "+OK :0 :1 :1 _",
+    "abcdef",
+  ],
+] as const)("with link=%s, finds the changes of %s", (link, lines, replies, keys) => {
+  const words = (line: string) => line.split(" ").map(bytesOf);
+  const changed = relayedChanges(link, lines.split(";").map(words), words(replies), 0);
+  expect(changed.map(textOf).join("")).toBe(keys);
+});
+
+it("tells another node that a delete is only for links", () => {
+  const { encode, decode } = forwardFormatOf(8).requestCodec;
+  const request = { kind: "delete", namespace: "n", key: bytesOf("k"), linksOnly: true } as const;
+  expect(decode(encode({ epoch: 1 as Epoch, request })).request).toMatchObject({ linksOnly: true });
+});
+
+async function follow(cache: CacheClient, source: RedisProcess): Promise<Importer> {
+  await source.client().multi().mset("deleted", 1, "set", 1).hset("hash", "f", 1).exec();
+  const importer = await Importer.start(
+    { url: source.url },
+    { ...clusterOf(cache), isExplicit: true },
+  );
+  await eventually(async () =>
+    expect((await listImports(cache))[0]?.status?.isComplete).toBe(true),
+  );
+  return importer;
+}
+
+it.skipIf(!hasRedis7()).each([
+  ["deletes", "false", ["hash", "set"]],
+  ["writes", "true", ["hash"]],
+])("with link=%s and one_slot=%s, an import spares other sources", async (link, one_slot, left) => {
+  await using pair = await startLinkedPair({ default: { link, one_slot } });
+  await using euSource = await RedisProcess.start();
+  await using usSource = await RedisProcess.start();
+  await using _us = await follow(pair.us, usSource);
+  await using _eu = await follow(pair.eu, euSource);
+  const items = pair.eu.namespace("default", { codec: text });
+  await items.delete("deleted");
+  await items.set("set", "2");
+  await finishImport(pair.eu, "default", true);
+  await pair.awaitDelivery();
+  expect((await euSource.client().keys("*")).sort()).toEqual(["hash", "set"]);
+  expect((await usSource.client().keys("*")).sort()).toEqual(left);
+});
