@@ -1,6 +1,8 @@
 // The reference model of the deduplication table: arrays in event order.
 
-type Row = { readonly seq: number; readonly version: number };
+import type { MutationRequest } from "../../../src/model/shard-store.js";
+
+type Row = { readonly seq: number; readonly version: number; namespace?: number | undefined };
 type Session = {
   readonly client: string;
   floor: number;
@@ -19,10 +21,10 @@ export class NaiveDedupe {
     this.#limits = limits;
   }
 
-  lookup(client: string, seq: number, acked: number): "new" | "expired" | number {
+  lookup(client: string, seq: number, acked: number): "new" | "expired" | Row {
     const session = this.#sessions.find((one) => one.client === client);
     const row = session?.rows.find((one) => one.seq === seq);
-    if (row !== undefined) return row.version;
+    if (row !== undefined) return row;
     const evicted = this.#evicted.find((one) => one.client === client);
     const floor = Math.max(session?.floor ?? 0, evicted?.highest ?? 0, acked);
     return seq <= floor ? "expired" : "new";
@@ -50,6 +52,13 @@ export class NaiveDedupe {
       session.floor = Math.max(session.floor, session.rows.shift()?.seq ?? 0);
     }
     this.#sessions = [...this.#sessions.filter((one) => one !== session), session];
+  }
+
+  /** From cluster version 8, only the namespace of an applied request may repeat it. */
+  bind(request: MutationRequest, namespace: number | undefined, clusterVersion: number): void {
+    if (clusterVersion < 8 || !("identity" in request) || request.identity === undefined) return;
+    const row = this.lookup(request.identity.clientId, request.identity.requestSeq, 0);
+    if (typeof row === "object") row.namespace = namespace;
   }
 
   advanceTime(now: number): void {

@@ -41,13 +41,17 @@ export function expectedOf(
   request: MutationRequest,
   at: EvaluationPoint,
 ): Expected {
+  const namespace = model.named(request.namespace);
   if ("identity" in request && request.identity !== undefined) {
     const { clientId, requestSeq, ackedUpTo } = request.identity;
     const previous = model.dedupe.lookup(clientId, requestSeq, ackedUpTo);
     if (previous === "expired") return { kind: "refuse", code: "REQUEST_EXPIRED" };
-    if (previous !== "new") return { kind: "answer", status: "REPEATED", version: previous };
+    if (previous !== "new") {
+      const isRetry = previous.namespace === undefined || previous.namespace === namespace?.id;
+      if (isRetry) return { kind: "answer", status: "REPEATED", version: previous.version };
+      if (namespace !== undefined) return { kind: "refuse", code: "INVALID_ARGUMENT" };
+    }
   }
-  const namespace = model.named(request.namespace);
   if (namespace === undefined) return { kind: "refuse", code: "UNKNOWN_NAMESPACE" };
   if (request.kind === "invalidate") {
     return {

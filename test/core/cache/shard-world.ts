@@ -205,6 +205,7 @@ export class ShardWorld {
       this.#checkVictims(actual.records, expected.put);
     }
     for (const record of actual.records) this.#applyToModel(record, this.log(record));
+    this.model.dedupe.bind(request, this.model.named(request.namespace)?.id, this.#clusterVersion);
   }
 
   /** The fast path must produce the same record for a plain set as the general path. */

@@ -165,6 +165,7 @@ export class FuzzShard {
     const put = expected.kind === "apply" ? expected.put : undefined;
     if (put !== undefined) this.#budget.checkVictims(put, evaluation.records.slice(0, -1));
     for (const record of evaluation.records) this.#apply(record);
+    model.dedupe.bind(request, model.named(request.namespace)?.id, clusterVersion);
     if (put === undefined) return;
     const set = evaluation.records.at(-1) as SetRecord;
     this.#budget.checkWithinBudget(put.namespace, () => this.#apply({ ...set, dedupe: undefined }));
