@@ -67,7 +67,10 @@ connect() {
 
 # Replaces the volume. The previous one becomes a read-only snapshot at /mnt.
 new_volume() {
-  [ -z "${volume-}" ] || mount -o bind,ro "$volume" "$root/mnt"
+  if [ -n "${volume-}" ]; then
+    umount "$root/var/lib/holdfast"
+    mount -o bind,ro "$volume" "$root/mnt"
+  fi
   volume=$(mktemp -d -p "$work")
   cp -a "$root/var/lib/holdfast/." "$volume"
   mkdir -m 700 "$volume/lost+found"
