@@ -3,7 +3,7 @@
 
 import { EventEmitter } from "node:events";
 import { invalidatesOnFailure } from "../sdk/call-options.js";
-import { CacheError, type NamespaceClient } from "../sdk/index.js";
+import { CacheError, type Key, type NamespaceClient } from "../sdk/index.js";
 import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
@@ -202,8 +202,11 @@ export class KeyvHoldfast extends EventEmitter {
       await items.invalidateTags([tagOf(namespace)]);
       // Only the entries that an origin has loaded lack the tag.
       if (items.rules?.origin === undefined) return;
-      for await (const keys of keyBatches(items, prefixOf(namespace))) {
-        await items.invalidateKeys(keys);
+      const prefix = prefixOf(namespace);
+      // `users::admins:1` belongs to a nested namespace, but `users:::1` is the key `::1`.
+      const isOwn = (key: Key) => !/^:[^:]+:/.test(String(key).slice(prefix.length));
+      for await (const keys of keyBatches(items, prefix)) {
+        await items.invalidateKeys(keys.filter(isOwn));
       }
     });
   }
@@ -232,7 +235,8 @@ export class KeyvHoldfast extends EventEmitter {
       for (const [index, name] of names.entries()) {
         const [value] = await this.#withoutExpired<Value>(items, [name], [values[index]]);
         if (value === undefined) continue;
-        yield isBridged ? bridgeEntry<Value>(name, value) : [name.slice(keyStart), value];
+        const isMarked = isBridged && deletesRows(items);
+        yield isMarked ? bridgeEntry<Value>(name, value) : [name.slice(keyStart), value];
       }
     }
   }

@@ -27,6 +27,31 @@ function bothVersions(keyv5Keys: boolean) {
   return { cache, five: new Keyv(options()), six: new Keyv6(options()) };
 }
 
+function useWriteThrough(): void {
+  const origin = { readThrough: true, writePolicy: "write_through" };
+  vitest.vi.spyOn(NamespaceClient.prototype, "rules", "get").mockReturnValue({ origin } as never);
+  vitest.onTestFinished(() => void vitest.vi.restoreAllMocks());
+}
+
+it("clears the entries that an origin has loaded, but not a nested namespace", async () => {
+  useWriteThrough();
+  const { cache, five } = bothVersions(false);
+  const admins = new Keyv({ store: new KeyvHoldfast(cache), namespace: "users::admins" });
+  await admins.set("1", "Ada");
+  const keys = ["1", "a:1", "::1"];
+  for (const key of keys) await new KeyvHoldfast(cache).set(`users:${key}`, '{"value":1}');
+  await five.clear();
+  expect(await five.hasMany(keys)).toEqual([false, false, false]);
+  expect(await admins.get("1")).toBe("Ada");
+});
+
+it("gives the stored keys to an application that iterates over the store itself", async () => {
+  const store = new KeyvHoldfast(new FakeCache());
+  await new Keyv6({ store, namespace: "users" }).set("1", 1);
+  const { value: entry } = await store.iterator("users").next();
+  expect(entry?.[0]).toBe("users::1");
+});
+
 it("keeps the released keys of each version", async () => {
   const { cache, five, six } = bothVersions(false);
   for (const keyv of [five, six]) for (const key of ["1", "users::2"]) await keyv.set(key, 1);
@@ -54,7 +79,7 @@ it.each([5, 6])("shares the changes of Keyv %i with keyv5Keys", async (version) 
 describe.each(["::", ":"])("Keyv 6 with the separator %s", (separator) => {
   it.each([false, true])("shares a store between namespaces (own bridge: %s)", async (isOwn) => {
     const deletes = vitest.vi.spyOn(NamespaceClient.prototype, "delete");
-    vitest.onTestFinished(() => deletes.mockRestore());
+    useWriteThrough();
     const cache = new FakeCache();
     const store = new KeyvHoldfast(cache);
     const open = async (namespace: string) => {
