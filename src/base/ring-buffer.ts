@@ -47,11 +47,6 @@ export class RingBuffer<T> {
     return this.#slots[(this.#head + index) & (this.#slots.length - 1)];
   }
 
-  /** Replaces the element at an existing index. */
-  set(index: number, value: T): void {
-    this.#slots[(this.#head + index) & (this.#slots.length - 1)] = value;
-  }
-
   clear(): void {
     this.#slots = new Array(16);
     this.#head = 0;

@@ -127,10 +127,6 @@ export class RaftDriver {
     return this.#logVersion.required;
   }
 
-  get appliedIndex(): number {
-    return this.#appliedIndex;
-  }
-
   /** Sets the state machine's position after a restart from a snapshot. */
   startFrom(index: LogIndex): void {
     this.#appliedIndex = index;

@@ -23,7 +23,6 @@ type Lua = {
   readonly LUA_TNIL: number;
   readonly LUA_TBOOLEAN: number;
   readonly LUA_TFUNCTION: number;
-  readonly LUA_TLIGHTUSERDATA: number;
   readonly LUA_TNUMBER: number;
   readonly LUA_TSTRING: number;
   readonly LUA_TTABLE: number;

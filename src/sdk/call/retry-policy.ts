@@ -69,11 +69,6 @@ export class RetryBudget {
     this.#refilledAt = options.now ?? 0;
   }
 
-  /** Retries that could be sent now. */
-  get tokens(): number {
-    return this.#tokens;
-  }
-
   recordSuccess(): void {
     if (this.#tokens < this.#capacity) this.#tokens += this.#earned;
     if (this.#shedTokens < shedRetries.capacity) this.#shedTokens += shedRetries.earned;

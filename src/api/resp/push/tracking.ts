@@ -114,10 +114,6 @@ export class Tracking {
     return { clients: this.#trackers.size, keys, items, prefixes: prefixes.size };
   }
 
-  get keysMax(): number {
-    return this.#keysMax;
-  }
-
   /** 0 selects the highest limit. */
   set keysMax(max: number) {
     this.#keysMax = max > 0 ? Math.min(max, keysMax) : keysMax;

@@ -72,8 +72,4 @@ export class FailureDetector {
     const lastContactAt = this.#lastContactAt.get(memberText(member));
     return lastContactAt === undefined ? 0 : Math.max(0, this.#confirmedMs - lastContactAt);
   }
-
-  forget(member: Member): void {
-    this.#lastContactAt.delete(memberText(member));
-  }
 }

@@ -86,7 +86,5 @@ describe("the failure detector", () => {
     expect(bench.detector.msSinceContact(other)).toBe(0);
     bench.detector.recordContact(other);
     expect(bench.silence).toBe(500);
-    bench.detector.forget(member);
-    expect(bench.silence).toBe(0);
   });
 });
