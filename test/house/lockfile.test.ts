@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { repoRoot } from "./scratch.js";
 
-type Locked = { hasInstallScript?: boolean; resolved?: string; link?: boolean };
+type Flag = "hasInstallScript" | "link" | "peer" | "dev" | "devOptional" | "optional";
+type Locked = Partial<Record<Flag, boolean>> & { resolved?: string };
 
 /** These scripts only check a version, or locate a binary that came from the registry. */
 const permittedScripts: Record<string, string> = {
@@ -30,6 +31,14 @@ it("has only permitted install scripts", () => {
     } = readJson(`${path}/package.json`).scripts;
     expect(preinstall + install + postinstall, name).toBe(permittedScripts[name]);
   }
+});
+
+// Yarn and `--legacy-peer-deps` install no peers.
+it("declares the peers that its dependencies require", () => {
+  const implied = locked.filter(
+    ([, one]) => one.peer && !(one.dev || one.devOptional || one.optional),
+  );
+  expect(implied.map(([path]) => path)).toEqual([]);
 });
 
 it("leaves the large frameworks to their own package", () => {
