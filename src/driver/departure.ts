@@ -1,7 +1,7 @@
 // Graceful shutdown. The node waits until its primaries are handed over and its replicas have left
 // the in-sync sets, then transfers Raft leadership if it is the leader.
 
-import type { Instant } from "../base/time.js";
+import { after, earlier, type Instant, later } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { holdsItems } from "../core/control/state/registry.js";
 import { majority } from "../core/raft/quorum.js";
@@ -23,6 +23,8 @@ export type DepartureOptions = {
 
 /** Milliseconds between checks. */
 const pollMs = 25;
+/** A shard whose last replica has just been copied still needs a handover, or it fails over. */
+const handOverAfterCopyMs = 3000;
 
 /** How long a departing node waits for the others to take over its work. */
 export type DepartureDeadlines = {
@@ -34,11 +36,13 @@ export type DepartureDeadlines = {
 /**
  * Calls `done` when the node is no longer needed, or the timeout passes. Meanwhile, the heartbeats
  * must report that the node is leaving.
+ * @param extended the deadline, including the time that was needed to copy last replicas
  */
 export function depart(
   options: DepartureOptions,
   timeouts: DepartureDeadlines,
   done: () => void,
+  extended: Instant = timeouts.until,
 ): void {
   const { self, raft, clock, timers, state } = options;
   const now = clock.now();
@@ -52,7 +56,8 @@ export function depart(
   const isLast =
     leader !== undefined && state().shards.some((shard) => isLastReplica(shard, self, state()));
   // ⚑ last-replica-stays
-  const deadline = isLast ? timeouts.untilReplicated : timeouts.until;
+  const until = isLast ? later(extended, after(now, handOverAfterCopyMs)) : extended;
+  const deadline = leader === undefined ? timeouts.until : earlier(until, timeouts.untilReplicated);
   const canExit = (!isNeeded && !isVoter && role !== "leader") || isOnlyNode;
   // ⚑ leave-after-hand-over
   if ((canExit && !isShutdownUnrecorded(options, leader)) || now >= deadline) {
@@ -60,7 +65,7 @@ export function depart(
     return;
   }
   if (!isNeeded) transferLeadership(options, now);
-  timers.after(pollMs, () => depart(options, timeouts, done));
+  timers.after(pollMs, () => depart(options, timeouts, done, until));
 }
 
 /**

@@ -83,6 +83,23 @@ it("waits longer with a shard's last replica, while another node can take it", (
   expect(world.hasExited).toBe(true);
 });
 
+it.each([
+  [1500, 4500],
+  [4000, 5000],
+])("can hand over a shard that it copied until %i ms, but exits at %i", (copiedAt, deadline) => {
+  const { world, step } = stoppingNode();
+  world.shard = { primary: member("n1"), inSync: [member("n1")] };
+  world.now = copiedAt;
+  step();
+  world.shard.inSync.push(member("n2"));
+  world.now = deadline - 1;
+  step();
+  expect(world.hasExited).toBe(false);
+  world.now = deadline;
+  step();
+  expect(world.hasExited).toBe(true);
+});
+
 it("transfers its vote first if the remaining voters would lack a quorum", () => {
   const { world, step } = stoppingNode();
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
