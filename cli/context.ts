@@ -152,6 +152,7 @@ export class Context implements AsyncDisposable {
       );
     }
     this.#resultStream = "err";
+    this.terminal.requireWholeOutput?.();
     return this.terminal.out;
   }
 

@@ -15,6 +15,8 @@ export type Terminal = {
   readonly out: (text: string | Uint8Array) => void;
   /** Resolves once the reader of stdout has caught up, so that long output does not pile up. */
   readonly drained?: (signal: AbortSignal) => Promise<void>;
+  /** Makes it an error if the reader of stdout stops early, as for a backup. */
+  readonly requireWholeOutput?: () => void;
   readonly err: (text: string) => void;
   readonly outIsTerminal: boolean;
   readonly errIsTerminal: boolean;
@@ -46,9 +48,10 @@ export class OutputError extends Error {
 }
 
 export function processTerminal(): Terminal {
+  let mayTruncate = true;
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     // A reader that has closed its end (`cachectl … | head`) is not an error.
-    if (error.code === "EPIPE") process.exit(0);
+    if (error.code === "EPIPE" && mayTruncate) process.exit(process.exitCode ?? 0);
     process.stderr.write(`cachectl: ${new OutputError(error).message}\n`);
     process.exit(1);
   });
@@ -62,6 +65,9 @@ export function processTerminal(): Terminal {
     },
     drained: async (signal) => {
       if (process.stdout.writableNeedDrain) await once(process.stdout, "drain", { signal });
+    },
+    requireWholeOutput: () => {
+      mayTruncate = false;
     },
     err: (text) => process.stderr.write(text),
     outIsTerminal: process.stdout.isTTY === true,

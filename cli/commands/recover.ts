@@ -60,6 +60,8 @@ function run({ fromSnapshot, data, id }: Options): RecoveryResult {
   const args = ["--recover-from", resolve(fromSnapshot), "--data", resolve(data), "--id", id];
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
     encoding: "utf8",
+    // The backup may be /dev/stdin.
+    stdio: ["inherit", "pipe", "pipe"],
   });
   if (status === 0) return JSON.parse(stdout) as RecoveryResult;
   const message = stderr.replace(/^holdfast: /, "").trim() || "holdfast --recover-from failed";

@@ -134,6 +134,24 @@ it("recovers from a backup that went to standard output", async () => {
   expect(await run("raft", "recover", ...paths, "--id", "n1")).toContain("sessions");
 });
 
+it("recovers from a backup in a pipe", async () => {
+  const script = 'cat piped | "$@" raft recover --from-snapshot /dev/stdin --data fifth --id n1';
+  const args = ["-c", script, "sh", process.execPath, programs.cachectl];
+  expect((await promisify(execFile)("sh", args, { cwd: folder })).stdout).toContain("sessions");
+});
+
+it.each([
+  ["cluster backup -", 1],
+  ["export rdb -", 1],
+  ["node list", 0],
+  ["no-such-command", 2],
+])("ends %s with %i if its reader is gone", async (line, code) => {
+  const args = [programs.cachectl, ...line.split(" "), "--endpoints", address];
+  const child = execFile(process.execPath, args);
+  child.stdout?.destroy();
+  expect(await once(child, "exit")).toEqual([code, null]);
+});
+
 it("keeps a client working when a volume snapshot is restored directly", async () => {
   const warnings: string[] = [];
   const onWarning = ({ message }: Error) => warnings.push(message);

@@ -131,4 +131,10 @@ describe("a backup", () => {
     await expect(recover(broken)).rejects.toThrow("the backup is damaged");
     await expect(recover(join(folder, "text"))).rejects.toThrow("not a backup of a cluster");
   });
+
+  it("can be restored into the target of a failed recovery", async () => {
+    const recover = (from: string) => recoverStore(from, join(folder, "retried"), nodeId("n1"));
+    await expect(recover(folder)).rejects.toThrow("no bootstrapped cluster");
+    expect((await recover(join(folder, "backup"))).namespaces).toEqual(["default", "users"]);
+  });
 });

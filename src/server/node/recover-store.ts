@@ -2,8 +2,8 @@
 // and epochs of a lost one. It reads a lost voter's data directory or a backup, and changes
 // neither.
 
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { decodeBackup } from "../../driver/raft/cluster-backup.js";
 import { recoverCluster } from "../../driver/raft/recover-cluster.js";
 import type { NodeId } from "../../model/ids.js";
@@ -34,11 +34,10 @@ export type RecoveredStore = {
  */
 export async function recoverStore(from: string, to: string, id: NodeId): Promise<RecoveredStore> {
   if (!existsSync(from)) throw new UsageError(`there is no data directory or backup at ${from}`);
-  // The root of a new ext4 volume has this entry.
-  if (existsSync(to) && readdirSync(to).some((name) => name !== "lost+found")) {
-    throw new UsageError(`${to} is not empty: name a new data directory`);
-  }
-  const lost = statSync(from).isFile()
+  if (namesIn(to).length > 0) throw new UsageError(`${to} is not empty: name a new data directory`);
+  const source = statSync(from);
+  const isBackup = source.isFile() || source.isFIFO();
+  const lost = isBackup
     ? { stored: decodeBackup(new Uint8Array(readFileSync(from))), storeId: undefined }
     : await readLogStore(from, existsSync(to) ? to : dirname(to));
   const storeId = await formatStore(to);
@@ -55,6 +54,7 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
     await new Promise<void>((resolve, reject) => {
       opened.store.write(batch, (error) => (error ? reject(new Error(error.message)) : resolve()));
     });
+    await opened.close();
     return {
       clusterId: state.clusterId ?? "",
       index: state.appliedIndex,
@@ -63,7 +63,15 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
       nodes: [...state.nodes.keys()],
       journalFiles,
     };
-  } finally {
+  } catch (error) {
     await opened.close();
+    // The remains would make the next attempt fail, since it needs an empty directory.
+    for (const name of namesIn(to)) rmSync(join(to, name), { recursive: true });
+    throw error;
   }
+}
+
+/** Omits the entry that the root of every ext4 volume has. */
+function namesIn(path: string): string[] {
+  return existsSync(path) ? readdirSync(path).filter((name) => name !== "lost+found") : [];
 }
