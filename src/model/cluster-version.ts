@@ -8,7 +8,7 @@
 //   in feature-versions.ts;
 // - a request that needs the new version: refuse it with {@link versionRequiredError}.
 
-import { CacheError } from "./cache-error.js";
+import { type CacheError, invalid } from "./cache-error.js";
 
 /** Counts the cluster's upgrades. The first release uses version 1. */
 export type ClusterVersion = number;
@@ -34,8 +34,7 @@ export function versionRequiredError(
   versions: { readonly needed: ClusterVersion; readonly present: ClusterVersion },
 ): CacheError {
   const { needed, present } = versions;
-  return new CacheError(
-    "INVALID_ARGUMENT",
+  return invalid(
     `${what} needs cluster version ${needed}; this cluster has version ${present}, ` +
       "which is raised once every node runs a newer release (see cachectl status)",
   );

@@ -3,7 +3,7 @@
 
 import { fromUtf8, utf8 } from "../base/bytes.js";
 import { assertValid, textProblem } from "../model/argument-check.js";
-import { CacheError } from "../model/cache-error.js";
+import { invalid } from "../model/cache-error.js";
 
 /** Serializes values of one type to bytes and back. */
 export type Codec<Value> = {
@@ -55,7 +55,7 @@ const anyJson: Codec<unknown> = {
     const written = JSON.stringify(value) as string | undefined;
     if (written !== undefined) return utf8(written);
     const hint = value === undefined ? "; use null, or delete the key" : "";
-    throw new CacheError("INVALID_ARGUMENT", `cannot serialize ${typeof value} as JSON${hint}`);
+    throw invalid(`cannot serialize ${typeof value} as JSON${hint}`);
   },
   decode: (stored): unknown => JSON.parse(fromUtf8(stored)),
   decodeRange: (frame, from, to): unknown => JSON.parse(frame.toString("utf8", from, to)),

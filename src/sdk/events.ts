@@ -1,6 +1,6 @@
 // The events that a client emits for logging and monitoring. Listeners do not affect its behavior.
 
-import { CacheError } from "../model/cache-error.js";
+import { type CacheError, invalid } from "../model/cache-error.js";
 import type { OperationKind } from "./call/operation.js";
 import type { ClusterMap } from "./map/shard-view.js";
 
@@ -134,7 +134,7 @@ export class Events {
   on<Name extends keyof ClientEvents>(name: Name, listener: Listener<Name>): () => void {
     if (!Object.hasOwn(this.#listeners, name) || typeof listener !== "function") {
       const names = Object.keys(this.#listeners).join(", ");
-      throw new CacheError("INVALID_ARGUMENT", `on() requires one of ${names} and a function`);
+      throw invalid(`on() requires one of ${names} and a function`);
     }
     const listeners: Set<Listener<Name>> = this.#listeners[name];
     listeners.add(listener);

@@ -4,7 +4,7 @@
 import { appendTo } from "../base/maps.js";
 import { cache } from "../gen/messages.js";
 import { cacheServiceDefinition } from "../gen/services.js";
-import { CacheError } from "../model/cache-error.js";
+import { CacheError, invalid } from "../model/cache-error.js";
 import type { Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { slotCount, slotOf } from "../model/slot.js";
@@ -105,7 +105,7 @@ export function checkInvalidateOptions(options: InvalidateOptions): void {
   const { wait = "in-sync" } = options;
   if (Object.hasOwn(waits, wait)) return;
   const text = `wait must be one of ${Object.keys(waits).join(", ")}, not ${JSON.stringify(wait)}`;
-  throw new CacheError("INVALID_ARGUMENT", text);
+  throw invalid(text);
 }
 
 /** For the error of a long list of keys: those whose requests have succeeded. */

@@ -11,7 +11,7 @@ import {
   textProblem,
   valueProblem,
 } from "../model/argument-check.js";
-import { CacheError } from "../model/cache-error.js";
+import { CacheError, invalid } from "../model/cache-error.js";
 import type { TtlChoice } from "../model/data-request.js";
 import type { Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -67,7 +67,7 @@ export function keyBytes(key: Key): Uint8Array {
 export function checkedKey(key: Key): Uint8Array {
   if (typeof key !== "string" && !isByteArray(key)) {
     const given = ArrayBuffer.isView(key) ? (key as object).constructor.name : String(key);
-    throw new CacheError("INVALID_ARGUMENT", `a key must be a string or Uint8Array, not ${given}`);
+    throw invalid(`a key must be a string or Uint8Array, not ${given}`);
   }
   if (typeof key === "string") assertValid(textProblem("key", key));
   const encodedBytes = typeof key === "string" ? utf8(key) : key;
@@ -144,7 +144,7 @@ export function durationOf(name: string, given: number | string, min: number, ma
   const ms = typeof given === "string" ? parseCached(given) : given;
   if (ms !== undefined) return checkedInteger(name, ms, min, max);
   const text = `${name} must be milliseconds or a string such as "10m"`;
-  throw new CacheError("INVALID_ARGUMENT", `${text}, not ${JSON.stringify(given)}`);
+  throw invalid(`${text}, not ${JSON.stringify(given)}`);
 }
 
 /** A cache of parsed duration strings; cleared when full. */
@@ -168,7 +168,7 @@ function parseCached(text: string): number | undefined {
 export function tagList(tags: readonly string[], max?: number): string[] {
   if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === "string")) {
     const text = `tags must be an array of strings, not ${JSON.stringify(tags)}`;
-    throw new CacheError("INVALID_ARGUMENT", text);
+    throw invalid(text);
   }
   assertValid(tagsProblem(tags, max));
   return [...tags];
@@ -189,7 +189,7 @@ export function checkedInteger(name: string, value: number, min: number, max: nu
  */
 export function checkedArray<Item>(name: string, list: readonly Item[]): readonly Item[] {
   if (Array.isArray(list)) return list;
-  throw new CacheError("INVALID_ARGUMENT", `${name} must be an array, not ${JSON.stringify(list)}`);
+  throw invalid(`${name} must be an array, not ${JSON.stringify(list)}`);
 }
 
 /**
@@ -201,7 +201,7 @@ export function concernOf(writeConcern: WriteConcern | undefined): number {
   if (Object.hasOwn(writeConcerns, writeConcern)) return writeConcerns[writeConcern];
   const allowed = Object.keys(writeConcerns).join(", ");
   const text = `writeConcern must be one of ${allowed}, not ${JSON.stringify(writeConcern)}`;
-  throw new CacheError("INVALID_ARGUMENT", text);
+  throw invalid(text);
 }
 
 /** The request's TTL fields for a result of {@link ttlOf}. */

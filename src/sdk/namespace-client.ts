@@ -3,7 +3,7 @@
 
 import { cache } from "../gen/messages.js";
 import { assertValid, namespaceProblem, type Problem } from "../model/argument-check.js";
-import { CacheError } from "../model/cache-error.js";
+import { CacheError, invalid } from "../model/cache-error.js";
 import type { Slot } from "../model/ids.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { slotOf } from "../model/slot.js";
@@ -129,10 +129,7 @@ export class NamespaceClient<Value> {
    */
   constructor(name: string, codec: Codec<Value>, deps: NamespaceDeps, seen?: SeenSlots) {
     if (typeof name !== "string") {
-      throw new CacheError(
-        "INVALID_ARGUMENT",
-        `a namespace name must be a string, not ${typeof name}`,
-      );
+      throw invalid(`a namespace name must be a string, not ${typeof name}`);
     }
     this.#name = name;
     this.#nameProblem = namespaceProblem(name);
@@ -313,7 +310,7 @@ export class NamespaceClient<Value> {
   ): Promise<(SetResult | CacheError)[]> {
     if (options !== noOptions) warnUnknownOptions("set", options, setOptionNames);
     if (typeof entries?.[Symbol.iterator] !== "function" || typeof entries === "string") {
-      throw new CacheError("INVALID_ARGUMENT", "entries must be [key, value] pairs or a Map");
+      throw invalid("entries must be [key, value] pairs or a Map");
     }
     const settled = await inBatches([...entries], (batch) =>
       Promise.allSettled(batch.map((entry) => this.#setPair(entry, options))),
@@ -326,7 +323,7 @@ export class NamespaceClient<Value> {
   async #setPair(entry: readonly [Key, Value], options: SetOptions): Promise<SetResult> {
     if (Array.isArray(entry)) return this.#setOrDelete(entry[0], entry[1], options);
     const text = `an entry must be a [key, value] pair, not ${JSON.stringify(entry)}`;
-    throw new CacheError("INVALID_ARGUMENT", text);
+    throw invalid(text);
   }
 
   /** @internal */
@@ -613,7 +610,7 @@ export class NamespaceClient<Value> {
     const explicit = requestedMode(options);
     if (this.#seen !== undefined) return explicit ?? "session";
     if (explicit !== "session") return explicit ?? this.#defaultPolicy()?.mode ?? "linearizable";
-    throw new CacheError("INVALID_ARGUMENT", "readMode session requires client.session()");
+    throw invalid("readMode session requires client.session()");
   }
 
   #readPlan(mode: ReadMode, options: ReadOptions): ReplicaRead {

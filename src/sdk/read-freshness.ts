@@ -1,6 +1,6 @@
 // Derives how fresh a read must be from its options or its namespace's read policy.
 
-import { CacheError } from "../model/cache-error.js";
+import { invalid } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { readModes } from "../protocol/wire/read-modes.js";
@@ -18,11 +18,11 @@ export function requestedMode(
   const { readMode, maxStalenessMs } = options;
   if (readMode !== undefined && !Object.hasOwn(readModes, readMode)) {
     const text = `readMode must be one of ${Object.keys(readModes).join(", ")}, not ${readMode}`;
-    throw new CacheError("INVALID_ARGUMENT", text);
+    throw invalid(text);
   }
   if (maxStalenessMs === undefined) return readMode;
   if (readMode !== undefined && readMode !== "bounded") {
-    throw new CacheError("INVALID_ARGUMENT", `maxStalenessMs conflicts with readMode ${readMode}`);
+    throw invalid(`maxStalenessMs conflicts with readMode ${readMode}`);
   }
   checkedInteger("maxStalenessMs", maxStalenessMs, 1, limits.ttlMsMax);
   return "bounded";

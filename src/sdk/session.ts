@@ -2,7 +2,7 @@
 // session from one process to another.
 
 import { DecodeError } from "../base/binary.js";
-import { CacheError } from "../model/cache-error.js";
+import { CacheError, invalid } from "../model/cache-error.js";
 import { SessionToken } from "../model/session-token.js";
 import { bytes, type Codec } from "./codec.js";
 import { type ClientDeps, namespaceClient } from "./failover/failover-namespace.js";
@@ -51,10 +51,7 @@ export class Session {
 
 function tokenOf(text: string): SessionToken {
   if (typeof text !== "string") {
-    throw new CacheError(
-      "INVALID_ARGUMENT",
-      `a session token must be a string, not ${typeof text}`,
-    );
+    throw invalid(`a session token must be a string, not ${typeof text}`);
   }
   const read = Buffer.from(text, "base64url");
   try {

@@ -1,7 +1,7 @@
 // The options of writes, and the encoding of the less common ones, such as tags and conditions.
 
 import { cache } from "../gen/messages.js";
-import { CacheError } from "../model/cache-error.js";
+import { invalid } from "../model/cache-error.js";
 import { noNumericOptions, numericOptionsOf } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
 import { type Encoded, encodedOf, noFields } from "../protocol/wire/request-frames.js";
@@ -106,10 +106,7 @@ function withGraceMs(options: SetOptions): SetOptions {
 /** @throws {CacheError} INVALID_ARGUMENT when it cannot be a load stamp */
 export function loadStampOf({ loadStamp = 0 }: SetOptions): number {
   if (Number.isSafeInteger(loadStamp) && loadStamp >= 0) return loadStamp;
-  throw new CacheError(
-    "INVALID_ARGUMENT",
-    `loadStamp must be the value that lookup() returned on a miss, not ${loadStamp}`,
-  );
+  throw invalid(`loadStamp must be the value that lookup() returned on a miss, not ${loadStamp}`);
 }
 
 export function hasCondition(options: SetOptions): boolean {
@@ -131,12 +128,9 @@ function conditionOf(options: SetOptions): cache.v1.Condition.$Shape | undefined
     conditions.push({ sourceVersion: version("sourceVersion", sourceVersion) });
   }
   if (conditions.length > 1)
-    throw new CacheError(
-      "INVALID_ARGUMENT",
-      "use at most one of ifAbsent, ifPresent, ifVersion and sourceVersion",
-    );
+    throw invalid("use at most one of ifAbsent, ifPresent, ifVersion and sourceVersion");
   if (options.orDelete) {
-    throw new CacheError("INVALID_ARGUMENT", "orDelete cannot be combined with a condition");
+    throw invalid("orDelete cannot be combined with a condition");
   }
   return conditions[0];
 }

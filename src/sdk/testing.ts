@@ -2,7 +2,7 @@
 // without a network, on a clock that the test advances.
 
 import { cache } from "../gen/messages.js";
-import { CacheError, type ErrorCode } from "../model/cache-error.js";
+import { CacheError, type ErrorCode, invalid } from "../model/cache-error.js";
 import { IdentitySource } from "../model/identity-source.js";
 import { clientId, epoch, shardId, slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -98,7 +98,7 @@ export class FakeCache implements Cache {
   advance(duration: number | string): void {
     const ms = typeof duration === "string" ? parseDuration(duration) : duration;
     if (ms === undefined || !(ms >= 0)) {
-      throw new CacheError("INVALID_ARGUMENT", `invalid duration: ${JSON.stringify(duration)}`);
+      throw invalid(`invalid duration: ${JSON.stringify(duration)}`);
     }
     this.#store.now += ms;
     this.#wake();

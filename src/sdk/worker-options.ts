@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { redactInput, unknownFieldName } from "../base/redaction.js";
 import { decodeTextFile } from "../base/saved-text.js";
-import { CacheError } from "../model/cache-error.js";
+import { CacheError, invalid } from "../model/cache-error.js";
 import { parseToken } from "../model/user.js";
 import { type ConnectOptions, endpointsProblem } from "./options.js";
 
@@ -84,7 +84,7 @@ export function connectOptionsOf(
 ): ConnectOptions {
   const { cache, endpoints_only: endpointsOnly, tls, token, token_file: reread } = fields;
   if (token !== undefined && reread !== undefined) {
-    throw new CacheError("INVALID_ARGUMENT", "token_file cannot be combined with token");
+    throw invalid("token_file cannot be combined with token");
   }
   // Workers retry until an invalidation is confirmed.
   const replayInvalidations = false;
@@ -104,7 +104,7 @@ export function parseOptions<T>(schema: z.ZodType<T>, options: unknown, ...prefi
     const { issues } = result.error;
     const issue = issues.find(({ code }) => code === "unrecognized_keys") ?? issues[0];
     const path = [...prefix, ...(issue ? pathOf(issue) : [])].join(".");
-    throw new CacheError("INVALID_ARGUMENT", `${path || "the configuration"} ${issue?.message}`);
+    throw invalid(`${path || "the configuration"} ${issue?.message}`);
   } catch (error) {
     if (!(error instanceof CacheError)) throw error;
     throw new CacheError(error.code, redactInput(error.message, options));

@@ -4,7 +4,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { utf8 } from "../../base/bytes.js";
 import type { Permission } from "../../model/access.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { redactedReport, visibleReport } from "../../model/statistics/memory-report.js";
 import { authenticateRequest } from "../admission/caller.js";
@@ -85,7 +85,7 @@ export class Console {
     }
     try {
       if (method !== (path === actionPath || path === itemPath ? "POST" : "GET")) {
-        throw new CacheError("INVALID_ARGUMENT", `method ${method} is not allowed for ${path}`);
+        throw invalid(`method ${method} is not allowed for ${path}`);
       }
       const viewer = this.#viewerOf(request);
       if (path === streamPath) this.#openStream(response, viewer);

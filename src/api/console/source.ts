@@ -2,12 +2,11 @@
 // actions, and the implementation on a real node.
 
 import { after } from "../../base/time.js";
-import { CacheError } from "../../model/cache-error.js";
+import type { CacheError } from "../../model/cache-error.js";
 import type { MemoryReport } from "../../model/statistics/memory-report.js";
 import type { Clock } from "../../ports/clock.js";
 import type { AdminChangeOptions, ChangeResult } from "../../service/admin/admin-service.js";
 import type { ClusterWatch } from "../../service/admin/cluster-watch.js";
-import { flagIfUnconfirmed } from "../../service/admin/control-reader.js";
 import type { MemoryRequest } from "../../service/memory/memory-reports.js";
 import { type AdminBackend, nodeStateCommand } from "../grpc/admin/admin-handlers.js";
 import { nodeStateNumber } from "../grpc/topology-messages.js";
@@ -140,17 +139,11 @@ export class NodeConsole implements ConsoleSource {
       case "drain":
         resharding.drainNode({ node: action.node, reason }, options, respond);
         return;
-      case "undrain":
-        admin.read(options.deadline, (state, asOf) => {
-          const request = { node: action.node, state: nodeStateNumber("ACTIVE"), reason };
-          try {
-            admin.change(nodeStateCommand(request, state), options, respond);
-          } catch (error) {
-            if (!(error instanceof CacheError)) throw error;
-            respond({ ok: false, error: flagIfUnconfirmed(error, asOf) });
-          }
-        });
+      case "undrain": {
+        const request = { node: action.node, state: nodeStateNumber("ACTIVE"), reason };
+        admin.propose(options, respond, (state) => nodeStateCommand(request, state));
         return;
+      }
       case "move-memory": {
         const { kind, from, to, bytes } = action;
         admin.change({ kind, from, to, bytes, expectVersions: [], reason }, options, respond);

@@ -11,7 +11,7 @@ import type {
 } from "@grpc/grpc-js";
 import { after, type Instant } from "../../base/time.js";
 import type { ErrorReporter } from "../../driver/internal-errors.js";
-import { CacheError } from "../../model/cache-error.js";
+import { type CacheError, invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { type TraceContext, traceContextOf } from "../../model/trace-context.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
@@ -182,7 +182,7 @@ export function withLenientDecoding<
 }
 
 function malformedError(request: MalformedRequest): CacheError {
-  return new CacheError("INVALID_ARGUMENT", `malformed request: ${request.reason}`);
+  return invalid(`malformed request: ${request.reason}`);
 }
 
 /** The response deadline on this node's clock, shortly before the caller's own deadline. */

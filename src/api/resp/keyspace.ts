@@ -7,7 +7,7 @@ import { after, type Instant } from "../../base/time.js";
 import { readModeOf } from "../../core/control/state/control-state.js";
 import { recoveringNamespaces } from "../../core/control/state/recovery-source.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -118,10 +118,7 @@ export class Keyspace {
     if (!hasTypes) return page;
     if (kind === undefined && response.isOfType === true) {
       // The source server of an import does not return types.
-      return new CacheError(
-        "INVALID_ARGUMENT",
-        "WITHTYPE is unavailable until the import's cutover",
-      );
+      return invalid("WITHTYPE is unavailable until the import's cutover");
     }
     return { ...page, kinds: entries.map(({ head }) => kind ?? kindOf(head)) };
   }
@@ -137,7 +134,7 @@ export class Keyspace {
       for (const key of part.keys) bytes += key.length;
       keys.push(...part.keys);
       if (bytes > limits.respRequestBytesMax) {
-        return new CacheError("INVALID_ARGUMENT", "too many keys for one reply; use SCAN");
+        return invalid("too many keys for one reply; use SCAN");
       }
       cursor = part.cursor;
       // Local pages complete synchronously, so yield to other requests between them.

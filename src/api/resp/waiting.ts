@@ -4,7 +4,13 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { type ClientId, clientId } from "../../model/ids.js";
-import { type ErrorReply, errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
+import {
+  type ErrorReply,
+  encodedBytes,
+  errorReply,
+  isError,
+  type Reply,
+} from "../../protocol/resp/reply.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { lastIdIndexes } from "../../redis/commands/stream-reads.js";
@@ -138,7 +144,7 @@ async function withLastIds(
     const response = await data.run(client, xrevrange, request);
     // Treating the stream as empty would return all its old entries to the client.
     if (isError(response)) return response;
-    const reply = encodedBytesOf(response) ?? emptyBytes;
+    const reply = encodedBytes(response);
     // The entry is a list that begins with its id.
     const match = /^\*1\r\n\*2\r\n\$\d+\r\n(\d+-\d+)\r/.exec(textOf(reply.subarray(0, 64)));
     resolved[from] = bytesOf(match?.[1] ?? "0-0");
@@ -148,19 +154,13 @@ async function withLastIds(
 
 const minus = 0x2d;
 
-function encodedBytesOf(reply: Reply): Uint8Array | undefined {
-  const isEncoded = typeof reply === "object" && reply !== null && "kind" in reply;
-  return isEncoded && reply.kind === "encoded" ? reply.bytes : undefined;
-}
-
 /** Whether the reply is null, in either version of the protocol. */
 function isNull(reply: Reply): boolean {
-  const bytes = encodedBytesOf(reply);
-  if (bytes === undefined) return reply === null;
-  return bytes[0] === 0x5f || bytes[1] === minus;
+  const bytes = encodedBytes(reply);
+  return reply === null || bytes[0] === 0x5f || bytes[1] === minus;
 }
 
 function hasResult(reply: Reply): boolean {
-  const bytes = encodedBytesOf(reply);
-  return bytes !== undefined && bytes[0] !== minus && !isNull(reply);
+  const bytes = encodedBytes(reply);
+  return bytes.length > 0 && bytes[0] !== minus && !isNull(reply);
 }

@@ -14,7 +14,7 @@ import {
   type ValueOf,
 } from "../../base/shape.js";
 import { assertValid, numberProblem } from "../argument-check.js";
-import { CacheError } from "../cache-error.js";
+import { type CacheError, invalid } from "../cache-error.js";
 import type { RequestIdentity, StepRequest } from "../data-request.js";
 import { limits } from "../limits.js";
 import type { PlainItems, StepItems, StepPayload, StepProgram } from "../step.js";
@@ -246,10 +246,7 @@ function limit(before: Windows, request: RateLimit, items: PlainItems): Uint8Arr
     const expiryOf = (one: Windows[number]) => (one.marks.at(-1)?.at ?? 0) + one.periodMs;
     const others = before.filter((one) => one !== own && expiryOf(one) > now);
     if (others.length >= windowsMax) {
-      throw new CacheError(
-        "INVALID_ARGUMENT",
-        `a key can have rate limits for at most ${windowsMax} different periods`,
-      );
+      throw invalid(`a key can have rate limits for at most ${windowsMax} different periods`);
     }
     const windows = [...others, { periodMs, marks }];
     storeUntil(items, { kind: "limit", windows }, Math.max(...windows.map(expiryOf)));
@@ -271,7 +268,7 @@ function storeUntil(items: PlainItems, value: ValueOf<typeof storedState>, until
   if (endsEarly) {
     const fix = `cachectl namespace set ${name} ttl_max=none ttl_jitter_pct=0`;
     const text = `namespace TTL settings let the ${value.kind} expire too early; run: ${fix}`;
-    throw new CacheError("INVALID_ARGUMENT", text);
+    throw invalid(text);
   }
   items.set(items.key, values.encode(value), { ttl: Math.min(ttl, limits.ttlMsMax), tags: [] });
 }
@@ -286,7 +283,7 @@ function tryDecode(bytes: Uint8Array): ValueOf<typeof storedState> | undefined {
 }
 
 function taken(what: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", `the key's value is not a ${what}; use another key`);
+  return invalid(`the key's value is not a ${what}; use another key`);
 }
 
 /** Explains why a namespace cannot hold locks and how to fix that; undefined if it can. */
@@ -300,5 +297,5 @@ function lockConfigError({ name, config }: PlainItems["namespace"]): CacheError 
   const why = mayEvict ? "may evict a lock" : "could lose a lock in a failover";
   const settings = "eviction=none write_concern=insync min_in_sync=2";
   const text = `namespace ${name} ${why}; run: cachectl namespace set ${name} ${settings}`;
-  return new CacheError("INVALID_ARGUMENT", text);
+  return invalid(text);
 }

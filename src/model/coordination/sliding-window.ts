@@ -3,7 +3,7 @@
 // is released at most 1/32 of a period late.
 
 import { counter, list, struct, type ValueOf } from "../../base/shape.js";
-import { CacheError } from "../cache-error.js";
+import { invalid } from "../cache-error.js";
 
 /** Above this many marks, adjacent ones are merged. */
 const bucketsMax = 32;
@@ -42,7 +42,7 @@ export function consumeQuota(
   now: number,
 ): LimitResult {
   if (cost > max) {
-    throw new CacheError("INVALID_ARGUMENT", `cost ${cost} exceeds the rate limit's max of ${max}`);
+    throw invalid(`cost ${cost} exceeds the rate limit's max of ${max}`);
   }
   // A mark counts until a whole period has passed.
   const marks = before.filter(({ at }) => at + periodMs > now);

@@ -3,7 +3,7 @@
 
 import { pooledBytes } from "../../base/byte-pool.js";
 import { byteTextIn } from "../../base/bytes.js";
-import { CacheError } from "../../model/cache-error.js";
+import { type CacheError, invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 
 /** The arguments of a request; the first is the command's name. */
@@ -20,7 +20,7 @@ export class CommandError extends Error {
  * @param text begins with the error's prefix
  */
 export function unsupported(text: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", text);
+  return invalid(text);
 }
 
 /** Redis's maximum string length. */

@@ -1,6 +1,6 @@
 // Converts the settings that callers pass to the admin client into the strings of the API.
 
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 
 /** Settings by name, such as `{ max_bytes: "64mb", min_in_sync: 2 }`. Numbers are bytes or ms. */
 export type SettingValues = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -10,7 +10,7 @@ export function settingStrings(settings: SettingValues = {}): Record<string, str
   const given = Object.entries({ ...settings }).filter(([, value]) => value !== undefined);
   for (const [name, value] of given) {
     if (["string", "number", "boolean"].includes(typeof value)) continue;
-    throw new CacheError("INVALID_ARGUMENT", `${name} must be a string, a number or a boolean`);
+    throw invalid(`${name} must be a string, a number or a boolean`);
   }
   return Object.fromEntries(given.map(([name, value]) => [name, String(value)]));
 }

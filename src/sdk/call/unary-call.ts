@@ -2,7 +2,7 @@
 // `CacheError`.
 
 import { assertValid, textProblem } from "../../model/argument-check.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { abortedBeforeStartError, abortedError, errorOfCall } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
 
@@ -88,14 +88,14 @@ export function checkRoundTrip<Request extends object>(
   try {
     decoded = method.requestDeserialize(method.requestSerialize(request)) as object;
   } catch (error) {
-    throw new CacheError("INVALID_ARGUMENT", `cannot encode the request: ${String(error)}`);
+    throw invalid(`cannot encode the request: ${String(error)}`);
   }
   const decodedFields = new Map<string, unknown>(Object.entries(decoded));
   for (const [name, given] of fields) {
     // Default values are not sent. They are on the message's prototype.
     const actual = decodedFields.get(name) ?? Reflect.get(decoded, name);
     if (JSON.stringify(actual) === JSON.stringify(given)) continue;
-    throw new CacheError("INVALID_ARGUMENT", `invalid value for ${name}: ${JSON.stringify(given)}`);
+    throw invalid(`invalid value for ${name}: ${JSON.stringify(given)}`);
   }
 }
 

@@ -2,7 +2,7 @@
 // scheduled jobs, and another takes over when it exits, stalls or is partitioned.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import { notify } from "../events.js";
 import type { Key } from "../item-fields.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./lock.js";
@@ -35,10 +35,7 @@ export class Leadership implements AsyncDisposable {
     options: LeaderOptions,
   ) {
     if (typeof work !== "function") {
-      throw new CacheError(
-        "INVALID_ARGUMENT",
-        "work must be a function: leader(key, work, options)",
-      );
+      throw invalid("work must be a function: leader(key, work, options)");
     }
     const { ttl, signal, onChange, onError = warn } = options;
     const settings = lockSettings({ ttl, signal, wait: waitMs });

@@ -1,7 +1,7 @@
 // The client side of sliding-window rate limits. One request to the key's primary either counts an
 // event or returns how long to wait.
 
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import type { IdentitySource } from "../../model/identity-source.js";
 import { limits } from "../../model/limits.js";
 import { RareOperation } from "../call/operation.js";
@@ -46,9 +46,7 @@ export function consumeRateLimit(
   options: LimitOptions,
 ): Promise<LimitResult> {
   if (typeof options !== "object" || options === null) {
-    return Promise.reject(
-      new CacheError("INVALID_ARGUMENT", `limit requires options such as { max: 5, per: "1m" }`),
-    );
+    return Promise.reject(invalid(`limit requires options such as { max: 5, per: "1m" }`));
   }
   warnUnknownOptions("limit", options, limitNames);
   return sender.run(options, () => {

@@ -1,7 +1,7 @@
 // Connects the failover state machine to a client's clusters, and runs each call on a linked
 // namespace in the cluster that the machine has chosen.
 
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { abortedBeforeStartError } from "../call/call-failure.js";
 import { whenAborted } from "../call-options.js";
 import { nextTick } from "../next-tick.js";
@@ -337,7 +337,7 @@ export class RegionFailover {
       first === number
         ? `it has not linked these namespaces yet: ${lacked}`
         : "an earlier entry names the same cluster";
-    cluster.warn(new CacheError("INVALID_ARGUMENT", reason));
+    cluster.warn(invalid(reason));
     return "unready";
   }
 

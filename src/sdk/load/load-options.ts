@@ -1,6 +1,6 @@
 // The loader types and options of `getOrLoad`, with their validation and defaults.
 
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 import { checkCallOptions, noOptions } from "../call-options.js";
@@ -192,5 +192,5 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
 /** @throws {CacheError} INVALID_ARGUMENT when the argument is not a function */
 export function checkFunction(name: string, given: unknown): void {
   if (typeof given === "function") return;
-  throw new CacheError("INVALID_ARGUMENT", `${name} must be a function, not ${typeof given}`);
+  throw invalid(`${name} must be a function, not ${typeof given}`);
 }

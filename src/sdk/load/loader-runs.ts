@@ -1,7 +1,7 @@
 // Runs the loader of keys that a caller has claimed, and stores its results.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import type { Key } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 import { isDeclined } from "./declined-load.js";
@@ -204,5 +204,5 @@ export function checkLoaderResults<Value>(
   if (Array.isArray(values) && values.length === keys.length) return values;
   const given = Array.isArray(values) ? `${values.length} values` : typeof values;
   const text = `the loader must return one value or undefined for each of the ${keys.length} keys`;
-  throw new CacheError("INVALID_ARGUMENT", `${text}, in key order; it returned ${given}`);
+  throw invalid(`${text}, in key order; it returned ${given}`);
 }

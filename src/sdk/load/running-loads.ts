@@ -3,7 +3,7 @@
 // itself, so it gets an error instead.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 import { type CopyCheck, LoaderInputs } from "./loader-inputs.js";
@@ -181,7 +181,7 @@ export function currentLoader(): RunningLoader | undefined {
 export function checkNoDeadlock(name: string, loader: RunningLoader): void {
   if (!waitsFor({ names: [name], needsFresh: false }, loader, false, new Set())) return;
   const text = "deadlock: a loader requested the key that it is loading, and would wait for itself";
-  throw new CacheError("INVALID_ARGUMENT", `${text}; read from the origin instead`);
+  throw invalid(`${text}; read from the origin instead`);
 }
 
 function waitsFor(

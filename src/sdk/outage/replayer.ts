@@ -3,7 +3,7 @@
 // Invariant: a replay removes only what eviction could remove. It is never a delete or an ordinary
 // invalidation, whatever the node's release, so the node checks every item.
 
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { allSlots, intersection, type Range } from "../../model/slot-ranges.js";
@@ -235,8 +235,7 @@ export class Replayer {
       const names = new Set(kept.map(byteName));
       const refused = this.#remove(group, entries).filter(({ name }) => names.has(name));
       const text = "the items were kept, since they are unevictable or unflushed";
-      if (refused.length > 0)
-        this.#report(terms, refused, "refused", new CacheError("INVALID_ARGUMENT", text));
+      if (refused.length > 0) this.#report(terms, refused, "refused", invalid(text));
     } catch (error) {
       if (!(error instanceof CacheError) || error.retryable) throw error;
       const isPlainKey = entries.length === 1 && !soft;

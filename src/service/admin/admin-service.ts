@@ -10,6 +10,7 @@ import type { ControlState, NamespaceRecord } from "../../core/control/state/con
 import { totalReplicas } from "../../core/control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { type ControlPlaneRequest, requestText } from "../../driver/raft/voter-changes.js";
+import { unknownNamespace } from "../../driver/shard/refusals.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
 import { introducedIn } from "../../model/feature-versions.js";
@@ -311,16 +312,37 @@ export class AdminService {
     });
   }
 
+  /** Reads the state, builds a command from it, and proposes the command. */
+  propose(
+    options: AdminChangeOptions,
+    respond: (changed: ChangeResult) => void,
+    build: (state: ControlState) => Command,
+  ): void {
+    this.read(options.deadline, (state, asOf) => {
+      const previous = earlierResultOf(state, options.requestId);
+      if (previous !== undefined) {
+        respond(previous);
+        return;
+      }
+      let command: Command;
+      try {
+        command = build(state);
+      } catch (error) {
+        if (!(error instanceof CacheError)) throw error;
+        respond({ ok: false, error: flagIfUnconfirmed(error, asOf) });
+        return;
+      }
+      this.change(command, options, respond);
+    });
+  }
+
   /** Plans a namespace update against the given state. */
   #planOf(request: SetRequest, requestId: string, state: ControlState): PlannedSet {
     const changed = earlierResultOf(state, requestId);
     if (changed !== undefined) return { kind: "answered", changed };
     const { name } = request;
     const current = state.namespaces.get(name);
-    if (current === undefined) {
-      const error = new CacheError("UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
-      return { kind: "refused", error };
-    }
+    if (current === undefined) return { kind: "refused", error: unknownNamespace(name) };
     const parsed = this.#configOf(request.config, current.config);
     if (!parsed.ok) return { kind: "answered", changed: parsed };
     // Fields that are not named keep the values read here, so the change must apply to exactly this

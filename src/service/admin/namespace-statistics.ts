@@ -15,7 +15,8 @@ import {
 } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { CacheError } from "../../model/cache-error.js";
+import { unknownNamespace } from "../../driver/shard/refusals.js";
+import type { CacheError } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import {
@@ -92,10 +93,7 @@ export class NamespaceStatistics {
     this.#admin.read(deadline, (state, asOf) => {
       const { namespace } = request;
       if (namespace !== "" && !state.namespaces.has(namespace)) {
-        const error = new CacheError(
-          "UNKNOWN_NAMESPACE",
-          `namespace "${namespace}" does not exist`,
-        );
+        const error = unknownNamespace(namespace);
         respond(flagIfUnconfirmed(error, asOf));
         return;
       }

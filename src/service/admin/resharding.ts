@@ -14,7 +14,7 @@ import type { ControlState, NodeRecord } from "../../core/control/state/control-
 import { type OperationRecord, splitSlotOf } from "../../core/control/state/operation.js";
 import { memberOf } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId, type Slot, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -25,7 +25,6 @@ import {
   type AdminService,
   type ChangeResult,
   dryRunResult,
-  earlierResultOf,
 } from "./admin-service.js";
 import { flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
@@ -75,7 +74,7 @@ export class Resharding {
 
   /** Moves a replica to another node; `from` empty means the primary's. */
   moveShard(request: MoveRequest, options: AdminChangeOptions, respond: Respond): void {
-    this.#propose(options, respond, (state) => moveCommand(state, request));
+    this.#admin.propose(options, respond, (state) => moveCommand(state, request));
   }
 
   /** The move that {@link moveShard} would start now, or its refusal. */
@@ -103,7 +102,7 @@ export class Resharding {
     options: AdminChangeOptions,
     respond: Respond,
   ): void {
-    this.#propose(options, respond, (state) => {
+    this.#admin.propose(options, respond, (state) => {
       const { id, slots } = shardOf(state, request.shard);
       const at = request.at ?? Math.ceil((slots.lo + slots.hi + 1) / 2);
       const { reason, isAutomatic } = request;
@@ -117,7 +116,7 @@ export class Resharding {
     options: AdminChangeOptions,
     respond: Respond,
   ): void {
-    this.#propose(options, respond, (state) => {
+    this.#admin.propose(options, respond, (state) => {
       const [needed, present] = [firstVersionOf("begin-merge"), state.clusterVersion];
       if (present < needed) throw versionRequiredError("merging shards", { needed, present });
       const at = boundaryOf(shardOf(state, request.shard), shardOf(state, request.other), state);
@@ -132,7 +131,7 @@ export class Resharding {
     respond: Respond,
   ): void {
     this.#drains.query(this.#node.state, request.node as NodeId, (refusal) =>
-      this.#propose(options, respond, (state) => drainCommand(state, request, refusal)),
+      this.#admin.propose(options, respond, (state) => drainCommand(state, request, refusal)),
     );
   }
 
@@ -158,7 +157,7 @@ export class Resharding {
     options: AdminChangeOptions,
     respond: Respond,
   ): void {
-    this.#propose(options, respond, (state) => {
+    this.#admin.propose(options, respond, (state) => {
       const items: readonly MoveItem[] = planOf(state, request.onto);
       if (items.length === 0)
         throw new CacheError("CONFLICT", "the cluster is balanced: nothing to move");
@@ -239,30 +238,6 @@ export class Resharding {
       });
     });
   }
-
-  /** Reads the state, builds a command from it, and proposes the command. */
-  #propose(
-    options: AdminChangeOptions,
-    respond: Respond,
-    build: (state: ControlState) => Command,
-  ): void {
-    this.#admin.read(options.deadline, (state, asOf) => {
-      const previous = earlierResultOf(state, options.requestId);
-      if (previous !== undefined) {
-        respond(previous);
-        return;
-      }
-      let command: Command;
-      try {
-        command = build(state);
-      } catch (error) {
-        if (!(error instanceof CacheError)) throw error;
-        respond({ ok: false, error: flagIfUnconfirmed(error, asOf) });
-        return;
-      }
-      this.#admin.change(command, options, respond);
-    });
-  }
 }
 
 /** The current step of an operation, in a few words. */
@@ -325,10 +300,7 @@ function boundaryOf(shard: Shard, other: Shard, { shards }: ControlState): Slot 
   if (isAdjacent(other)) return slot(Math.max(shard.slots.lo, other.slots.lo));
   const neighbours = shards.filter(isAdjacent).map(({ id }) => id);
   const text = `shard ${shard.id} is not adjacent to shard ${other.id}`;
-  throw new CacheError(
-    "INVALID_ARGUMENT",
-    `${text}; its neighbours: ${neighbours.join(", ") || "none"}`,
-  );
+  throw invalid(`${text}; its neighbours: ${neighbours.join(", ") || "none"}`);
 }
 
 function planOf(state: ControlState, onto: string): readonly PlannedMove[] {

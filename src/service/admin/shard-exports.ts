@@ -12,8 +12,9 @@ import { encodeStreamRecord, estimatedSize } from "../../core/replication/stream
 import { frameKinds, type Position } from "../../driver/journal/segment-format.js";
 import { affects } from "../../driver/journal/shard-journal.js";
 import type { NodeDriver } from "../../driver/node.js";
+import { unknownNamespace } from "../../driver/shard/refusals.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
@@ -111,7 +112,7 @@ export class ShardExports {
     if (session.isLossy) {
       this.#close(session);
       const text = `this cachectl cannot export items with more than ${fewTagsMax} tags; update it`;
-      throw new CacheError("INVALID_ARGUMENT", text);
+      throw invalid(text);
     }
     // Otherwise the export could contain writes that a failover rolls back.
     const done = session.end !== undefined && replica.acked() >= position.last;
@@ -127,13 +128,10 @@ export class ShardExports {
   #open({ namespaces, slot, clusterVersion }: ExportRequest): Session {
     const { state, options } = this.#node;
     if (clusterVersion < introducedIn.shardExports) {
-      throw new CacheError(
-        "INVALID_ARGUMENT",
-        "this cachectl is older than the cluster; update it",
-      );
+      throw invalid("this cachectl is older than the cluster; update it");
     }
     const shard = state.shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
-    if (shard === undefined) throw new CacheError("INVALID_ARGUMENT", `no shard has slot ${slot}`);
+    if (shard === undefined) throw invalid(`no shard has slot ${slot}`);
     const driver = this.#node.shard(shard.id);
     if (driver === undefined || !driver.mayServe()) throw noPrimaryError(shard);
     const ids = namespaces.flatMap((name) => this.#namespaceIdIn(shard, name) ?? []);
@@ -167,7 +165,7 @@ export class ShardExports {
   #namespaceIdIn({ slots, recovery }: Shard, name: string): NamespaceId | undefined {
     const namespace = this.#node.state.namespaces.get(name);
     if (namespace === undefined) {
-      throw new CacheError("UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
+      throw unknownNamespace(name);
     }
     if (!hasItemsIn(namespace, slots)) return undefined;
     if (recovery === undefined || !namespace.config.durable) return namespace.id;

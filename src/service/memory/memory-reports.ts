@@ -8,7 +8,8 @@ import { retainedBytesOf, sizeRefusal } from "../../core/control/commands/move-m
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import { memberCount } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { CacheError } from "../../model/cache-error.js";
+import { unknownNamespace } from "../../driver/shard/refusals.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId, NodeId } from "../../model/ids.js";
@@ -174,17 +175,14 @@ function requestError(request: MemoryRequest, state: ControlState): CacheError |
     });
   }
   if (namespace !== "" && !state.namespaces.has(namespace)) {
-    return new CacheError(
-      "UNKNOWN_NAMESPACE",
-      `namespace "${namespace.slice(0, 200)}" does not exist`,
-    );
+    return unknownNamespace(namespace.slice(0, 200));
   }
   if (namespace === "" && prefix.length > 0) {
-    return new CacheError("INVALID_ARGUMENT", "filtering by key prefix requires a namespace");
+    return invalid("filtering by key prefix requires a namespace");
   }
   if (prefix.length <= limits.sampledKeyBytesMax / 2) return undefined;
   const text = `key prefix has ${prefix.length} bytes; limit: ${limits.sampledKeyBytesMax / 2}`;
-  return new CacheError("INVALID_ARGUMENT", text);
+  return invalid(text);
 }
 
 function measure(state: ControlState, { byNode }: Surveys): NamespaceTotals[] {

@@ -53,6 +53,7 @@ export type AdminBackend = {
     | "createNamespace"
     | "failoverShard"
     | "lostVotes"
+    | "propose"
     | "read"
     | "setNamespace"
     | "status"
@@ -192,14 +193,7 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
         backend.resharding.drainNode({ node: request.node, reason }, options, respond);
         return;
       }
-      admin.read(options.deadline, (state, asOf) => {
-        try {
-          admin.change(nodeStateCommand(request, state), options, respond);
-        } catch (error) {
-          if (!(error instanceof CacheError)) throw error;
-          respond({ ok: false, error: flagIfUnconfirmed(error, asOf) });
-        }
-      });
+      admin.propose(options, respond, (state) => nodeStateCommand(request, state));
     }),
     failoverShard: change<cache.v1.FailoverShardRequest>((request, options, respond) => {
       if (request.force) throwUnimplemented("force");

@@ -2,7 +2,7 @@
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";
-import { CacheError } from "../../../model/cache-error.js";
+import { invalid } from "../../../model/cache-error.js";
 import type { ExportPart, ShardExports } from "../../../service/admin/shard-exports.js";
 import type { ItemInspector } from "../../resp/item-inspector.js";
 import { keyField, namespaceName } from "../request-fields.js";
@@ -19,8 +19,7 @@ export function itemHandlers(
       cache.v1.ExportShardRequest,
       ExportPart & { readonly limitedByRoles: boolean }
     >(context, (request, _deadline, reply, caller) => {
-      if (request.namespaces.length === 0)
-        throw new CacheError("INVALID_ARGUMENT", "namespaces must not be empty");
+      if (request.namespaces.length === 0) throw invalid("namespaces must not be empty");
       for (const name of request.namespaces) {
         const refusal = context.guard.checkAccess(caller, "read", namespaceName(name));
         if (refusal !== undefined) throw refusal;

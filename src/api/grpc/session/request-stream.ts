@@ -7,7 +7,7 @@ import { distantPast, type Instant } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { ShardResult } from "../../../driver/shard/shard-call.js";
 import { cache } from "../../../gen/messages.js";
-import { CacheError } from "../../../model/cache-error.js";
+import { CacheError, invalid } from "../../../model/cache-error.js";
 import type { DataReply, DataRequest, GetReply } from "../../../model/data-request.js";
 import type { ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
@@ -600,7 +600,7 @@ export class RequestStream {
   #abort(error: unknown): void {
     const failure =
       error instanceof FrameError
-        ? new CacheError("INVALID_ARGUMENT", `malformed request: ${error.message}`)
+        ? invalid(`malformed request: ${error.message}`)
         : this.#context.errors.report(error, path);
     this.#abandon();
     this.#stream.end(errorCloseStatus(failure));
@@ -634,6 +634,6 @@ function decodeOperation(bytes: Buffer): cache.v1.SessionOperation {
     return cache.v1.SessionOperation.decode(bytes);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new CacheError("INVALID_ARGUMENT", `malformed operation: ${reason}`);
+    throw invalid(`malformed operation: ${reason}`);
   }
 }

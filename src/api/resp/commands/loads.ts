@@ -1,7 +1,7 @@
 // HOLDFAST.LOAD and HOLDFAST.FILL: load leases for Redis clients (PROTOCOL §C4). A lease belongs to
 // its token, not to a connection, since a pool may send the fill over any other.
 
-import { CacheError } from "../../../model/cache-error.js";
+import { CacheError, invalid } from "../../../model/cache-error.js";
 import type {
   DataReply,
   FillRequest,
@@ -153,7 +153,7 @@ function applyEffects(client: Client, request: FillRequest, fence: ReplyFence): 
 /** Neither command is part of an atomic operation, so WATCH could not protect it. */
 function rejectInTransaction(): never {
   const text = "HOLDFAST.LOAD and HOLDFAST.FILL are not allowed inside MULTI; use a plain pipeline";
-  throw new CacheError("INVALID_ARGUMENT", text);
+  throw invalid(text);
 }
 
 const common = {

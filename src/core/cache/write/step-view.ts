@@ -3,7 +3,7 @@
 
 import { bytesEqual, byteText, emptyBytes, utf8Length } from "../../../base/bytes.js";
 import { assertValid } from "../../../model/argument-check.js";
-import { CacheError } from "../../../model/cache-error.js";
+import { CacheError, invalid } from "../../../model/cache-error.js";
 import type { GroupChange, PageChange, PageRef } from "../../../model/data-record.js";
 import type { StepRequest, TtlChoice } from "../../../model/data-request.js";
 import { errorFor } from "../../../model/error-reason.js";
@@ -361,10 +361,7 @@ export class StepView implements StepItems {
   #add(key: Uint8Array): Draft {
     assertValid(checkKey(key));
     if (key !== this.key && slotOf(key) !== this.#slot) {
-      throw new CacheError(
-        "INVALID_ARGUMENT",
-        "all keys of an atomic operation must be in one slot",
-      );
+      throw invalid("all keys of an atomic operation must be in one slot");
     }
     const draft = new Draft(this.#decision, key, this.#behindMs, this.#request.isRead);
     this.#recordRead(draft.target);
@@ -420,5 +417,5 @@ export function tooManyKeys(keysMax: number): CacheError {
 }
 
 export function readOnlyError(): CacheError {
-  return new CacheError("INVALID_ARGUMENT", "cannot write in a read-only operation");
+  return invalid("cannot write in a read-only operation");
 }
