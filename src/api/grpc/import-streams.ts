@@ -82,7 +82,7 @@ export class ImportStreams {
     // An importer waits for each key's reply before sending more for that key, and ordering its
     // transactions would cost a round trip to the replicas for each.
     const options = { rateLimiter: undefined, isOneShot: false, isUnordered: true };
-    const tunnel = { caller, namespace, isImporter, ...options };
+    const tunnel = { caller, namespace, isImporter, copiesKeys: true, ...options };
     call.write({});
     const opened = this.#backend.redis.open(toDuplex(call), "import", tunnel);
     if (typeof opened === "string") {

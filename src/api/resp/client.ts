@@ -82,6 +82,7 @@ export type Client = Subscriber & {
   readonly services: Services;
   /** Whether the client is an importer; see {@link TunneledClient.isImporter}. */
   readonly isImporter: boolean;
+  readonly copiesKeys: boolean;
   /** Whether its commands must take effect in order. */
   readonly isOrdered: boolean;
   readonly isSubscriber: boolean;

@@ -60,6 +60,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
   heldBytes = 0;
   readonly isOneShot: boolean;
   readonly isImporter: boolean;
+  readonly copiesKeys: boolean;
   readonly isOrdered: boolean;
   readonly #isTunneled: boolean;
   readonly #options: SharedDeps;
@@ -116,6 +117,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     this.database = tunnel?.database ?? 0;
     this.namespace = tunnel?.namespace ?? services.databases.namespaceOf(0) ?? "";
     this.isImporter = tunnel?.isImporter ?? false;
+    this.copiesKeys = tunnel?.copiesKeys ?? false;
     this.isOrdered = tunnel?.isUnordered !== true;
     this.#isTunneled = tunnel !== undefined;
     this.isOneShot = tunnel?.isOneShot ?? false;

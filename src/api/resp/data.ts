@@ -77,6 +77,7 @@ export type DataClient = Writer & {
    * Whether the client accesses the cluster's own items while an import's source is authoritative.
    */
   readonly isImporter?: boolean;
+  readonly copiesKeys?: boolean;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
   readonly queue?: ConnectionQueue | undefined;
 };
@@ -542,7 +543,7 @@ function requestOf(
     waitedMs: turn?.waitedMs ?? 0,
     hold,
     // Copying a key is no change, and must not remove it from other regions and their sources.
-    local: client.isImporter ? clusterVersion >= introducedIn.linkedImports : undefined,
+    local: client.copiesKeys ? clusterVersion >= introducedIn.linkedImports : undefined,
   };
 }
 

@@ -37,6 +37,7 @@ export function runNative(
   if (!isWrite || meta.config.writePolicy === "cache") {
     if (tracker !== undefined && (!isWrite || filtersOwnWrites(tracker))) return undefined;
     if (isWrite && meta.emitsEvents()) return undefined;
+    if (client.copiesKeys && meta.config.link === "writes") return undefined;
   }
   // ⚑ redis-delete-is-a-step
   if (command.operation === "delete" && !isNativeDelete(command, meta)) return undefined;

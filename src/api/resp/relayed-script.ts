@@ -21,6 +21,8 @@ export type ScriptTrace = {
   readonly messages: readonly ScriptMessage[];
   /** The script's successful calls. An argument that was too long to record is empty. */
   readonly calls: readonly Args[];
+  /** For each call, an encoded 0 if it returned null, zero or an empty list, and otherwise 1. */
+  readonly results: Args;
 };
 
 /** These bound the cost of the trace. Messages and deletes are always recorded in full. */
@@ -45,6 +47,8 @@ const prologue = utf8(
           if type(one) == 'number' then args[i] = string.format('%.17g', one)
           elseif #one > ${argumentBytesMax} and not isNeeded then args[i] = '' end
         end
+        local isEmpty = not reply or reply == 0 or (type(reply) == 'table' and not next(reply))
+        args[#args + 1] = isEmpty and 0 or 1
         __calls[#__calls + 1] = args
         return reply
       end
@@ -74,19 +78,18 @@ export function parseTrace(
   if (trace === undefined) {
     const sha = createHash("sha1").update(instrumentScript(script.source)).digest("hex");
     const error = bytesOf(textOf(response).replaceAll(sha, script.sha));
-    return { reply: error, messages: [], calls: [] };
+    return { reply: error, messages: [], calls: [], results: [] };
   }
   // The script can modify the trace, so its shape is checked.
-  const calls = (splitArrayReply(trace) ?? []).map((call) =>
-    (splitArrayReply(call) ?? []).map(parseReply).filter((one) => one instanceof Uint8Array),
-  );
+  const rows = (splitArrayReply(trace) ?? []).map((call) => splitArrayReply(call) ?? []);
+  const calls = rows.map((row) => row.map(parseReply).filter((one) => one instanceof Uint8Array));
   const messages = calls
     .filter((call) => /^s?publish$/.test(nameOf(call)))
     .map((call) => {
       const [, channel = emptyBytes, message = emptyBytes] = call;
       return { channel, message, isSharded: nameOf(call) === "spublish", at: 0 };
     });
-  return { reply, messages, calls };
+  return { reply, messages, calls, results: rows.map((row) => row.at(-1) ?? emptyBytes) };
 }
 
 /** Explains why the cluster would reject these calls of a script, if it would. */

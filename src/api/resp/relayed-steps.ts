@@ -63,12 +63,8 @@ export async function relayStep(
   const trace = work.kind === "script" && reply ? parseTrace(work, reply, version) : undefined;
   const link = gate.linkOf(namespace);
   if (link !== "none" && request.kind === "commands" && !response.isAborted) {
-    const keys = relayedChanges(
-      link,
-      trace?.calls ?? request.commands,
-      trace ? [] : response.replies,
-      Date.now(),
-    );
+    const calls = trace?.calls ?? request.commands;
+    const keys = relayedChanges(link, calls, trace?.results ?? response.replies, Date.now());
     const error = await new Promise((done) => gate.invalidateLinked(keys, scope, done));
     if (error instanceof CacheError) return error;
   }

@@ -41,6 +41,8 @@ export type TunneledClient = {
    * Whether the client accesses the cluster's own items while an import's source is authoritative.
    */
   readonly isImporter?: boolean;
+  /** Whether it belongs to a live migration or a one-time import. */
+  readonly copiesKeys?: boolean;
   /** Whether its requests and transactions may overtake each other. Replies keep their order. */
   readonly isUnordered?: boolean;
 };

@@ -15,7 +15,7 @@ const writesAllKeys = /^(?:del|unlink)$|^(?:mset|rename)|move|pop/;
 /** The start of an encoded null, zero or empty list. */
 const emptyReply = /^(?:_|[$*]-|[:*~]0)/;
 
-/** The keys to invalidate in linked clusters. @param replies encoded; a script's calls have none */
+/** The keys to invalidate in linked clusters. @param replies encoded */
 export function relayedChanges(
   link: LinkMode,
   calls: readonly Args[],

@@ -5,7 +5,13 @@ import { relayedChanges } from "../../../src/redis/commands/relayed-changes.js";
 import { bytesOf, textOf } from "../../../src/redis/types/args.js";
 import { type CacheClient, text } from "../../../src/sdk/index.js";
 import { forwardFormatOf } from "../../../src/service/forward.js";
-import { clusterOf, Importer, listImports } from "../../../src/workers/importer/index.js";
+import { clusterAsRedis } from "../../../src/workers/importer/cluster-side.js";
+import {
+  clusterOf,
+  Importer,
+  importServer,
+  listImports,
+} from "../../../src/workers/importer/index.js";
 import { finishImport } from "../../../src/workers/importer/operations.js";
 import { eventually } from "../../eventually.js";
 import { hasRedis7, RedisProcess } from "../../support/redis-server.js";
@@ -63,3 +69,33 @@ it.skipIf(!hasRedis7()).each([
   expect((await euSource.client().keys("*")).sort()).toEqual(["hash", "set"]);
   expect((await usSource.client().keys("*")).sort()).toEqual(left);
 });
+
+it.skipIf(!hasRedis7())(
+  "forwards neither a one-time import nor a script's idle calls",
+  async () => {
+    await using pair = await startLinkedPair({ default: { link: "writes" } });
+    await using euSource = await RedisProcess.start();
+    await using usSource = await RedisProcess.start();
+    await using _us = await follow(pair.us, usSource);
+    await euSource.client().multi().set("set", 1).hset("hash", "f", 1).exec();
+    const reports = { onBegin: () => () => undefined, onWarning: () => undefined };
+    await importServer(
+      { url: euSource.url },
+      { ...clusterOf(pair.eu), ...reports, existing: "keep" },
+    );
+    await pair.awaitDelivery();
+    expect(await usSource.client().dbsize()).toBe(3);
+
+    const us = clusterAsRedis(clusterOf(pair.us), {
+      namespace: "default",
+      term: 0,
+      configVersion: 0,
+    });
+    const script = "redis.call('set', 'set', 2, 'NX') redis.call('hset', 'hash', 'f', 2)";
+    await us.callAll("EVAL", script, 1, "set").finally(() => us.close());
+    await pair.awaitDelivery();
+    const left = [];
+    for await (const key of pair.eu.namespace("default").keys()) left.push(key);
+    expect(left).toEqual(["set"]);
+  },
+);
