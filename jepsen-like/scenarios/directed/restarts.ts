@@ -1,6 +1,7 @@
 // Scenarios in which nodes restart from their shutdown checkpoints (PROTOCOL §12): singly, all at
 // once, with outdated files, and after the database has changed.
 
+import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";
 import { displace, moveTo, pickShard, untilGranted, untilReplaced } from "./lease-steps.js";
 import type { Stage } from "./stage.js";
@@ -53,6 +54,34 @@ const signalledTogether: Directed = {
     for (const [id, value] of values.entries()) {
       stage.demand(stage.get(stage.keyIn(id)) === value, "I10", `shard ${id} has lost its value`);
     }
+  },
+};
+
+/** The draining node may not receive a handover, and cannot serve once the quorum has stopped. */
+const signalledDuringDrain: Directed = {
+  name: "restart-of-two-during-a-drain",
+  rule: "§12 no shard fails over to a draining node while the quorum stops",
+  knobs: { shards: 6, settings: { ...settingsForLease(1000), copies: 2 } },
+  script(stage) {
+    const { control } = stage.cluster;
+    const { shards, losses } = control.newest;
+    const [draining, ...active] = stage.others();
+    if (draining === undefined) return;
+    const values = shards.map(({ id }) => stage.set(stage.keyIn(id)));
+    stage.drain(draining);
+    stage.until("the drain", () => control.newest.nodes.get(draining.id)?.drained === true);
+    for (const node of active) node.terminate();
+    stage.until("their exits", () => active.every(({ running }) => !running));
+    stage.runFor(3000);
+    for (const node of active) node.boot();
+    stage.eventually("all shards", () => shards.every(({ id }) => isServed(stage, id)));
+    const added = control.newest.losses.length - losses.length;
+    stage.demand(added === 0, "I20", `${added} losses after graceful stops`);
+    for (const [id, value] of values.entries()) {
+      stage.demand(stage.get(stage.keyIn(id)) === value, "I10", `shard ${id} has lost its value`);
+    }
+    stage.setNodeState(draining, "ACTIVE");
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
   },
 };
 
@@ -302,6 +331,7 @@ export const restartScenarios: readonly Directed[] = [
   wholeCluster,
   signalledTogether,
   { ...signalledTogether, name: "restart-of-five-by-signal", knobs: { nodes: 5, shards: 10 } },
+  signalledDuringDrain,
   oneNode,
   oldFiles,
   longestTail,

@@ -216,14 +216,19 @@ function requestsOf(shards: readonly Shard[], cluster: LeaderView): readonly Pos
 }
 
 /**
- * While the whole cluster stops, promoting a stopping node would only record a loss. Without that
- * failover, the shard resumes from its primary's checkpoint (PROTOCOL §12).
+ * While the whole cluster stops, promoting a node that is about to exit or lose its quorum would
+ * only lose writes. Instead, the shard resumes from its primary's checkpoint (PROTOCOL §12).
  */
 function successorsOf(shard: Shard, cluster: LeaderView): readonly Member[] {
-  const { roster } = cluster;
+  const { roster, voters } = cluster;
   const candidates = candidatesOf(shard, cluster);
+  if (roster.active.length > 0) return candidates;
+  const leaving = roster.all.filter(
+    (one) => one.heartbeat?.leaving && voters.includes(one.record.id),
+  );
+  const losesQuorum = leaving.length > 0 && 2 * leaving.length >= voters.length;
   // ⚑ stopping-cluster-keeps-primaries
-  const isStopping = roster.active.length === 0 && candidates.every((one) => roster.isLeaving(one));
+  const isStopping = losesQuorum || candidates.every((one) => roster.isLeaving(one));
   return isStopping ? [] : candidates;
 }
 

@@ -192,7 +192,8 @@ export class Leadership {
     if (!this.#plansAlways && !this.#replanning.isDue(basis, now)) return undefined;
     const time = new PlanTime(now);
     const slow = this.#slowJoins.slowShards(state.shards, time);
-    const messages = this.#planAll({ state, roster, slow, time }, proposals);
+    const voters = this.#voters.ids;
+    const messages = this.#planAll({ state, roster, voters, slow, time }, proposals);
     this.#replanning.recordPass(basis, time);
     // Another pass is needed to schedule the retries of these requests.
     if (messages.length > 0) this.#replanning.invalidate();

@@ -83,6 +83,7 @@ export class Roster {
 export type LeaderView = {
   readonly state: ControlState;
   readonly roster: Roster;
+  readonly voters: readonly NodeId[];
   /** Shards whose joining replicas are too slow to wait for. */
   readonly slow: ReadonlySet<ShardId>;
   readonly time: PlanTime;
