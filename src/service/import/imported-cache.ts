@@ -4,7 +4,7 @@
 
 import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
 import { matchesGlob } from "../../model/glob.js";
@@ -63,7 +63,7 @@ export class ImportedCache implements ClientCache {
       isCoordination(payloadBytes(request.call))
     ) {
       const text = `namespace ${namespace} rejects locks and rate limits until its import cutover`;
-      respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
+      respond({ ok: false, error: invalid(text) });
     } else this.#runLocally(request, options, respond);
   }
 
@@ -161,7 +161,7 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
     const route = routeOf(gate, namespace, invalidation.copyOnly ? "drop-copy" : "invalidate");
     if (route === "reject") {
       const text = "the item was kept, since the source server of an import may have the only copy";
-      return respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
+      return respond({ ok: false, error: invalid(text) });
     }
     const isRelayed = route === "source";
     const endWrite = gate.beginWrite(namespace);

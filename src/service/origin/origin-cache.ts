@@ -2,7 +2,7 @@
 // an origin pass through.
 
 import type { Respond } from "../../driver/shard/shard-call.js";
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import type { DataRequest } from "../../model/data-request.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { ClientCache } from "../client-cache.js";
@@ -67,7 +67,7 @@ export class OriginCache implements ClientCache {
       const text = `namespace ${request.namespace} has write_policy ${writePolicy}`;
       const supported = writePolicy === "write_behind" ? "sets, increments" : "sets";
       const rule = `which supports ${supported} and deletes only`;
-      respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", `${text}, ${rule}`) });
+      respond({ ok: false, error: invalid(`${text}, ${rule}`) });
     } else this.#cache.execute(request, options, respond);
   }
 

@@ -2,7 +2,7 @@
 // updated. A write that depends on the current value may have to load it first.
 
 import type { Respond } from "../../driver/shard/shard-call.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type {
   DeleteRequest,
   GetRequest,
@@ -117,7 +117,7 @@ function mappingOf(
 }
 
 function unsupportedError(reason: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", `write_policy is write_behind: ${reason}`);
+  return invalid(`write_policy is write_behind: ${reason}`);
 }
 
 function noLoaderError(namespace: string): CacheError {

@@ -6,7 +6,7 @@
 import type { Random } from "../../base/random.js";
 import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { Respond, ShardResult } from "../../driver/shard/shard-call.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type {
   DeleteReply,
   DeleteRequest,
@@ -64,7 +64,7 @@ export class WriteThrough {
     if (condition.kind !== "none" && condition.kind !== "if-present" && version === 0) {
       const text =
         "write_through supports only conditions on an existing item: its presence or its version";
-      respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
+      respond({ ok: false, error: invalid(text) });
       return;
     }
     const problem =
@@ -88,7 +88,7 @@ export class WriteThrough {
       else if (condition.kind === "none") this.#claim(write);
       else if (!workers.canWriteConditionally(namespace)) {
         const text = "conditional writes with write_through need a newer origin worker";
-        respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
+        respond({ ok: false, error: invalid(text) });
       } else if (version === 0) this.#claim({ ...write, condition: { value: undefined } });
       else this.#claimIfVersion(write, version);
     });

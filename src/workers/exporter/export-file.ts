@@ -12,7 +12,7 @@ import {
   writeSync,
 } from "node:fs";
 import { utf8 } from "../../base/bytes.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { renameDurably } from "../../platform/sync-path.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { RdbInput } from "../../redis/rdb/rdb-input.js";
@@ -84,7 +84,7 @@ export class ExportFile implements Disposable {
     } catch (error) {
       if (error instanceof CacheError) throw error;
       const { code, message } = error as NodeJS.ErrnoException;
-      throw new CacheError("INVALID_ARGUMENT", `cannot write ${this.#path}: ${code ?? message}`);
+      throw invalid(`cannot write ${this.#path}: ${code ?? message}`);
     }
   }
 }

@@ -15,7 +15,7 @@ import { Scanner } from "../../driver/journal/survey.js";
 import { runToCompletion, type Task } from "../../driver/journal/task.js";
 import { replayStoredLog } from "../../driver/raft/recover-cluster.js";
 import { checkpointSummary } from "../../driver/restart.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type { Slot, StoreId } from "../../model/ids.js";
 import { newNamespaceConfig } from "../../model/namespace-config.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -54,7 +54,7 @@ export class DataExport {
   async run(): Promise<void> {
     const directory = this.#directory;
     if (!existsSync(directory) || !statSync(directory).isDirectory()) {
-      throw new CacheError("INVALID_ARGUMENT", `${directory} is not a directory`);
+      throw invalid(`${directory} is not a directory`);
     }
     if (existsSync(join(directory, "raft"))) await this.#readMetadata();
     await this.#readCheckpoint();
@@ -77,7 +77,7 @@ export class DataExport {
     } catch (error) {
       const { message, problem } = error as Partial<DataDirectoryError>;
       if (problem === "locked") {
-        throw new CacheError("INVALID_ARGUMENT", `${message}; stop the node, or omit --from-data`);
+        throw invalid(`${message}; stop the node, or omit --from-data`);
       }
       this.#reportDamage(`cannot read the Raft log: ${message}`);
     }

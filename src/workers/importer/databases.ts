@@ -1,6 +1,6 @@
 // Maps the databases of a source Redis server to namespaces, creating those that are missing.
 
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import { defaultNamespaceName, type ImportPhase } from "../../model/namespace-config.js";
 import type { ExportedNamespace } from "../../redis/rdb/rdb-layout.js";
@@ -76,7 +76,7 @@ export async function ensureNamespaces(
     await cache.admin.namespace(named);
     if (databases.length <= 1) return new Map(databases.map((database) => [database, named]));
     const text = `namespace ${named} can hold only one of the databases ${databases.join(", ")}`;
-    throw new CacheError("INVALID_ARGUMENT", text);
+    throw invalid(text);
   }
   const names = new Map<number, string>();
   const views = await cache.admin.namespaces();

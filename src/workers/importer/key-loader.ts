@@ -2,7 +2,7 @@
 // detects conflicts with existing keys, and counts the results.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { KeyCommand, KeyContent } from "../../redis/rdb/key-content.js";
@@ -163,7 +163,7 @@ export class KeyLoader implements Disposable {
     const { existing, onWarning } = this.#deps;
     if (isRestore && config.writePolicy === "write_through" && existing !== "replace") {
       const text = `namespace ${namespace} is write-through, which cannot keep existing rows`;
-      throw new CacheError("INVALID_ARGUMENT", `${text}; add --replace to overwrite them`);
+      throw invalid(`${text}; add --replace to overwrite them`);
     }
     const isCacheOnly = config.origin !== "none" && config.writePolicy === "cache";
     const effect = isCacheOnly ? "are served in place of its data" : "are written to it";

@@ -1,6 +1,6 @@
 // Reads the keys of an RDB snapshot file written by Redis up to 8.8 or Valkey up to 9.
 
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import { type KeyCommand, type KeyContent, NotCopyable } from "../../redis/rdb/key-content.js";
 import { DamagedFile, RdbInput, type RdbSource } from "../../redis/rdb/rdb-input.js";
 import {
@@ -78,7 +78,7 @@ export class RdbFile implements Disposable {
     } catch (error) {
       const suffix = (input?.offset ?? 0) > headerBytes ? ` at byte ${input?.offset}` : "";
       file?.[Symbol.dispose]();
-      throw new CacheError("INVALID_ARGUMENT", `cannot read ${path}${suffix}: ${messageOf(error)}`);
+      throw invalid(`cannot read ${path}${suffix}: ${messageOf(error)}`);
     }
   }
 

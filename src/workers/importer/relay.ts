@@ -3,7 +3,7 @@
 
 import { createHash, randomInt } from "node:crypto";
 import { LRUCache } from "lru-cache";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type { RelayRequest, RelayResponse } from "../../model/relay.js";
 import { ServerError } from "../../protocol/resp/reply-parser.js";
 import {
@@ -179,8 +179,7 @@ export class Relay {
     const { commands, written } = request;
     const names = commands.map(([name]) => textOf(name));
     if (names.some((name) => /^holdfast\./i.test(name))) {
-      throw new CacheError(
-        "INVALID_ARGUMENT",
+      throw invalid(
         "tags are not available during a live migration until the cutover (cachectl import switch)",
       );
     }

@@ -5,7 +5,7 @@
 import { createHash, randomInt } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { emptyBytes } from "../../base/bytes.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type * as data from "../../model/data-request.js";
 import type { Epoch, MapVersion, NodeId, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -97,8 +97,7 @@ export class RelayedItems {
 
   async #perform(request: data.DataRequest): Promise<data.DataReply> {
     if ("tags" in request && request.tags.length > 0) {
-      throw new CacheError(
-        "INVALID_ARGUMENT",
+      throw invalid(
         "tags are not available during a live migration until the cutover (cachectl import switch)",
       );
     }
@@ -190,7 +189,7 @@ export class RelayedItems {
     if (condition.kind === "source-version") {
       const text =
         "sourceVersion is not available until the migration's cutover (cachectl import switch)";
-      throw new CacheError("INVALID_ARGUMENT", text);
+      throw invalid(text);
     }
     const refused = { kind: "set", status: "CONDITION_NOT_MET", version: 0, ...writeAck } as const;
     const stored = { ...refused, status: "STORED", version: versionOf(value) } as const;
@@ -267,7 +266,7 @@ export class RelayedItems {
       const { message } = error;
       if (/not an integer|overflow/.test(message)) throw new CacheError("NOT_AN_INTEGER", message);
       if (message.startsWith("OOM")) throw new CacheError("OUT_OF_MEMORY", message);
-      throw message.startsWith("WRONGTYPE") ? new CacheError("INVALID_ARGUMENT", message) : error;
+      throw message.startsWith("WRONGTYPE") ? invalid(message) : error;
     }
   }
 

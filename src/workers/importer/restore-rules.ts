@@ -1,7 +1,7 @@
 // Decides which keys of Holdfast's own exports are restored. A restore must neither change an
 // origin nor revive cached copies whose invalidations came after the export.
 
-import { CacheError } from "../../model/cache-error.js";
+import { invalid } from "../../model/cache-error.js";
 import { isUnevictable, isVolatile, type NamespaceConfig } from "../../model/namespace-config.js";
 import type { DatabaseChoice } from "./databases.js";
 import type { RdbFile, RdbKey } from "./rdb-file.js";
@@ -77,8 +77,7 @@ export function selectDatabases(
   const absent = names.find((name) => !numbers.has(name));
   if (absent === undefined) return { databases: selected };
   const contents = [...numbers].map(([name, database]) => `${name} (${database})`).join(", ");
-  throw new CacheError(
-    "INVALID_ARGUMENT",
+  throw invalid(
     `the export has no namespace ${absent}, only ${contents}; ` +
       `to restore one of them into ${absent}, give its number with --databases`,
   );
