@@ -262,7 +262,7 @@ const behind: Directed = {
     const cast = setUp(stage);
     const { shard, primary, backups } = cast;
     const [late] = backups;
-    const cut = stage.hold({ from: primary, to: late, replication: aboutShard(shard) });
+    const cut = stage.drop({ from: primary, to: late, replication: aboutShard(shard) });
     stage.set(cast.upper, { namespace: "loose" });
     stage.until("a shrink", () => !isInSync(stage, shard, late));
     stage.split(shard);
