@@ -49,7 +49,10 @@ export class OutputError extends Error {
 
 export function processTerminal(): Terminal {
   let mayTruncate = true;
+  const isFile = !process.stdout.isTTY && isFileOrDevice(1);
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    // Writes to a file throw, so a failed command has already reported this.
+    if (isFile && process.exitCode) return;
     // A reader that has closed its end (`cachectl … | head`) is not an error.
     if (error.code === "EPIPE" && mayTruncate) process.exit(process.exitCode ?? 0);
     process.stderr.write(`cachectl: ${new OutputError(error).message}\n`);
@@ -57,7 +60,6 @@ export function processTerminal(): Terminal {
   });
   // There is nowhere left to report the error.
   process.stderr.on("error", () => {});
-  const isFile = !process.stdout.isTTY && isFileOrDevice(1);
   return {
     out: (text) => {
       if (isFile) writeAll(1, Buffer.from(text as string));
