@@ -42,7 +42,6 @@ const longFiles = {
     "test/api/{accepted-writes,internal-errors}.test.ts",
     "test/security/{grpc-access,listeners,permissions,url-passwords}.test.ts",
     "test/security/{certificate-lifetime,near-roles}.test.ts",
-    "test/server/code-cache.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
     "test/redis/lua/differential.test.ts",

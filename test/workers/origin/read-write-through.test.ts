@@ -108,6 +108,12 @@ describe.skipIf(isPostgresMissing)("a table", () => {
       expect(await writer.call("CLIENT", "TRACKING", ...tracking.split(" "))).toBe("OK");
       expect(await writer.call("SET", 900, '{"name":"Ada"}')).toBe("OK");
       expect(await row(900)).toMatchObject({ name: "Ada" });
+      // Only a cached row causes `del`, and change data capture may have overtaken the fill.
+      await eventually(async () => {
+        const { loads } = worker.status();
+        await users().get("900");
+        expect(worker.status().loads).toBe(loads);
+      });
       expect(await writer.call("DEL", 900)).toBeTypeOf("number");
       expect(await row(900)).toBeUndefined();
       // Change data capture may drop the row at any time, so the order is not fixed.
