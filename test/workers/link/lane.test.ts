@@ -1,4 +1,4 @@
-// How fast a lane drains a backlog, in simulated time.
+// What a lane delivers from a backlog, and how fast, in simulated time.
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
 import { Lane } from "../../../src/core/changes/link/lane.js";
@@ -27,4 +27,22 @@ it.each([
     for (const { batch } of due) lane.onSent(batch, true, instant(now));
   }
   expect((1000 * keyCount) / now).toBeGreaterThan(minRate);
+});
+
+// A target that is importing ignores flushes, so only the names remove its stale keys.
+it.each(["whole", "gap"] as const)("delivers the keys around a pending %s flush", (kind) => {
+  const lane = new Lane({ replicas: 0, isSelf: false });
+  const scope = { namespace: "pages", soft: false };
+  lane.add({ ...scope, kind: "keys", names: ["before"] }, instant(0));
+  lane.add({ ...scope, kind, names: [] }, instant(0));
+  lane.add({ ...scope, kind: "keys", names: ["after"] }, instant(0));
+  const delivered: string[] = [];
+  for (let now = 0; now < 100; now++) {
+    for (const task of lane.ready(instant(now))) {
+      if (task.kind !== "send") continue;
+      delivered.push(...(task.batch.kind === kind ? ["flush"] : task.batch.names));
+      lane.onSent(task.batch, true, instant(now));
+    }
+  }
+  expect(delivered.toSorted()).toEqual(["after", "before", "flush"]);
 });

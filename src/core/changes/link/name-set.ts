@@ -63,11 +63,9 @@ export class NameSet {
   }
 
   add(batch: Batch): void {
-    // A pending invalidation of the whole namespace is sent later, so it covers the batch.
-    const whole = this.#groups.get(idOf({ ...batch, kind: "whole" }));
-    const group = whole ?? this.#groupOf(batch);
+    // A pending flush does not cover later names: a target that is importing ignores flushes.
+    const group = this.#groupOf(batch);
     group.oldest = earlierArrival(group.oldest, batch.oldest) ?? batch.oldest;
-    if (whole !== undefined) return;
     for (const name of batch.names) {
       if (group.names.has(name)) continue;
       group.names.add(name);
