@@ -4,6 +4,7 @@
 import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import type { ShardTime } from "../../src/model/ids.js";
 import type { SimNode } from "../world/sim/sim-node.js";
+import { digestOf } from "./store-checks.js";
 import { demand } from "./violation.js";
 
 /** A replica, and its digest once there is another to compare it with. */
@@ -32,8 +33,8 @@ export function checkReplicasEqual(nodes: Iterable<SimNode>, shardCount: number)
         continue;
       }
       compared++;
-      other.digest ??= other.copy.store.digest(beforeAll);
-      demand(other.digest === copy.store.digest(beforeAll), "I21", () => {
+      other.digest ??= digestOf(other.copy.store, beforeAll);
+      demand(other.digest === digestOf(copy.store, beforeAll), "I21", () => {
         return `shard ${shard} at ${last} differs on ${other.node} and ${id}`;
       });
     }

@@ -445,9 +445,6 @@ export function flattenRecord(record: DataRecord): readonly DataRecord[] {
 
 const plainFields = { ...rareFields.usual, insync: true, stamp: 0 as Sequence };
 
-/** A record with the sequence that its primary assigned. */
-export type SequencedRecord = { readonly sequence: Sequence; readonly record: DataRecord };
-
 /** How much of an owned group record is processed without yielding: a few milliseconds. */
 export const groupSlice = { items: 1024, bytes: 2 * 1024 * 1024 } as const;
 

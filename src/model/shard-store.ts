@@ -542,10 +542,6 @@ export type StoreReports = {
   populatedNamespaces(): readonly NamespaceId[];
   /** Counts the soft-invalidated items of these namespaces. Those with none are omitted. */
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
-  /** A hash of live items and tables, equal on equal replicas (I21). Takes O(items) time. */
-  digest(now: ShardTime): number;
-  /** Checks every internal invariant. @throws {AssertionError} naming the broken one */
-  checkInvariants(): void;
 };
 
 /** A new shard and the slots that it takes over. */

@@ -1,7 +1,8 @@
 // A minimal Redis client without implicit commands or retries, for single-connection tests. Replies
 // are strings, numbers, null or arrays; errors are strings starting with "-".
+
 import type { Duplex } from "node:stream";
-import { encodeCommands } from "../../src/api/http/command-request.js";
+import { encodeCommands } from "../../jepsen-like/world/encode-commands.js";
 import {
   type ParsedReply,
   parseReply,

@@ -1,6 +1,5 @@
 // Scenarios for Redis commands that a node forwards in a batch (PROTOCOL §16).
 
-import { encodeCommands } from "../../../src/api/http/command-request.js";
 import { BatchExecutor } from "../../../src/api/resp/batch/batch-executor.js";
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { utf8 } from "../../../src/base/bytes.js";
@@ -9,6 +8,7 @@ import type { RequestIdentity } from "../../../src/model/data-request.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { RemoteCommand } from "../../../src/service/batch/run-frames.js";
+import { encodeCommands } from "../../world/encode-commands.js";
 import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

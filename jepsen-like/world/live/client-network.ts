@@ -1,7 +1,6 @@
 // Connects protocol workloads to real nodes: RESP on both ports, HTTP, unary gRPC and the SDK.
 
 import { connect as dial } from "node:net";
-import { encodeCommands } from "../../../src/api/http/command-request.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { cache } from "../../../src/gen/messages.js";
 import { cacheServiceDefinition as service } from "../../../src/gen/services.js";
@@ -21,6 +20,7 @@ import {
   type Target,
 } from "../../protocols/ports.js";
 import { respDecoder } from "../../protocols/resp-decoder.js";
+import { encodeCommands } from "../encode-commands.js";
 import type { LiveCluster } from "./live-cluster.js";
 
 const timeoutMs = limits.defaultDeadlineMs;

@@ -32,6 +32,7 @@ import { RecordLedger } from "../../invariants/record-ledger.js";
 import { checkReplicasEqual } from "../../invariants/replica-checker.js";
 import { ReplyChecker } from "../../invariants/reply-checker.js";
 import { ServingChecker } from "../../invariants/serving.js";
+import { checkStore } from "../../invariants/store-checks.js";
 import { demand, Violation } from "../../invariants/violation.js";
 import { LoadHistory } from "../../load-history.js";
 import { zeroEventCounts } from "./facts.js";
@@ -613,5 +614,5 @@ export class SimCluster {
 }
 
 function checkEngine({ driver }: RunningNode): void {
-  for (const { store } of driver.copies()) store.checkInvariants();
+  for (const { store } of driver.copies()) checkStore(store);
 }

@@ -3,7 +3,6 @@
 import { EventEmitter } from "node:events";
 import { openGuard } from "../../../src/api/admission/guard.js";
 import { RateLimiters } from "../../../src/api/admission/rate-limiter.js";
-import { encodeCommands } from "../../../src/api/http/command-request.js";
 import { RedisListener } from "../../../src/api/resp/listener.js";
 import type { Wire } from "../../../src/api/resp/wire.js";
 import type { NodeId } from "../../../src/model/ids.js";
@@ -15,6 +14,7 @@ import type {
   Target,
 } from "../../protocols/ports.js";
 import { respDecoder } from "../../protocols/resp-decoder.js";
+import { encodeCommands } from "../encode-commands.js";
 import type { AsyncRuntime } from "./async-runtime.js";
 import { SessionClient } from "./session-client.js";
 import type { SimCluster } from "./sim-cluster.js";

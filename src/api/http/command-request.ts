@@ -114,12 +114,7 @@ function nameOf(arg: Arg): string {
   return (typeof arg === "string" ? arg : Buffer.from(arg).toString("latin1")).toLowerCase();
 }
 
-/** Encodes commands as consecutive RESP requests. */
-export function encodeCommands(commands: readonly (readonly Arg[])[]): Buffer {
-  return Buffer.concat([...encodeChunks(commands)]);
-}
-
-/** Encodes commands in chunks that each take at most a few milliseconds. */
+/** Encodes commands as RESP requests, in chunks that each take at most a few milliseconds. */
 export function* encodeChunks(commands: readonly (readonly Arg[])[]): Generator<Uint8Array> {
   let text = "";
   for (const args of commands) {

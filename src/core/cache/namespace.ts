@@ -1,7 +1,6 @@
 // The state of one namespace in one shard: its settings, invalidations, eviction ranking and memory
 // usage.
 
-import { assert } from "../../base/assert.js";
 import { hashIn } from "../../base/hash.js";
 import type { ValueOf } from "../../base/shape.js";
 import { isLockInUse, isRateLimit } from "../../model/coordination/coordinate.js";
@@ -517,20 +516,5 @@ export class Namespace {
     else if (isLimited && budget.held.items >= budget.itemsMax) counts.evictedForItems++;
     else counts.evictedForBytes++;
     counts.evictedAgeMs += ageMs;
-  }
-
-  /** @throws {AssertionError} when order or counts are wrong; `items` are those of the index */
-  checkInvariants(items: readonly Handle[]): void {
-    this.order.checkInvariants(items);
-    assert(this.items === items.length, "the namespace counts its items");
-    let bytes = 0;
-    let persistent = 0;
-    for (const item of items) {
-      if (this.#items.expiresAt(item) === 0) persistent += this.#items.bytes(item);
-      assert(this.#items.owner(item) === this.owner, "an item knows its namespace");
-      bytes += this.#items.bytes(item);
-    }
-    assert(persistent === this.persistentBytes, "the namespace counts the bytes without a TTL");
-    assert(bytes === this.bytes, () => `Σ footprint is ${bytes}, accounted ${this.bytes}`);
   }
 }

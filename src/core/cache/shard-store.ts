@@ -53,7 +53,6 @@ import { excessEvictions } from "./budget/budget.js";
 import { usageOf } from "./budget/node-room.js";
 import type { Amount } from "./budget/shared-budget.js";
 import { isClientCopy } from "./copies.js";
-import { digestOf } from "./digest.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { isRefreshDue, refreshLoadsMax } from "./expiry/stale.js";
 import { Sweeper } from "./expiry/sweeper.js";
@@ -81,7 +80,7 @@ import {
   scanSummaries,
   trimRange,
 } from "./scan.js";
-import { checkState, itemsAt } from "./shard-queries.js";
+import { itemsAt } from "./shard-queries.js";
 import { ShardState, type StateOptions } from "./shard-state.js";
 import { inheritState } from "./split-state.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
@@ -610,9 +609,10 @@ export class CacheShardStore implements ShardStore {
     return this.#state.mergeHistory.hasLost(slot, sequence);
   }
 
-  digest(now: ShardTime): number {
+  /** The state with all deferred work applied. For checkers. */
+  inspect(): ShardState {
     this.#state.deferred?.finish();
-    return digestOf(this.#state, now);
+    return this.#state;
   }
 
   get hasDeferred(): boolean {
@@ -622,11 +622,6 @@ export class CacheShardStore implements ShardStore {
   stats(isExact = false): readonly NamespaceStats[] {
     if (isExact) this.#state.deferred?.finish();
     return this.#state.namespaces.stats();
-  }
-
-  checkInvariants(): void {
-    this.#state.deferred?.finish();
-    checkState(this.#state);
   }
 
   /**

@@ -7,7 +7,7 @@ import { allMembers, type GroupMember, isValidVoter } from "../../core/raft/memb
 import { initialHardState, type StoredState } from "../../core/raft/ready.js";
 import { encodeHardState } from "../../core/raft/record-codec.js";
 import { recover } from "../../core/raft/recovery.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import { type ClusterId, isRecovered, type NodeId, type StoreId } from "../../model/ids.js";
 import type { StoreBatch, StoredLog } from "../../ports/log-store.js";
 import { initialBatch } from "./initial-batches.js";
@@ -112,8 +112,7 @@ function memberIdOf(
   const accepted = known.length > 0 ? known : asVoter;
   // ⚑ member-keeps-its-id
   if (accepted.length === 0 || accepted.includes(given)) return given;
-  throw new CacheError(
-    "INVALID_ARGUMENT",
+  throw invalid(
     `the data directory belongs to node ${accepted[0]}, not to ${given}; ` +
       `start it with --id ${accepted[0]}, or give ${given} its own --data`,
   );

@@ -191,11 +191,6 @@ export class RequestParser {
     return false;
   }
 
-  /** A view of one argument. */
-  arg(index: number): Uint8Array {
-    return this.bytes.subarray(this.starts[index] ?? 0, this.ends[index] ?? 0);
-  }
-
   /** Views of all arguments. */
   args(): Uint8Array[] {
     // The constructor is twice as fast as `subarray`.

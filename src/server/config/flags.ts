@@ -32,10 +32,6 @@ export type Flags = ReadonlyMap<string, string>;
 
 export const helpFlag: FlagSpec = { help: "show this help and exit" };
 
-export function flagUsage(name: string, { value }: FlagSpec): string {
-  return value === undefined ? `--${name}` : `--${name} ${value}`;
-}
-
 export function flagDescription(spec: FlagSpec): string {
   return spec.default === undefined ? spec.help : `${spec.help} (default: ${spec.default})`;
 }

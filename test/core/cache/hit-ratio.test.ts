@@ -1,8 +1,10 @@
 // Exact LRU on a public trace against the ratio that an independent simulator gives. The traces are
 // not part of the repository: without them these tests are reported as skipped.
+
 import { existsSync, readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
+import { checkStore } from "../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import { namespaceId, sequence, shardTime } from "../../../src/model/ids.js";
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
@@ -36,7 +38,7 @@ function hitRatio(trace: URL, eviction: EvictionPolicy, maxItems: number): numbe
     if (evaluation.kind !== "apply") throw new Error("a set is stored");
     for (const record of evaluation.records) store.apply(sequence(++last), record, now);
   }
-  store.checkInvariants();
+  checkStore(store);
   return hits / keys.length;
 }
 

@@ -1,5 +1,7 @@
 // A store that defers the items of a large record must behave like one that stores them at once.
+
 import { expect, it, onTestFinished, vi } from "vitest";
+import { checkStore } from "../../../jepsen-like/invariants/store-checks.js";
 import { emptyBytes, utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { noEpochCode } from "../../../src/core/cache/item/epoch-codes.js";
@@ -122,7 +124,7 @@ it("keeps the reserved memory while other items are compacted", () => {
   );
   while (shard.engine.maintain());
   expect(names.filter((name) => shard.read(name)?.value !== value)).toEqual([]);
-  shard.store.checkInvariants();
+  checkStore(shard.store);
 });
 
 /** Uses up epoch codes: opens other shards on the node, each with an item of another epoch. */
@@ -216,7 +218,7 @@ function runHistory(seed: number, defers: boolean): unknown[] {
     shard.now += randomBelow(random, 200);
     actions[randomBelow(random, actions.length)]?.();
   }
-  shard.store.checkInvariants();
+  checkStore(shard.store);
   return [...seen, shard.digest()];
 }
 

@@ -1,5 +1,7 @@
 // Load leases and loaded values in one shard's store.
+
 import { describe, expect, it } from "vitest";
+import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import type { FillRequest } from "../../../src/model/data-request.js";
@@ -120,7 +122,7 @@ describe("a load lease", () => {
     const replica = createCacheEngine().open(shardId(0));
     replica.importTables(shard.store.exportTables());
     expect(replica.hasLeases()).toBe(true);
-    expect(replica.digest(shardTime(shard.now))).toBe(shard.digest());
+    expect(digestOf(replica, shardTime(shard.now))).toBe(shard.digest());
     const context = { now: shardTime(shard.now), last: shard.last as never };
     expect(replica.evaluate(fillRequest("k", lease), context).kind).toBe("apply");
   });

@@ -1,8 +1,10 @@
 // Unused namespaces cost a shard almost no memory, and their state is identical on all replicas,
 // whichever replica served reads.
+
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
+import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { applyRecord } from "../../../src/core/cache/apply.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { defaultCacheLimits } from "../../../src/core/cache/limits.js";
@@ -69,7 +71,7 @@ describe("replicas of which only one served reads", () => {
     };
     const expectEqual = () => {
       expect(read.store.exportTables()).toEqual(unread.store.exportTables());
-      expect(read.store.digest(shardTime(1000))).toBe(unread.store.digest(shardTime(1000)));
+      expect(digestOf(read.store, shardTime(1000))).toBe(digestOf(unread.store, shardTime(1000)));
     };
     log(namespaceRecord(1), namespaceRecord(2), namespaceRecord(3));
     return { read, unread, log, readAll, expectEqual };

@@ -4,6 +4,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { checkStore } from "../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import { allowanceFor, type NamespaceUsage } from "../../../src/core/compat/allowances.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
@@ -66,7 +67,7 @@ function fillWithAllowances(shard: SingleShard, count: number, bytesMax: number)
     if (evaluation.kind === "refuse") refusals.push(evaluation.message);
     if (evaluation.kind === "apply") apply(shard, evaluation.records);
   }
-  shard.store.checkInvariants();
+  checkStore(shard.store);
   return refusals;
 }
 
@@ -138,7 +139,7 @@ it("compacts only as much as a write needs", () => {
   let steps = 0;
   while (shard.engine.maintain()) steps++;
   expect(steps).toBeGreaterThan(50);
-  shard.store.checkInvariants();
+  checkStore(shard.store);
 });
 
 it("keeps its capacity when the replica that exhausted the memory is dropped", () => {

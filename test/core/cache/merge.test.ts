@@ -1,7 +1,9 @@
 // Merging stores: the result behaves like its parts despite overlapping sequences and different
 // clocks, whether or not the items have moved yet.
+
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { coordinationStep, decodeResponse } from "../../../src/model/coordination/coordinate.js";
@@ -65,7 +67,7 @@ class AdjacentShards {
 
   log(state: StoreState, record: DataRecord): void {
     state.store.apply(sequence(++state.last), record, shardTime(state.now));
-    state.store.checkInvariants();
+    checkStore(state.store);
   }
 
   logAll(record: DataRecord): void {
@@ -242,7 +244,7 @@ it("yields identical replicas regardless of which has freed or moved its items",
     for (const { store, last } of eager.states) store.sweep(sequence(last), 1000);
     for (eager.merge(); eager.engine.maintain(); );
     const digests = [eager, lazy.merge()].map((shards) =>
-      shards.stateOf(lower).store.digest(shardTime(0)),
+      digestOf(shards.stateOf(lower).store, shardTime(0)),
     );
     expect(digests[0]).toBe(digests[1]);
   });

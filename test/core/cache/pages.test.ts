@@ -1,6 +1,7 @@
 // Pages hold the body of a large value and share its item's lifetime.
 
 import { describe, expect, it } from "vitest";
+import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../../src/model/ids.js";
@@ -56,7 +57,7 @@ describe("pages", () => {
     expect(run(shard, "drop {k}a")).toBe("3,4,5,6,7,8,9");
     expect(pagesIn(shard)).toHaveLength(3);
     expect(shard.stats()?.bytes).toBeLessThan(held?.bytes ?? 0);
-    shard.store.checkInvariants();
+    checkStore(shard.store);
   });
 
   it("cannot make their item larger than max_bytes, where it would be evicted", () => {
@@ -107,7 +108,7 @@ describe("pages", () => {
       expect(pagesIn(shard), name).toHaveLength(0);
       shard.send(deleteRequest("{k}a"));
       expect(shard.stats(), name).toMatchObject({ items: 0, bytes: 0 });
-      shard.store.checkInvariants();
+      checkStore(shard.store);
     }
   });
 
@@ -162,15 +163,15 @@ describe("pages", () => {
     for (const { record } of shard.records.slice(-2)) replica.log(record);
     replica.store.seed(ItemRun.of(allItems(shard).filter(({ key }) => !isPageKey(key))));
     replica.store.complete(sequence(replica.last));
-    expect(replica.store.digest(shardTime(replica.now))).toBe(
-      shard.store.digest(shardTime(shard.now)),
+    expect(digestOf(replica.store, shardTime(replica.now))).toBe(
+      digestOf(shard.store, shardTime(shard.now)),
     );
     replica.store.sweep(sequence(replica.last), 1000);
     shard.store.sweep(sequence(shard.last), 1000);
     expect(run(replica, "notes {k}a")).toBe(`${notes},more`);
     expect(pagesIn(replica)).toHaveLength(pagesIn(shard).length);
-    expect(replica.store.digest(shardTime(replica.now))).toBe(
-      shard.store.digest(shardTime(shard.now)),
+    expect(digestOf(replica.store, shardTime(replica.now))).toBe(
+      digestOf(shard.store, shardTime(shard.now)),
     );
   });
 
@@ -253,7 +254,7 @@ describe("pages", () => {
     while (shard.engine.maintain());
     for (const store of stores) {
       for (let i = 0; i < 3; i++) store.sweep(sequence(shard.last), 1000);
-      store.checkInvariants();
+      checkStore(store);
     }
     for (const [key, all] of notes) expect(act("notes", key), key).toBe(all.join(","));
     const pages = stores.flatMap((store) => [...store.walkAll(0, Number.POSITIVE_INFINITY).items]);

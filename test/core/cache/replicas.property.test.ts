@@ -1,7 +1,9 @@
 // Replica synchronization under concurrent writes: both a chunked scan and a rewind by key end with
 // the primary's digest.
+
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { Reader, Writer } from "../../../src/base/binary.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
@@ -57,7 +59,7 @@ class Joiner {
     }
     this.store.seed(chunk.items);
     this.hash = chunk.to;
-    this.store.checkInvariants();
+    checkStore(this.store);
   }
 }
 
@@ -93,7 +95,7 @@ describe("a catch-up scan", () => {
         joiner ??= new Joiner(world);
         while (joiner.hash < scanEnd) joiner.chunk(world, bytes);
         const now = shardTime(world.now);
-        expect(joiner.store.digest(now)).toBe(world.primary.digest(now));
+        expect(digestOf(joiner.store, now)).toBe(digestOf(world.primary, now));
       }),
       { numRuns: 30 },
     );
@@ -181,7 +183,7 @@ class StandalonePrimary {
     this.touched.push(...touchedBy(record));
     this.last++;
     this.store.apply(sequence(this.last), record, shardTime(this.now));
-    this.store.checkInvariants();
+    checkStore(this.store);
   }
 
   run(step: Step): void {
@@ -225,9 +227,9 @@ describe("a rewind by key", () => {
           if (item === undefined) deposed.store.remove(name);
           else deposed.store.install(roundTrip(item));
         }
-        deposed.store.checkInvariants();
+        checkStore(deposed.store);
         const now = shardTime(Math.max(deposed.now, newPrimary.now));
-        expect(deposed.store.digest(now)).toBe(newPrimary.store.digest(now));
+        expect(digestOf(deposed.store, now)).toBe(digestOf(newPrimary.store, now));
       }),
       { numRuns: 60 },
     );

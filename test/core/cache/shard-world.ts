@@ -1,6 +1,8 @@
 // A primary's store, a backup's store and the naive model, driven by the same steps: every
 // response, every record, every item and every budget is compared after each step.
+
 import { expect } from "vitest";
+import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { Reader, Writer } from "../../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
@@ -116,10 +118,10 @@ export class ShardWorld {
 
   /** Checks all invariants between steps. */
   check(): void {
-    this.primary.checkInvariants();
-    this.backup.checkInvariants();
+    checkStore(this.primary);
+    checkStore(this.backup);
     const now = shardTime(this.now);
-    assertEqual("the backup's digest", this.backup.digest(now), this.primary.digest(now));
+    assertEqual("the backup's digest", digestOf(this.backup, now), digestOf(this.primary, now));
     for (const namespace of this.model.namespaces) {
       for (const store of this.#lagging ? [this.primary] : [this.primary, this.backup]) {
         const stats = store.stats().find((one) => one.namespace === namespace.id);
@@ -189,9 +191,9 @@ export class ShardWorld {
     const at = { now: this.now, last: this.last, clusterVersion: this.#clusterVersion };
     const expected = expectedOf(this.model, request, at);
     const context = { now: shardTime(this.now), last: sequence(this.last) };
-    const before = this.primary.digest(context.now);
+    const before = digestOf(this.primary, context.now);
     const actual = this.primary.evaluate(request, context);
-    expect(this.primary.digest(context.now), "evaluate changes nothing").toBe(before);
+    expect(digestOf(this.primary, context.now), "evaluate changes nothing").toBe(before);
     expect(this.primary.evaluate(request, context), "evaluate is repeatable").toEqual(actual);
     this.#comparePlain(request, actual);
     const identified = "identity" in request && request.identity !== undefined;

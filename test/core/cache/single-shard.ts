@@ -1,13 +1,21 @@
 // A store driven like a primary, without a model: it evaluates requests, and logs, applies and
 // retains records. Used by directed tests and to feed replicas.
+import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import {
   type CacheEngineOptions,
   createCacheEngine,
 } from "../../../src/core/cache/cache-engine.js";
 import { type ClusterVersion, supportedVersions } from "../../../src/model/cluster-version.js";
-import type { DataRecord, SequencedRecord } from "../../../src/model/data-record.js";
-import { epoch, namespaceId, sequence, shardId, shardTime } from "../../../src/model/ids.js";
+import type { DataRecord } from "../../../src/model/data-record.js";
+import {
+  epoch,
+  namespaceId,
+  type Sequence,
+  sequence,
+  shardId,
+  shardTime,
+} from "../../../src/model/ids.js";
 import type {
   CacheEngine,
   Evaluation,
@@ -26,7 +34,7 @@ export type SingleShardOptions = CacheEngineOptions & {
 export class SingleShard {
   readonly engine: CacheEngine;
   readonly store: ShardStore;
-  readonly records: SequencedRecord[] = [];
+  readonly records: { sequence: Sequence; record: DataRecord }[] = [];
   last: number;
   now = 1000;
   /** Each invariant check reads every item, so tests with many items check less often. */
@@ -46,7 +54,7 @@ export class SingleShard {
     this.last++;
     this.store.apply(sequence(this.last), record, shardTime(this.now));
     this.records.push({ sequence: sequence(this.last), record });
-    if (this.last % this.recordsPerCheck === 0) this.store.checkInvariants();
+    if (this.last % this.recordsPerCheck === 0) checkStore(this.store);
     return this.last;
   }
 
@@ -102,7 +110,7 @@ export class SingleShard {
   }
 
   digest(): number {
-    return this.store.digest(shardTime(this.now));
+    return digestOf(this.store, shardTime(this.now));
   }
 
   tick(): void {

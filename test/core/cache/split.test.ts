@@ -1,7 +1,9 @@
 // Splitting a store: at every step the halves together equal the original, stay within budget, and
 // retain invalidations and deduplication state.
+
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { checkStore } from "../../../jepsen-like/invariants/store-checks.js";
 import { fromUtf8, toHex, utf8 } from "../../../src/base/bytes.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../../src/model/ids.js";
@@ -121,7 +123,7 @@ describe("a store that is split", () => {
           }
           expect(halves.item(key)).toEqual(unsplit.item(key));
         }
-        for (const store of halves.stores) store.checkInvariants();
+        for (const store of halves.stores) checkStore(store);
         const items = (one: Halves) =>
           one.stores
             .flatMap((store) => [...store.walk(0, Number.MAX_SAFE_INTEGER).items])
@@ -172,7 +174,7 @@ describe("a store that is split", () => {
       for (const record of store.dueEvictions(1000)) halves.log(record);
       const [stats] = store.stats();
       expect(stats?.bytes).toBeLessThanOrEqual(shareBytes / 2);
-      store.checkInvariants();
+      checkStore(store);
     }
     expect(halves.usage().items).toBeGreaterThan(before.items * 0.95);
     // The oldest items were evicted, and none of the newest.

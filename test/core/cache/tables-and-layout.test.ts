@@ -1,6 +1,8 @@
 // Footprints, hashes, table exports, digests, and the engine that owns the stores.
+
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { AssertionError } from "../../../src/base/assert.js";
 import { DecodeError } from "../../../src/base/binary.js";
 import { utf8, utf8Length } from "../../../src/base/bytes.js";
@@ -109,8 +111,8 @@ describe("table exports", () => {
     replica.store.clear();
     replica.store.importTables(primary.store.exportTables());
     replica.store.seed(primary.store.walk(0, 1e9).items);
-    replica.store.checkInvariants();
-    expect(replica.store.digest(shardTime(primary.now))).toBe(primary.digest());
+    checkStore(replica.store);
+    expect(digestOf(replica.store, shardTime(primary.now))).toBe(primary.digest());
     expect(replica.store.resolve("other")).toEqual(primary.store.resolve("other"));
     [replica.last, replica.now] = [primary.last, primary.now];
     for (const request of [
@@ -126,7 +128,7 @@ describe("table exports", () => {
     const later = shardTime(primary.now);
     for (const { store } of [primary, replica])
       store.apply(sequence(primary.last + 1), timeAt(later), later);
-    expect(replica.store.digest(later)).toBe(primary.store.digest(later));
+    expect(digestOf(replica.store, later)).toBe(digestOf(primary.store, later));
   });
 
   it("replace existing tables and drop items of unlisted namespaces", () => {
@@ -134,7 +136,7 @@ describe("table exports", () => {
     const empty = new SingleShard();
     primary.store.importTables(empty.store.exportTables());
     expect(primary.store.namespaces()).toEqual(empty.store.namespaces());
-    primary.store.checkInvariants();
+    checkStore(primary.store);
     const none = createCacheEngine().open(shardId(0));
     primary.store.importTables(none.exportTables());
     expect(primary.engine.bytesUsed()).toBe(0);
@@ -176,7 +178,7 @@ describe("table exports", () => {
       }),
     );
     expect(primary.digest()).toBe(digest);
-    primary.store.checkInvariants();
+    checkStore(primary.store);
   });
 });
 

@@ -1,6 +1,8 @@
 // Replica catch-up: full synchronization (tables, scan and stream), resuming from the replication
 // log, and limits.
+
 import { describe, expect, it, vi } from "vitest";
+import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import type { ReplicationMessage, Tables } from "../../../src/core/replication/message.js";
 import { TablesAssembler } from "../../../src/core/replication/tables-transfer.js";
 import { epoch, sequence, shardTime } from "../../../src/model/ids.js";
@@ -10,7 +12,9 @@ import { testShard, World } from "./world.js";
 function expectEqual(world: World, name: string): void {
   const { replica } = world.primary;
   expect(world.node(name).replica.last()).toBe(replica.last());
-  expect(world.node(name).digest()).toBe(world.journal.replay(replica.last()).digest(shardTime(0)));
+  expect(world.node(name).digest()).toBe(
+    digestOf(world.journal.replay(replica.last()), shardTime(0)),
+  );
 }
 
 function count(world: World, kind: string): number {

@@ -1,6 +1,7 @@
 // One seeded replication simulation: its random actions, and the invariants checked after each
 // step.
 
+import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import type { InvalidateShardRequest } from "../../../src/model/data-request.js";
 import type { Sequence } from "../../../src/model/ids.js";
@@ -253,9 +254,9 @@ class RandomRun {
 
   /** Asserts that a replica's items and tables equal a replay of its history. */
   #checkState(node: ReplicaNode): void {
-    const expected = this.world.journal.replay(node.replica.last()).digest(shardTime(0));
+    const expected = digestOf(this.world.journal.replay(node.replica.last()), shardTime(0));
     if (node.digest() !== expected) throw new Error(`I21: ${node.member.node} has diverged`);
-    node.store.checkInvariants();
+    checkStore(node.store);
   }
 
   /** Heals all faults, then expects one primary and identical in-sync replicas (I22). */

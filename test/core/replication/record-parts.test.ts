@@ -1,6 +1,8 @@
 // Records that are too large for one message, on a network that drops, duplicates and reorders
 // messages.
+
 import { expect, it } from "vitest";
+import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { shardTime } from "../../../src/model/ids.js";
 import { noFaults, World } from "./world.js";
 
@@ -10,7 +12,7 @@ const large = (letter: string): string => letter.repeat(40_000);
 function expectEqual(world: World, name: string): void {
   const last = world.primary.replica.last();
   expect(world.node(name).replica.last()).toBe(last);
-  expect(world.node(name).digest()).toBe(world.journal.replay(last).digest(shardTime(0)));
+  expect(world.node(name).digest()).toBe(digestOf(world.journal.replay(last), shardTime(0)));
 }
 
 it("keeps a replica in sync while a record takes longer than the timeout", () => {

@@ -1,4 +1,5 @@
 // One process with a replica of the shard, on a real store that journals every applied record.
+import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Instant } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
@@ -138,7 +139,7 @@ export class ReplicaNode {
   }
 
   digest(): number {
-    return this.store.digest(shardTime(0));
+    return digestOf(this.store, shardTime(0));
   }
 }
 

@@ -1,5 +1,7 @@
 // Rewind by key: how a replica rolls back records that the new primary does not have.
+
 import { describe, expect, it } from "vitest";
+import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import type { ReplicationMessage } from "../../../src/core/replication/message.js";
 import type { ReplicaEvent } from "../../../src/core/replication/ready.js";
@@ -26,7 +28,7 @@ function rewinds(world: World): Extract<ReplicaEvent, { kind: "rewound" }>[] {
 /** Every replica equals the replay of the primary's history. */
 function expectEqualReplicas(world: World, names = [...world.nodes.keys()]): void {
   const last = world.primary.replica.last();
-  const expected = world.journal.replay(last).digest(shardTime(0));
+  const expected = digestOf(world.journal.replay(last), shardTime(0));
   for (const node of names.map((name) => world.node(name))) {
     expect(node.replica.last()).toBe(last);
     expect(node.digest()).toBe(expected);

@@ -8,7 +8,7 @@ import {
   parseClusterSettings,
 } from "../../../src/model/cluster-settings.js";
 import { defaultSettings } from "../../../src/model/settings.js";
-import { flagDescription, flagUsage } from "../../../src/server/config/flags.js";
+import { flagDescription } from "../../../src/server/config/flags.js";
 import { nodeFlags } from "../../../src/server/config/node-config.js";
 import { flagNameOf, nodeFields } from "../../../src/server/config/node-fields.js";
 import { code, expectSection, table } from "../generated.js";
@@ -19,7 +19,8 @@ it("lists every flag of a node with its field in the file", () => {
   const rows = Object.entries(nodeFlags).map(([flag, spec]) => {
     const field = Object.entries(nodeFields).find(([name]) => flagNameOf(name) === flag);
     const inFile = field ? `${code(field[0])}: ${field[1].type.name}` : "–";
-    return [code(flagUsage(flag, spec)), inFile, flagDescription(spec)];
+    const usage = spec.value === undefined ? `--${flag}` : `--${flag} ${spec.value}`;
+    return [code(usage), inFile, flagDescription(spec)];
   });
   expectSection(page, "flags", table(["Flag", "Field", "Description"], rows));
 });

@@ -1,6 +1,7 @@
 // One shard's replicas on three nodes: a primary, a backup, and occasionally a third that catches
 // up under writes and is then dropped or replaces another.
 
+import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { Reader, Writer } from "../../../src/base/binary.js";
 import type { Random } from "../../../src/base/random.js";
 import { type DataRecord, transferredItem } from "../../../src/model/data-record.js";
@@ -142,11 +143,11 @@ export class Replicas {
   /** Asserts that every complete replica equals the primary. */
   checkConsistent(): void {
     const now = this.now as ShardTime;
-    const digest = this.primary.digest(now);
+    const digest = digestOf(this.primary, now);
     for (const store of this.stores()) {
-      store.checkInvariants();
+      checkStore(store);
       if (store === this.#joining?.store && this.#joining.hash < scanEnd) continue;
-      checkEqual("a copy's digest", store.digest(now), digest);
+      checkEqual("a copy's digest", digestOf(store, now), digest);
     }
   }
 

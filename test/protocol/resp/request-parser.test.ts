@@ -123,7 +123,7 @@ describe("the request parser", () => {
     expect(parser.heldBytes).toBeGreaterThan(0);
     parser.push(utf8("HO\r\n"));
     expect(parser.next()).toBe(true);
-    expect(fromUtf8(parser.arg(0))).toBe("ECHO");
+    expect(fromUtf8(parser.args()[0] ?? utf8(""))).toBe("ECHO");
     parser.release();
     expect([parser.heldBytes, parser.bytes.length]).toEqual([0, 0]);
   });
@@ -138,7 +138,7 @@ describe("the request parser", () => {
       if (parser.next()) parsedCount++;
     }
     expect(parsedCount).toBe(1);
-    expect(fromUtf8(parser.arg(19_999))).toBe("word 19999");
+    expect(fromUtf8(parser.args()[19_999] ?? utf8(""))).toBe("word 19999");
     expect(parser.heldBytes).toBe(0);
   });
 });

@@ -1,6 +1,7 @@
 // A connection that keeps what ordinary clients discard: binary content and each reply's RESP type.
+
 import { connect, type Socket } from "node:net";
-import { encodeCommands } from "../../../src/api/http/command-request.js";
+import { encodeCommands } from "../../../jepsen-like/world/encode-commands.js";
 import { ReplyParser } from "../../../src/protocol/resp/reply-parser.js";
 import { bytesOf, textOf } from "../../../src/redis/types/args.js";
 import type { Command, Reply } from "./messages.js";

@@ -17,7 +17,7 @@ export function voterSpreadProblem(
   voters: readonly NodeId[],
 ): string | undefined {
   if (home === "" || voters.length < votersMin) return undefined;
-  const counts = countsOf(nodes, voters);
+  const counts = votesByRegion(nodes, voters);
   const majority = Math.floor(voters.length / 2) + 1;
   const atHome = counts.get(home) ?? 0;
   if (atHome === 0) return `${home} has no Raft voter`;
@@ -47,7 +47,7 @@ export function nextSwap(
   if (voterSpreadProblem(nodes, home, voters) === undefined) return undefined;
   const hasTwoRegions = hasAtMostTwoRegions(nodes);
   const deviationWith = (ids: readonly NodeId[]) =>
-    deviationOf(countsOf(nodes, ids), home, hasTwoRegions);
+    deviationOf(votesByRegion(nodes, ids), home, hasTwoRegions);
   const current = deviationWith(voters);
   const eligible = oneOfEachRegion(
     nodes,
@@ -94,7 +94,7 @@ function deviationOf(
   return deviation;
 }
 
-function countsOf(nodes: Nodes, voters: readonly NodeId[]): Map<string, number> {
+export function votesByRegion(nodes: Nodes, voters: readonly NodeId[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const id of voters) {
     const region = nodes.get(id)?.region ?? "";

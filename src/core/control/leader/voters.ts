@@ -4,7 +4,7 @@
 import { machineOf } from "../../../model/failure-domains.js";
 import type { NodeId } from "../../../model/ids.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
-import { type VoteSwap, voterSpreadProblem } from "./vote-spread.js";
+import { type VoteSwap, voterSpreadProblem, votesByRegion } from "./vote-spread.js";
 
 /**
  * How many nodes vote in a cluster of this size. Always odd: one more voter would not tolerate
@@ -100,11 +100,7 @@ export function quorumCriticalRegion(
   { nodes }: Pick<ControlState, "nodes">,
   voters: readonly NodeId[],
 ): string | undefined {
-  const counts = new Map<string, number>();
-  for (const id of voters) {
-    const region = nodes.get(id)?.region ?? "";
-    counts.set(region, (counts.get(region) ?? 0) + 1);
-  }
+  const counts = votesByRegion(nodes, voters);
   const majority = Math.floor(voters.length / 2) + 1;
   return [...counts].find(([, count]) => voters.length - count < majority)?.[0];
 }

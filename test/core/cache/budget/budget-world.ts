@@ -1,5 +1,7 @@
 // The shards of one node with one namespace, driven as its shard table does.
+
 import { expect } from "vitest";
+import { checkStore } from "../../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../../src/core/cache/cache-engine.js";
 import type { DataRecord } from "../../../../src/model/data-record.js";
@@ -196,7 +198,7 @@ export class BudgetFixture {
   usage(at?: number): { items: number; bytes: number } {
     const sum = { items: 0, bytes: 0 };
     for (const store of at === undefined ? this.stores : [this.#store(at)]) {
-      store.checkInvariants();
+      checkStore(store);
       for (const { items, bytes } of store.stats()) {
         sum.items += items;
         sum.bytes += bytes;

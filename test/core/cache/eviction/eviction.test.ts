@@ -1,6 +1,8 @@
 // Eviction: exact LRU, LFU with aging, no-eviction, live policy changes and budget reductions.
+
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { checkStore } from "../../../../jepsen-like/invariants/store-checks.js";
 import { fromUtf8, utf8 } from "../../../../src/base/bytes.js";
 import { Random } from "../../../../src/base/random.js";
 import { epoch, namespaceId, sequence, shardId, shardTime } from "../../../../src/model/ids.js";
@@ -307,7 +309,7 @@ describe("a replica filled by a catch-up scan", () => {
     replica.now = from.now;
     replica.store.seed(itemsAt(from.store, from.store.hottest(hottest)));
     replica.store.seed(from.store.walk(0, 1e9).items);
-    replica.store.checkInvariants();
+    checkStore(replica.store);
     return replica;
   };
 
@@ -370,7 +372,7 @@ describe("a replica filled by a catch-up scan", () => {
       replica.store.remove({ namespace: namespaceId(7), key: utf8(key) });
     }
     put(replica, "k170");
-    replica.store.checkInvariants();
+    checkStore(replica.store);
     replica.configure({ version: 11, config: { eviction: "lfu", maxItems: 300 } });
     expect(replica.stats()?.items).toBe(50);
   });

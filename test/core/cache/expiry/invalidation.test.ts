@@ -1,5 +1,7 @@
 // Invalidation stamps: affected items, late fills, floors, generations and sweeps.
+
 import { describe, expect, it } from "vitest";
+import { checkStore, digestOf } from "../../../../jepsen-like/invariants/store-checks.js";
 import { namespaceId, sequence, shardTime } from "../../../../src/model/ids.js";
 import {
   configRecord,
@@ -220,7 +222,7 @@ describe("a namespace configuration", () => {
     expect(primary.engine.bytesUsed()).toBeGreaterThan(0);
     primary.store.sweep(sequence(primary.last), 100);
     expect(primary.engine.bytesUsed()).toBe(0);
-    primary.store.checkInvariants();
+    checkStore(primary.store);
   });
 
   it("resolves a name to the newer id while both exist", () => {
@@ -302,7 +304,7 @@ describe("a sweep", () => {
     expect(freed).toBe(250);
     expect(primary.digest()).toBe(digest);
     expect(primary.store.sweep(sequence(primary.last), 1000)).toBe(0);
-    primary.store.checkInvariants();
+    checkStore(primary.store);
   });
 
   it("frees memory on a replica that lags behind the primary's sweep", () => {
@@ -322,6 +324,6 @@ describe("a sweep", () => {
       replicate();
       expect(backup.stats()?.bytes).toBeLessThanOrEqual(1000);
     }
-    expect(backup.store.digest(shardTime(0))).toBe(primary.store.digest(shardTime(0)));
+    expect(digestOf(backup.store, shardTime(0))).toBe(digestOf(primary.store, shardTime(0)));
   });
 });

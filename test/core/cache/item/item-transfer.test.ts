@@ -1,6 +1,8 @@
 // Items that are copied as bytes equal those that are decoded and written field by field.
+
 import fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { checkStore } from "../../../../jepsen-like/invariants/store-checks.js";
 import { Reader, Writer } from "../../../../src/base/binary.js";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { ItemLayout } from "../../../../src/core/cache/item/item-layout.js";
@@ -70,7 +72,7 @@ it("copies every kind of item with its fields and footprint, also repeatedly", (
       expect(Buffer.compare(run.bytes, decoded.bytes)).toBe(0);
       for (let round = 0; round < 2; round++) {
         target.store.seed(run);
-        target.store.checkInvariants();
+        checkStore(target.store);
         expect(target.digest()).toBe(source.digest());
         expect(target.stats()?.bytes).toBe(source.stats()?.bytes);
         for (const item of run) expect(target.store.copyOf(item)?.writtenAt).toBe(item.writtenAt);

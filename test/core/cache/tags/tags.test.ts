@@ -1,5 +1,7 @@
 // A replica retains tag invalidations only as long as an item or load may need them.
+
 import { describe, expect, it } from "vitest";
+import { checkStore } from "../../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { sequence, shardId, shardTime, slot } from "../../../../src/model/ids.js";
 import { limits } from "../../../../src/model/limits.js";
@@ -180,7 +182,7 @@ describe("other replicas", () => {
     for (const store of [shard.store, upper]) {
       expect(store?.copyOf({ namespace: 7 as never, key: utf8("a") })).toBeUndefined();
       expect(store?.evaluate(late, context)).toMatchObject({ status: "CONDITION_NOT_MET" });
-      store?.checkInvariants();
+      if (store !== undefined) checkStore(store);
     }
     for (const id of [0, 1]) shard.engine.drop(shardId(id));
     while (shard.engine.maintain());
