@@ -3,6 +3,7 @@
 import { randomUUID } from "node:crypto";
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
+import type { ClusterOperation } from "../../world/live/operator.js";
 import { retryCachectl } from "./healing.js";
 import { anyNode, type NemesisContext, othersThan } from "./nemesis.js";
 
@@ -72,7 +73,13 @@ export const changes = {
     await retryCachectl(context.cluster, "node", "drain", target);
     const args = ["node", "add", target];
     const revert = () => retryCachectl(context.cluster, ...args);
-    return { ...(await operation(context.cluster, "rebalance")), args, source, target, revert };
+    // If the node restarted recently, the leader may start this rebalance first, and `cachectl`
+    // then follows that one. Earlier ones began before the drain.
+    const isEquivalent: IsEquivalent = ({ id, reason }, all) =>
+      reason === `${target} has started empty` &&
+      all.every((other) => other.kind !== "drain" || (other.id ?? 0) < (id ?? 0));
+    const tracked = await operation(context.cluster, "rebalance", isEquivalent);
+    return { ...tracked, args, source, target, revert };
   },
   "change-voters": changeVoters,
 } as const satisfies Record<string, ChangePlanner>;
@@ -86,16 +93,22 @@ async function chooseShard({ cluster, random, slot }: ChangeContext) {
   return { shard, all, source, backup: shard.backups[0]?.node ?? source };
 }
 
+/** Whether an operation that the leader started makes the requested change. */
+type IsEquivalent = (one: ClusterOperation, all: readonly ClusterOperation[]) => boolean;
+
 /** Finds the operation by a unique reason, so that nothing depends on what `cachectl` prints. */
 async function operation(
   cluster: LiveCluster,
   kind: string,
+  isEquivalent?: IsEquivalent,
 ): Promise<Pick<Change, "kind" | "flags" | "progress">> {
   const leader = await cluster.leader();
   const reason = randomUUID();
   const progress = async (): Promise<Progress | undefined> => {
     const all = await cluster.operator.operations(true, leader?.id);
-    const own = all?.find((one) => one.kind === kind && one.reason === reason && !one.parent);
+    const own =
+      all?.find((one) => one.kind === kind && one.reason === reason && !one.parent) ??
+      all?.find((one) => one.kind === kind && !one.parent && isEquivalent?.(one, all));
     if (own === undefined) return all && { phase: "absent" };
     const { id, endedAt, phase } = own;
     if (!endedAt) return { id, phase: "running" };
