@@ -16,6 +16,7 @@ import { ChannelPool } from "../../../src/sdk/call/channel-pool.js";
 import { callUnary, type UnaryMethod } from "../../../src/sdk/call/unary-call.js";
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
 import { shardViewOf } from "../../../src/sdk/map/wire-records.js";
+import { type LeaseChange, leaseChangeOf } from "./lease-change.js";
 
 /** The timeout of a request to one node. */
 const requestMsMax = 1500;
@@ -28,6 +29,7 @@ export class Operator implements Disposable {
   readonly #pool = new ChannelPool();
   readonly #addresses: ReadonlyMap<string, string>;
   #turn = 0;
+  #leaseChange: LeaseChange | undefined;
 
   /** @param addresses "host:port" of every node by its id */
   constructor(addresses: ReadonlyMap<string, string>) {
@@ -53,10 +55,18 @@ export class Operator implements Disposable {
     return led.sort((a, b) => (b?.appliedIndex ?? 0) - (a?.appliedIndex ?? 0))[0];
   }
 
-  /** The current lease, which a slow machine lengthens; undefined when no node responds. */
+  /**
+   * The longest lease that a node may hold now; undefined when no node responds. The settings have
+   * only the configured lease, so an extension on a slow machine is read from the history.
+   */
   async leaseMs(): Promise<number | undefined> {
     const settings = await this.#query(admin.getCluster, {});
-    return settings && Number(settings.lease);
+    for (const row of (await this.historyAfter(this.#leaseChange?.index ?? 0)) ?? []) {
+      this.#leaseChange = leaseChangeOf(row) ?? this.#leaseChange;
+    }
+    if (this.#leaseChange === undefined) return settings && Number(settings.lease);
+    const { time, fromMs, toMs } = this.#leaseChange;
+    return Date.now() < time + fromMs ? Math.max(fromMs, toMs) : toMs;
   }
 
   /** All shards as of now; undefined when no node responds. */
