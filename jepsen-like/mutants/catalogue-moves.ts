@@ -62,6 +62,14 @@ export const moveMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "scan-restarts-within-a-round",
+    rule: "§7 a scan begins only once the replica has acknowledged its round",
+    at: "one-scan-per-round",
+    change: dropped,
+    scenarios: ["move-copy-reports-twice"],
+    seedsMax: 5,
+  },
+  {
     name: "lost-chunk-unnoticed",
     rule: "§7 a replica detects the loss of items sent ahead of the scan",
     at: "ahead-of-one-position",

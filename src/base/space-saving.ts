@@ -12,11 +12,6 @@ export class SpaceSaving {
     this.#weights = new Float64Array(capacity);
   }
 
-  /** The number of counters in use: 0 to `used` − 1. */
-  get used(): number {
-    return this.#used;
-  }
-
   /** Returns an item's counter index, or −1. */
   find(hash: number): number {
     const at = this.#hashes.indexOf(hash);

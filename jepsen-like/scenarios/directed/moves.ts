@@ -172,6 +172,39 @@ const chunkIsLost: Directed = {
   },
 };
 
+const replicaReportsTwice: Directed = {
+  name: "move-copy-reports-twice",
+  rule: "§7 a replica that gets two responses to its report still gets every item",
+  knobs,
+  script(stage) {
+    const cast = setUp(stage);
+    const { shard, primary: from, target: to } = cast;
+    const keys = Array.from({ length: 16 }, (_, at) => stage.keyIn(shard, `large-${at}`));
+    const write = (key: string, length: number): void => {
+      const action = { f: "set", value: stage.value().padEnd(length, ".") } as const;
+      stage.assume(stage.perform({ key, action }).ending === "ok", "a write succeeds");
+    };
+    for (const key of keys) write(key, 100_000);
+    const isOfShard = (message: ReplicationMessage): boolean => message.shard === shard;
+    const responses = stage.hold({ from, to, replication: isOfShard });
+    const reports = stage.watch({ from: to, to: from, replication: aboutShard(shard, "resume") });
+    stage.move(shard, to);
+    stage.until("a report", () => reports.seen > 0);
+    stage.runFor(50);
+    // A second scan would then fit more items into its first chunks.
+    for (const key of keys.filter((_, at) => at % 2 === 0)) write(key, 0);
+    const before = reports.seen;
+    stage.until("a repeated report", () => reports.seen > before);
+    stage.runFor(50);
+    responses.release();
+    requireSettled(stage, cast);
+    stage.demand(stage.serves(to, shard), "I22", "the target of a move does not serve");
+    for (const key of keys) {
+      stage.demand(stage.get(key) !== undefined, "I20", `${key} is missing after a move`);
+    }
+  },
+};
+
 /** The log often reaches the new replica before it reaches the primary. */
 const replicaIsEarly: Directed = {
   name: "move-copy-reports-early",
@@ -374,6 +407,7 @@ const returnedEmpty: Directed = {
 export const moveScenarios: readonly Directed[] = [
   carriesAll,
   chunkIsLost,
+  replicaReportsTwice,
   replicaIsEarly,
   handsOverAtOnce,
   targetDiesAlone,

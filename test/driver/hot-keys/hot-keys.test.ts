@@ -58,14 +58,17 @@ function node() {
 
 it("finds any item above the sketch's frequency threshold", () => {
   const sketch = new SpaceSaving(8);
+  const counters = new Set<number>();
   const random = new Random(1);
   for (let i = 0; i < 20_000; i++) {
     const hash = i % 5 === 0 ? 42 : random.u32();
     const existing = sketch.find(hash);
-    sketch.add(existing >= 0 ? existing : sketch.take(hash), 1);
+    const counter = existing >= 0 ? existing : sketch.take(hash);
+    sketch.add(counter, 1);
+    counters.add(counter);
   }
   expect(sketch.find(42)).toBeGreaterThanOrEqual(0);
-  expect(sketch.used).toBe(8);
+  expect(counters.size).toBe(8);
 });
 
 it("estimates each key's share from a small sample", () => {
