@@ -5,13 +5,13 @@ import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { Reader, Writer } from "../../src/base/binary.js";
 import { createCacheEngine } from "../../src/core/cache/cache-engine.js";
 import {
-  decodeCommandResult,
   decodeControlState,
   decodeLoggedCommand,
-  encodeCommandResult,
   encodeControlState,
   encodeLoggedCommand,
+  resultFormat,
 } from "../../src/core/control/codec.js";
+import type { CommandResult } from "../../src/core/control/commands/command.js";
 import { decodeLeaseMessage, encodeLeaseMessage } from "../../src/core/control/lease/message.js";
 import { decodeMessage, encodeMessage } from "../../src/core/raft/codec.js";
 import { decodeMembership, encodeMembership } from "../../src/core/raft/membership.js";
@@ -181,7 +181,10 @@ const sessionToken: Format = {
 /** Every format by its name in the fixture files. */
 export const formats: Readonly<Record<string, Format>> = {
   command: { encode: encodeLoggedCommand, decode: decodeLoggedCommand },
-  result: { encode: encodeCommandResult, decode: decodeCommandResult },
+  result: {
+    encode: (result: CommandResult, version = 1) => resultFormat.encode(result, version),
+    decode: (bytes: Uint8Array) => resultFormat.decode(bytes),
+  },
   "control-state": { encode: encodeControlState, decode: decodeControlState },
   lease: { encode: encodeLeaseMessage, decode: decodeLeaseMessage },
   raft: { encode: encodeMessage, decode: decodeMessage },

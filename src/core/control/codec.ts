@@ -5,7 +5,6 @@ import { DecodeError } from "../../base/binary.js";
 import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import { VersionedFormat } from "../../model/versioned-format.js";
 import {
-  type CommandResult,
   commandResult,
   type LoggedCommand,
   loggedCommand,
@@ -16,7 +15,7 @@ import { inProgressOf } from "./state/operation.js";
 
 // For commands and states the number is the cluster version: see `versionNeeded`.
 const commandFormat = new VersionedFormat("a command", 1, loggedCommand);
-const resultFormat = new VersionedFormat("a result", 1, commandResult);
+export const resultFormat = new VersionedFormat("a result", 1, commandResult);
 const stateFormat = new VersionedFormat("a control state", 1, storedState);
 
 /** The cluster version needed to read an entry's data or a snapshot's state. */
@@ -38,18 +37,6 @@ export function encodeLoggedCommand(
 /** @throws {DecodeError} when the bytes are not a valid logged command */
 export function decodeLoggedCommand(bytes: Uint8Array): LoggedCommand {
   return commandFormat.decode(bytes);
-}
-
-export function encodeCommandResult(
-  result: CommandResult,
-  version: ClusterVersion = supportedVersions.oldest,
-): Uint8Array {
-  return resultFormat.encode(result, version);
-}
-
-/** @throws {DecodeError} when the bytes are not a valid result */
-export function decodeCommandResult(bytes: Uint8Array): CommandResult {
-  return resultFormat.decode(bytes);
 }
 
 /** Encodes the state as a snapshot in the cluster's version. Equal states give equal bytes. */

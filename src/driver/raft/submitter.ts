@@ -5,10 +5,9 @@
 import { Reader, Writer } from "../../base/binary.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import {
-  decodeCommandResult,
   decodeLoggedCommand,
-  encodeCommandResult,
   encodeLoggedCommand,
+  resultFormat,
 } from "../../core/control/codec.js";
 import {
   type Command,
@@ -280,7 +279,7 @@ function leaderDeadlineOf({ leaderDeadline: by, deadline }: Submission): Instant
 /** The leader's response to a forwarded command. */
 export function encodeResponse({ code, result }: Reply, version: ClusterVersion): Uint8Array {
   const writer = new Writer(64).u8(codes.indexOf(code));
-  const write = (to: Writer, value: CommandResult) => to.raw(encodeCommandResult(value, version));
+  const write = (to: Writer, value: CommandResult) => to.raw(resultFormat.encode(value, version));
   return writer.optional(result, write).finish();
 }
 
@@ -288,5 +287,5 @@ export function encodeResponse({ code, result }: Reply, version: ClusterVersion)
 export function decodeResponse(bytes: Uint8Array): Reply {
   const reader = new Reader(bytes);
   const code = codes[reader.u8()] ?? "unknown";
-  return { code, result: reader.optional((from) => decodeCommandResult(from.raw(from.remaining))) };
+  return { code, result: reader.optional((from) => resultFormat.decode(from.raw(from.remaining))) };
 }

@@ -1,6 +1,7 @@
 // The near cache's storage, with SIEVE eviction and without I/O or a clock. Invalidation events are
 // applied here, and `find` returns only values that are still valid. Hot path: bench:sdk.
 
+import { getOrCreate } from "../../base/maps.js";
 import { type Epoch, type Sequence, type ShardId, type Slot, shardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import { slotCount, slotOf, slotOfText } from "../../model/slot.js";
@@ -73,12 +74,7 @@ export class NearTable {
   }
 
   namespace(name: string): NearNamespace {
-    let namespace = this.#namespaces.get(name);
-    if (namespace === undefined) {
-      namespace = new NearNamespace(name);
-      this.#namespaces.set(name, namespace);
-    }
-    return namespace;
+    return getOrCreate(this.#namespaces, name, () => new NearNamespace(name));
   }
 
   /** The position in a shard. `slots` are the shard's slots in the client's map. */

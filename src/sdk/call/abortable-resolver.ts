@@ -19,12 +19,19 @@ class AbortableResolver implements experimental.Resolver {
   }
 
   constructor(target: Uri, listener: experimental.ResolverListener, options: ChannelOptions) {
-    const signal: unknown = options[signalOption];
+    const signal: AbortSignal | undefined = options[signalOption];
     const filter: experimental.ResolverListener = (result, ...more) => {
       if (!result.ok) return listener(result, ...more);
       // grpc-js passes the address to `net.connect`, which accepts a signal besides host and port.
       const value = result.value.map(({ addresses }) => ({
-        addresses: addresses.map((address) => ({ ...address, signal })),
+        addresses: addresses.map((address) => ({
+          ...address,
+          // A closed channel retries once, and `net.connect` connects despite an earlier abort.
+          get signal(): AbortSignal | undefined {
+            signal?.throwIfAborted();
+            return signal;
+          },
+        })),
       }));
       return listener({ ok: true, value }, ...more);
     };

@@ -19,11 +19,11 @@ import { type BackoffOptions, backoffDelay } from "./retry-policy.js";
 import type { SecureChannels } from "./secure-channel.js";
 
 const dayMs = 24 * 60 * 60 * 1000;
+/** How long a failed channel lasts. Calls may still be finishing on an earlier connection of it. */
+const failedChannelMs = 60_000;
 
 const channelOptions = {
   ...directChannelOptions,
-  "grpc.initial_reconnect_backoff_ms": dayMs,
-  "grpc.max_reconnect_backoff_ms": dayMs,
   "grpc.client_idle_timeout_ms": dayMs,
   "grpc.keepalive_time_ms": 2000,
   "grpc.keepalive_timeout_ms": 1500,
@@ -47,13 +47,17 @@ export type ChannelSettings = {
 /** Whether a channel's client certificate was replaced. The old one may be revoked next. */
 const rotations = new WeakMap<Client, () => boolean>();
 
-/** Creates a channel that never reconnects automatically. */
+/** Creates a channel that leaves reconnecting to its pool. */
 export function channelTo(address: string, { proxy, secure, signal }: ChannelSettings): Client {
+  // The backoff timer retains a closed channel, then dials again. A proxied dial cannot be aborted.
+  const backoffMs = proxy ? dayMs : 2 * failedChannelMs;
   const client = new Client(
     targetOf(address, abortableScheme),
     secure?.credentialsFor(address) ?? credentials.createInsecure(),
     {
       ...channelOptions,
+      "grpc.initial_reconnect_backoff_ms": backoffMs,
+      "grpc.max_reconnect_backoff_ms": backoffMs,
       ...abortOptions(signal),
       ...(proxy ? { "grpc.enable_http_proxy": 1 } : {}),
       ...(secure === undefined ? {} : sniOf(address)),
@@ -122,6 +126,7 @@ const defaultParts = (): ChannelPoolDeps => ({
 type Connection = {
   readonly address: string;
   readonly client: Client;
+  readonly abort: AbortController;
   /** Consecutive connection failures. */
   failures: number;
   /** The earliest time to reconnect; infinite while the connection is healthy. */
@@ -136,15 +141,14 @@ export class ChannelPool {
   readonly #deps: ChannelPoolDeps;
   /** In-flight calls. Closing a channel does not cancel them. */
   readonly #calls = new Set<Cancellable>();
-  readonly #abort = new AbortController();
+  /** One per channel, because a signal retains every socket that has used it. */
+  readonly #aborts = new Set<AbortController>();
   /** Addresses that have accepted a request stream on a socket. */
   readonly #direct = new Set<string>();
   #closed = false;
 
   constructor(deps: Partial<ChannelPoolDeps> = {}) {
     this.#deps = { ...defaultParts(), ...deps };
-    // Every connection adds a listener.
-    setMaxListeners(0, this.#abort.signal);
   }
 
   /**
@@ -262,12 +266,16 @@ export class ChannelPool {
     // Removed first, so that closing them does not trigger reconnects.
     this.#connections.clear();
     for (const { client } of links) client.close();
-    this.#abort.abort();
+    for (const abort of this.#aborts) abort.abort();
   }
 
   #open(address: string, before: Connection | undefined): Connection {
-    const client = this.#deps.make(address, this.#abort.signal);
-    const link = { address, client, failures: before?.failures ?? 0, retryAt: never };
+    const abort = new AbortController();
+    // Every connection adds a listener.
+    setMaxListeners(0, abort.signal);
+    const client = this.#deps.make(address, abort.signal);
+    this.#aborts.add(abort);
+    const link = { address, client, abort, failures: before?.failures ?? 0, retryAt: never };
     this.#connections.set(address, link);
     this.#watch(link);
     before?.client.close();
@@ -303,6 +311,7 @@ export class ChannelPool {
     health.recordUnreachable(address, at);
     if (state !== connectivityState.IDLE) {
       link.retryAt = at + backoffDelay(++link.failures, urgentBackoff);
+      setTimeout(() => this.#release(link), failedChannelMs).unref();
     }
     const reconnect = (): void => {
       if (this.#connections.get(address) !== link || !isMember(address)) return;
@@ -310,5 +319,11 @@ export class ChannelPool {
       client.getChannel().getConnectivityState(true);
     };
     setTimeout(reconnect, health.suspectUntil(address) - at).unref();
+  }
+
+  #release(link: Connection): void {
+    if (this.#connections.get(link.address) === link) this.forget(link.address);
+    this.#aborts.delete(link.abort);
+    link.abort.abort();
   }
 }

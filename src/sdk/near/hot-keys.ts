@@ -2,6 +2,7 @@
 // from the application's near cache, or from a small one that subscribes only to the affected
 // shards. Keys that cannot be cached are read from the less busy of two nodes.
 
+import { getOrCreate } from "../../base/maps.js";
 import type { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
 import { keyToString } from "../../protocol/near/near-table.js";
@@ -68,12 +69,7 @@ export class HotKeys {
   }
 
   namespace(name: string): HotNamespace {
-    let namespace = this.#namespaces.get(name);
-    if (namespace === undefined) {
-      namespace = new HotNamespace(name, this.#deps);
-      this.#namespaces.set(name, namespace);
-    }
-    return namespace;
+    return getOrCreate(this.#namespaces, name, () => new HotNamespace(name, this.#deps));
   }
 
   get isIdle(): boolean {

@@ -4,12 +4,11 @@ import { describe, expect, it } from "vitest";
 import { findStateViolation } from "../../../jepsen-like/invariants/control-state.js";
 import { DecodeError } from "../../../src/base/binary.js";
 import {
-  decodeCommandResult,
   decodeControlState,
   decodeLoggedCommand,
-  encodeCommandResult,
   encodeControlState,
   encodeLoggedCommand,
+  resultFormat,
 } from "../../../src/core/control/codec.js";
 import type {
   Command,
@@ -269,7 +268,7 @@ describe("round trips", () => {
   it("preserve every result", () => {
     fc.assert(
       fc.property(result, (one) => {
-        expect(decodeCommandResult(encodeCommandResult(one))).toEqual(one);
+        expect(resultFormat.decode(resultFormat.encode(one, 1))).toEqual(one);
       }),
       parameters,
     );
@@ -295,7 +294,13 @@ describe("invalid input", () => {
   };
   const formats = [
     ["command", decodeCheck(decodeLoggedCommand, (logged) => encodeLoggedCommand(logged, newest))],
-    ["result", decodeCheck(decodeCommandResult, encodeCommandResult)],
+    [
+      "result",
+      decodeCheck(
+        (bytes) => resultFormat.decode(bytes),
+        (one) => resultFormat.encode(one, 1),
+      ),
+    ],
     ["state", decodeCheck(decodeControlState, encodeControlState)],
   ] as const;
 
