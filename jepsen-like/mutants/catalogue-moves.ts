@@ -70,6 +70,13 @@ export const moveMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "restarted-scan-sends-ahead",
+    rule: "§7 no items are sent ahead of a scan that replaces an unfinished one",
+    at: "resumed-scan-skips-nothing",
+    change: dropped,
+    test: "test/core/replication/slow-catch-up.test.ts",
+  },
+  {
     name: "lost-chunk-unnoticed",
     rule: "§7 a replica detects the loss of items sent ahead of the scan",
     at: "ahead-of-one-position",

@@ -15,6 +15,10 @@ export function zoneOf({ region, zone }: Location): string {
 
 /** Nodes that advertise the same host share a machine. */
 export function machineOf({ address = "" }: Location): string {
+  return hostOf(address);
+}
+
+export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(":"));
 }
 

@@ -2,6 +2,7 @@
 
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { redactUrl } from "../../base/redaction.js";
+import { hostOf } from "../../model/failure-domains.js";
 import { UsageError } from "./flags.js";
 
 /** Wildcard hosts. A node can listen on them, but they cannot be dialed. */
@@ -75,8 +76,4 @@ export function requireLoopback(one: string): void {
       "enable TLS (--tls-cert, --tls-key, --tls-ca; see `holdfast cert --help`), " +
       "listen on 127.0.0.1, or pass --insecure",
   );
-}
-
-function hostOf(one: string): string {
-  return one.slice(0, one.lastIndexOf(":"));
 }

@@ -1,6 +1,7 @@
 // The importer's client for one database of a Redis server or Redis Cluster. It routes commands to
 // the node that owns their key, follows redirections and opens connections on demand.
 
+import { hostOf } from "../../model/failure-domains.js";
 import { slotCount, slotOf } from "../../model/slot.js";
 import {
   errorTextOf,
@@ -225,8 +226,4 @@ function parseSlotOwners(ranges: ParsedReply, requested: string): string[] {
     owners.fill(`${name}:${Number(port)}`, Number(lo), Number(hi) + 1);
   }
   return owners;
-}
-
-function hostOf(address: string): string {
-  return address.slice(0, address.lastIndexOf(":"));
 }

@@ -7,7 +7,7 @@ import type { ReplicationMessage, Tables } from "../../../src/core/replication/m
 import { TablesAssembler } from "../../../src/core/replication/tables-transfer.js";
 import { epoch, sequence, shardTime } from "../../../src/model/ids.js";
 import { setRequest, testNamespace } from "./replica-node.js";
-import { noFaults, testShard, World } from "./world.js";
+import { testShard, World } from "./world.js";
 
 function expectEqual(world: World, name: string): void {
   const { replica } = world.primary;
@@ -98,28 +98,6 @@ describe("a joining replica", () => {
     expectEqual(world, "n2");
     expect(world.shard.inSync).toHaveLength(2);
     expect(count(world, "caught-up")).toBe(1);
-  });
-
-  // Beyond 200 ms for a round trip, the replica repeats its report, and gets a second response.
-  it.each(
-    [50, 120, 300].flatMap((delayMs) => [
-      { delayMs, jitterMs: 0, lose: 0, isWritten: true },
-      { delayMs, jitterMs: 0, lose: 0.02, isWritten: false },
-      { delayMs, jitterMs: 20, lose: 0.02, isWritten: true },
-    ]),
-  )("gets every item over a slow link: %o", ({ delayMs, jitterMs, lose, isWritten }) => {
-    const world = populatedPrimary({ inSyncTimeoutMs: 5000 });
-    world.faults = { lose, repeat: 0, delay: [delayMs, delayMs + jitterMs] };
-    world.start("n2");
-    world.join("n2");
-    for (let i = 0; i < 4000 && count(world, "caught-up") === 0; i++) {
-      if (isWritten && i < 100) world.primary.delete(`k${(i * 53) % 300}`, world.instant);
-      world.run(25);
-    }
-    world.faults = noFaults;
-    world.run(2000);
-    expect(world.shard.inSync).toHaveLength(2);
-    expectEqual(world, "n2");
   });
 
   it("makes its primary list the hottest items once, and only in a turn of background work", () => {
