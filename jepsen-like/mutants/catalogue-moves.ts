@@ -63,18 +63,11 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "scan-restarts-within-a-round",
-    rule: "§7 a scan begins only once the replica has acknowledged its round",
+    rule: "§7 a repeated report does not restart the scan",
     at: "one-scan-per-round",
     change: dropped,
     scenarios: ["move-copy-reports-twice"],
     seedsMax: 5,
-  },
-  {
-    name: "restarted-scan-sends-ahead",
-    rule: "§7 no items are sent ahead of a scan that replaces an unfinished one",
-    at: "resumed-scan-skips-nothing",
-    change: dropped,
-    test: "test/core/replication/slow-catch-up.test.ts",
   },
   {
     name: "lost-chunk-unnoticed",

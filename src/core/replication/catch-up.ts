@@ -23,10 +23,6 @@ const buffer = new Uint8Array(2 * limits.catchUpChunkBytes);
  * replica was sent every record: a chunk belongs at the current end of the stream.
  */
 export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): void {
-  // Until the first ack, a repeated resume restarts the scan. The replica would mistake the new
-  // chunks for duplicates, although the hottest items at the same cursor differ.
-  // ⚑ one-scan-per-round
-  if (!progress.confirmed) return;
   const { data, outbox, head, time, now, chunkBytes, pacer } = context;
   const windowBytes = chunksInFlightMax * chunkBytes;
   while (progress.scanSent < scanEnd && progress.chunkBytesInFlight < windowBytes) {

@@ -482,9 +482,6 @@ export class Primary {
     this.#inSync.dropCandidate(progress.member);
     if (!this.#inSync.mayBePromoted(progress.member)) {
       this.#feeder.beginFullSync(progress, cursor === scanEnd && last > noSequence, now);
-      // After an earlier response, the replica may keep its cursor and drop the chunks below it.
-      // ⚑ resumed-scan-skips-nothing
-      if (cursor > 0 && cursor < scanEnd) progress.hottest = [];
       return;
     }
     progress.state = "waiting-for-removal";
