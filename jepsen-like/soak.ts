@@ -103,6 +103,9 @@ runMain("soak", async () => {
   await using filler = await Filler.start(cluster);
   await filler.fill();
   using sampler = new ResourceSampler(cluster, flags.minutes * 60_000);
-  const totals = await runSegments(cluster, filler);
+  const totals = await runSegments(cluster, filler).catch((error: unknown) => {
+    log(`the nodes' data stays in ${cluster.keepData()}`);
+    throw error;
+  });
   process.exitCode = conclude(totals, sampler.series) ? 0 : 1;
 });

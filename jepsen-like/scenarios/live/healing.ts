@@ -1,6 +1,7 @@
 // Waits until a live cluster is fully replicated, after its start and after each fault.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { CacheError } from "../../../src/model/cache-error.js";
 import { demand } from "../../invariants/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 import { HarnessFailure } from "./live-report.js";
@@ -14,6 +15,26 @@ const pollMs = 200;
 export async function boot(cluster: LiveCluster): Promise<void> {
   const missing = await cluster.untilHealthy(waitMsMax);
   if (missing !== undefined) throw new HarnessFailure(`the cluster did not boot: ${missing}`);
+}
+
+/**
+ * Creates a namespace, waiting for memory if necessary. Only active nodes count towards budgets,
+ * and the leader drains a node for a minute after it has lost its lease twice.
+ */
+export async function createWhenItFits(
+  { operator }: LiveCluster,
+  name: string,
+  config: Readonly<Record<string, string>>,
+): Promise<void> {
+  for (const deadline = performance.now() + waitMsMax; ; await delay(pollMs)) {
+    try {
+      await operator.createNamespace(name, config);
+      return;
+    } catch (error) {
+      const lacksMemory = error instanceof CacheError && error.code === "BUDGET_EXCEEDED";
+      if (!lacksMemory || performance.now() > deadline) throw error;
+    }
+  }
 }
 
 /** Undoes all faults. @throws {Violation} if the cluster does not recover, or a node crashed */

@@ -18,7 +18,7 @@ import { SdkClient } from "../../world/live/sdk-client.js";
 import type { Intent } from "../../world/sim/sim-client.js";
 import { configOf, MixedWorkload, workloadNamespaces } from "../workload.js";
 import type { Episode } from "./availability.js";
-import { boot, heal } from "./healing.js";
+import { boot, createWhenItFits, heal } from "./healing.js";
 import { HarnessFailure, type LiveOptions } from "./live-report.js";
 import { type LiveScenario, type NemesisName, nemeses } from "./live-scenarios.js";
 import { hashTagIn, Linearizable, OneOf, RotatingKeys, ShardProbe } from "./live-workloads.js";
@@ -141,10 +141,8 @@ export class LiveRun {
     const cluster = this.#cluster;
     await boot(cluster);
     for (const namespace of workloadNamespaces) {
-      await cluster.operator.createNamespace(
-        namespace.name,
-        configOf(namespace, this.#scenario.namespaceBytes),
-      );
+      const config = configOf(namespace, this.#scenario.namespaceBytes);
+      await createWhenItFits(cluster, namespace.name, config);
     }
   }
 
