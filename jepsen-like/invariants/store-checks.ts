@@ -12,6 +12,7 @@ import { encodeSharedTables } from "../../src/core/cache/tables-codec.js";
 import { rareFields } from "../../src/model/data-record.js";
 import type { ShardTime } from "../../src/model/ids.js";
 import type { ShardStore } from "../../src/model/shard-store.js";
+import { checkSegment } from "./index-checks.js";
 
 /**
  * An unsigned 32-bit hash of tables and items, including those in their grace period. It excludes
@@ -42,7 +43,7 @@ function hashOf(state: ShardState, namespace: Namespace, handle: Handle): number
 /** @throws {AssertionError} naming the inconsistency */
 export function checkStore(store: ShardStore): void {
   const state = stateOf(store);
-  state.index.checkInvariants();
+  state.index.checkInvariants(checkSegment);
   const byNamespace = new Map<Namespace, Handle[]>();
   for (const namespace of state.namespaces.values()) byNamespace.set(namespace, []);
   let count = 0;

@@ -212,13 +212,15 @@ export class HashIndex {
   }
 
   /** @throws {AssertionError} when an item would not be found, or a count is wrong */
-  checkInvariants(): void {
+  checkInvariants(
+    visit: (table: SegmentTable, segment: number, items: IndexedItems) => void,
+  ): void {
     const table = this.#table;
     let size = 0;
     let segments = 0;
     for (let from = 0; from < hashSpace; ) {
       const segment = this.#segmentOf(from);
-      this.#segments.checkInvariants(segment);
+      visit(table, segment, this.#items);
       const row = table.row(segment);
       assert(
         this.#nextExpiry <= table.nextExpiries[row]!,

@@ -1,7 +1,9 @@
 // The hash index against a Map under random operations: lookups find every item, a scan returns
 // each surviving item once, and expired items are found in bounded steps.
+
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { checkSegment } from "../../../../jepsen-like/invariants/index-checks.js";
 import { Random } from "../../../../src/base/random.js";
 import type { Handle } from "../../../../src/core/cache/eviction/item-access.js";
 import { HashIndex } from "../../../../src/core/cache/index/hash-index.js";
@@ -140,7 +142,7 @@ class IndexFixture {
   }
 
   check(): void {
-    this.index.checkInvariants();
+    this.index.checkInvariants(checkSegment);
     expect(this.index.size).toBe(this.rows.size);
     for (const [item, { hash }] of this.rows) {
       let candidate = this.index.seek(hash);
@@ -265,7 +267,7 @@ describe("the hash index", () => {
     }
     expect(pagesSeen / sorted.length).toBeLessThan(1.5);
     expect(table.bytes).toBeLessThan(sorted.length * 11);
-    index.checkInvariants();
+    index.checkInvariants(checkSegment);
   });
 
   it("finds items that expire together in bounded steps and frees their slots", () => {
