@@ -321,21 +321,23 @@ function cancelLoads(
 
 function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence): void {
   const { namespace: id, items, isDropped } = record;
+  const namespace = state.namespace(id);
   for (const { key, version } of items) {
     const row = state.dirty.clean(id, key, version);
-    const item = row === undefined ? none : findItem(state, id, key);
-    if (row === undefined || item === none) continue;
-    const namespace = state.ownerOf(item);
+    if (row === undefined || namespace === undefined) continue;
+    // A replica that is catching up may lack the item, but must reject the same loads.
+    const item = state.find(namespace, key);
+    const isFlushed =
+      item === none ? version < namespace.stamps.all : namespace.invalidatedBy(item) !== 0;
     const isIncomplete = row.isGone || row.pending?.needsReload === true;
     // ⚑ killed-while-dirty
-    if (isDropped || isIncomplete || row.isKilled || namespace.invalidatedBy(item) !== 0) {
+    if (isDropped || isIncomplete || row.isKilled || isFlushed) {
       cancelLoads(state, { namespace: id, key }, sequence);
-      state.remove(item, false);
-    } else if (row.expiresAt !== 0) state.touch(namespace, item, row.expiresAt);
+      if (item !== none) state.remove(item, false);
+    } else if (item !== none && row.expiresAt !== 0) state.touch(namespace, item, row.expiresAt);
   }
   // Dirty items may have kept the namespace over a reduced budget.
-  const target = state.usedNamespace(id);
-  if (target !== undefined) state.watchlist.add(target);
+  if (namespace !== undefined) state.watchlist.add(namespace);
 }
 
 function applyDelete(
