@@ -421,7 +421,8 @@ export class CacheShardStore implements ShardStore {
 
   complete(last: Sequence): void {
     this.dropSetAside();
-    this.#state.pages.settle(last);
+    // After a split or merge, pages can arrive before their item. The migration settles them.
+    if (this.#state.waitingItems === undefined) this.#state.pages.settle(last);
   }
 
   trimSetAside(from: number, to: number): void {

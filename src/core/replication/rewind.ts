@@ -118,6 +118,8 @@ export class Rewind {
     const abandoned = data.last;
     this.abandon();
     staging.switch(data);
+    // Fetched pages may belong to an item that no longer exists.
+    data.store.complete(data.last);
     const { common, suffix } = staging;
     const keysFetched = suffix.names.length;
     this.#outbox.record({ kind: "rewound", common, abandoned, to: data.last, keysFetched });

@@ -1,5 +1,6 @@
 // Every record appended to the shard, by sequence. Each replica's state must equal that of an empty
 // store that replayed its lineage's records.
+
 import { Reader, Writer } from "../../../src/base/binary.js";
 import { crc32c } from "../../../src/base/checksum.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
@@ -9,6 +10,7 @@ import { type Epoch, type Sequence, type ShardTime, shardId } from "../../../src
 import { ordinalOf } from "../../../src/model/sequence.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import type { ShardStore } from "../../../src/model/shard-store.js";
+import { textSteps } from "../cache/text-steps.js";
 
 type Row = {
   readonly sequence: Sequence;
@@ -21,7 +23,10 @@ type Row = {
 const limits = { keyStampBuckets: 64 };
 
 /** Limits low enough that replicas soon overflow their tag tables. */
-export const engineOptions = { limits: { ...limits, tagStampsMax: 5, tagsRememberedMax: 3 } };
+export const engineOptions = {
+  limits: { ...limits, tagStampsMax: 5, tagsRememberedMax: 3 },
+  steps: textSteps,
+};
 
 /** All records, of surviving and of lost histories. */
 export class Journal {

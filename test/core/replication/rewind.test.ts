@@ -460,3 +460,32 @@ describe("a replica that cannot rewind", () => {
     expect(reasons).not.toContain("cannot-apply");
   });
 });
+
+it.each([1, 2, 3, 4, 5])("frees the fetched pages of a deleted list of %i notes", (notes) => {
+  for (let steps = 0; steps < 4; steps++) {
+    const world = new World(1);
+    world.clusterVersion = 8;
+    world.withReplicas("n1", "n2", "n3");
+    const note = (node: ReplicaNode, text: string) => {
+      const step = {
+        kind: "step",
+        namespace: "test",
+        isRead: false,
+        key: utf8("list"),
+        writeConcern: undefined,
+        identity: undefined,
+      } as const;
+      node.mutate({ ...step, call: utf8(`note ${text} list`) }, world.instant);
+    };
+    for (let i = 0; i < notes; i++) note(world.primary, `${i}`);
+    world.run(100);
+    splitBrain(world, (deposed) => note(deposed, "lost"));
+    world.heal();
+    // Without this replica's ack, the primary keeps the pages.
+    world.cutLink("n2", "n3");
+    world.run(5 * steps);
+    world.primary.delete("list", world.instant);
+    world.run(1500);
+    expect(world.node("n1").digest()).toBe(world.primary.digest());
+  }
+});
