@@ -62,19 +62,11 @@ export const moveMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
-    name: "scan-restarts-within-a-round",
-    rule: "§7 a repeated report does not restart the scan",
-    at: "one-scan-per-round",
-    change: dropped,
+    name: "skipped-items-unchecked",
+    rule: "§7 a replica checks that it has every item that the scan skips",
+    at: "skipped-items-are-checked",
+    change: replaced("kept.length === 0", "retained === undefined"),
     scenarios: ["move-copy-reports-twice"],
-    seedsMax: 5,
-  },
-  {
-    name: "lost-chunk-unnoticed",
-    rule: "§7 a replica detects the loss of items sent ahead of the scan",
-    at: "ahead-of-one-position",
-    change: replaced("from + 1", "from"),
-    scenarios: ["move-chunk-is-lost"],
     seedsMax: 5,
   },
   {

@@ -160,4 +160,6 @@ export const introducedIn = {
   deletedUsers: 8,
   /** During a live migration, links forward the clients' changes instead of the importer's. */
   linkedImports: 8,
+  /** A replica checks that it has the items that were sent ahead of the scan. */
+  checkedScans: 8,
 } as const;

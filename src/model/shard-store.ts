@@ -451,6 +451,8 @@ export type StoreExport = {
   copyOf(name: NamespacedKey): TransferredItem | undefined;
   /** Whether all nodes compare items in a full catch-up. */
   readonly comparesItems: boolean;
+  /** Whether replicas can confirm that they received an item ahead of the scan. */
+  readonly checksSkippedItems: boolean;
   /** Whether all replicas in the cluster acknowledge each part of the tables that they receive. */
   readonly acknowledgesTableParts: boolean;
   /** See {@link CacheEngine.hasDeferred}. A scan would store all of them without yielding. */
@@ -481,7 +483,7 @@ export type StoreImport = {
     from: number,
     max: number,
   ): { readonly items: readonly RetainedItem[]; readonly to: number };
-  /** Restores an item unchanged. Returns false if it was not set aside. */
+  /** Restores an item, or only looks it up if none are set aside. Returns whether it exists. */
   restoreItem(hash: number): boolean;
   /** Frees items that are still set aside in a range of hashes that the scan has passed. */
   trimSetAside(from: number, to: number): void;

@@ -387,6 +387,10 @@ export class CacheShardStore implements ShardStore {
     return this.#state.rules.clusterVersion > 1;
   }
 
+  get checksSkippedItems(): boolean {
+    return this.#state.rules.clusterVersion >= introducedIn.checkedScans;
+  }
+
   setAside(): boolean {
     if (!this.comparesItems) return false;
     const previous = this.#detachState();
@@ -408,11 +412,11 @@ export class CacheShardStore implements ShardStore {
 
   restoreItem(hash: number): boolean {
     const aside = this.#stashed;
-    if (aside === undefined) return false;
     const handles: Handle[] = [];
-    itemsAt(aside, hash, handles);
+    itemsAt(aside ?? this.#state, hash, handles);
     const [item] = handles;
     if (item === undefined) return false;
+    if (aside === undefined) return true;
     // Only a namespace that is used here can own items.
     if (this.#state.namespace(aside.ownerOf(item).id) === undefined) return false;
     aside.transfer(item, this.#state, false);

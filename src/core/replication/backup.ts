@@ -560,6 +560,8 @@ export class Backup {
   #sendResume(now: Instant): void {
     const data = this.#data;
     this.#resumedAt = now;
+    // A resumed scan compares no versions, so an outdated item must not pass for a skipped one.
+    data.store.dropSetAside();
     // ⚑ resume-awaits-the-journal
     this.#isResumeHeld = !data.isJournaled();
     if (this.#isResumeHeld) return;

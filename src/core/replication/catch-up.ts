@@ -42,7 +42,9 @@ export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): 
         : data.store.walk(from, bytes, retained ?? sentAhead(progress), buffer);
     const { items, skipped: kept, to } = chunk;
     const part = { ...head, at: data.last, from, to, time, items };
-    if (retained === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
+    // The replica may have lost or dropped an earlier chunk, so it checks every skipped item.
+    // ⚑ skipped-items-are-checked
+    if (kept.length === 0) outbox.send(progress.member, { kind: "chunk", ...part });
     else outbox.send(progress.member, { kind: "changes", ...part, kept });
     // An empty chunk takes time too, and a huge item must not close the window by itself.
     progress.recordChunkSent(to, Math.min(chunkBytes, Math.max(bytes, items.weight)), now);
@@ -60,7 +62,7 @@ function sentAhead({ sentAhead: hashes }: ReplicaProgress): HeldRange | undefine
 
 /**
  * Takes about `chunkBytes` of the hottest remaining items. The chunk also advances the scan by one
- * hash, so that its loss is detected.
+ * hash, so that the replica can acknowledge it.
  */
 function takeHottest(
   progress: ReplicaProgress,
@@ -70,8 +72,9 @@ function takeHottest(
   const { scanSent: from, sentAhead, hottest = [] } = progress;
   const hashes = [from].concat(hottest);
   const { items, taken } = data.store.itemsAtHashes(hashes, chunkBytes, buffer);
-  for (const hash of hashes.slice(0, taken)) sentAhead.add(hash | 0);
+  if (data.store.checksSkippedItems) {
+    for (const hash of hashes.slice(0, taken)) sentAhead.add(hash | 0);
+  }
   progress.hottest = hashes.slice(taken);
-  // ⚑ ahead-of-one-position
   return { items, skipped: [], to: from + 1 };
 }

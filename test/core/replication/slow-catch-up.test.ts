@@ -1,9 +1,17 @@
 // Catch-ups over slow links. Beyond 200 ms for a round trip, a replica repeats its report, and gets
 // a second response in the same round.
 import { expect, it } from "vitest";
+import { introducedIn } from "../../../src/model/feature-versions.js";
+import { ItemRun } from "../../../src/model/item-run.js";
 import { noFaults, World } from "./world.js";
 
-function joinOver(world: World, faults: World["faults"], items: number): void {
+function joinOver(
+  world: World,
+  faults: World["faults"],
+  items: number,
+  version: number = introducedIn.checkedScans,
+): void {
+  world.clusterVersion = version;
   world.withReplicas("n1");
   for (let i = 0; i < items; i++) {
     world.primary.set(`k${i}`, "x".repeat(i % 7 === 0 ? 400 : 20), world.instant);
@@ -51,4 +59,34 @@ it.each([150, 300])("copies every item if the log ends between two reports: %i m
   }
   world.run(3000);
   expectConvergence(world);
+});
+
+it.each([1, 7, 8].flatMap((version) => [0, 1, 5].map((emptied) => ({ version, emptied }))))(
+  "copies every item although the replica missed some of the hottest: %o",
+  ({ version, emptied }) => {
+    const world = new World(1, { chunkBytes: 512 });
+    let chunks = 0;
+    // The replica sees the same when it has accepted this part of another scan.
+    world.onSend = (_from, _to, message) => {
+      if (message.kind === "chunk" && chunks++ === emptied) {
+        Object.assign(message, { items: new ItemRun(0, new Uint8Array()) });
+      }
+      return true;
+    };
+    joinOver(world, noFaults, 300, version);
+    expectConvergence(world);
+    expect(chunks).toBeGreaterThan(emptied);
+  },
+);
+
+it("sends each item once if nothing is lost", () => {
+  const world = new World(1, { chunkBytes: 512 });
+  let items = 0;
+  world.onSend = (_from, _to, message) => {
+    if (message.kind === "chunk" || message.kind === "changes") items += message.items.length;
+    return true;
+  };
+  joinOver(world, noFaults, 300);
+  expectConvergence(world);
+  expect(items).toBe(300);
 });
