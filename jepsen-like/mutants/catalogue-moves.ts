@@ -66,8 +66,7 @@ export const moveMutants: readonly Mutant[] = [
     rule: "§7 a replica checks that it has every item that the scan skips",
     at: "skipped-items-are-checked",
     change: replaced("kept.length === 0", "retained === undefined"),
-    scenarios: ["move-copy-reports-twice"],
-    seedsMax: 5,
+    test: "test/core/replication/slow-catch-up.test.ts",
   },
   {
     name: "early-copy-reports-again",

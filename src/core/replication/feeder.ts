@@ -422,7 +422,8 @@ export class Feeder {
       round: progress.isStreaming ? progress.round : 0,
       previous: previous ?? (progress.isStreaming ? sent : this.#data.last),
       records,
-      walked: progress.scanSent,
+      // A replica reports lost chunks only after it has accepted a message of this round.
+      walked: progress.confirmed ? progress.scanSent : progress.cursor,
       acked: this.#acked(),
       time: this.#data.clock.now(now),
     });

@@ -79,6 +79,8 @@ export class ReplicaProgress {
   remoteWindow: RemoteWindow | undefined;
   /** Three entries for each chunk in flight: its end, its size and when it was sent. */
   readonly #chunks = new NumberQueue();
+  /** The round in which the scan began. */
+  #scanRound: number | undefined = undefined;
   /** Alternating entries: the last sequence and the size of each message in flight. */
   readonly #inFlight = new NumberQueue();
   #sentAt: Instant;
@@ -112,6 +114,9 @@ export class ReplicaProgress {
   /** Starts sending the scan at a cursor. */
   startScan(cursor: number): void {
     this.cursor = cursor;
+    // The replica would drop a second scan's chunks as duplicates, and need their items again.
+    if (this.#scanRound === this.round) return;
+    this.#scanRound = this.round;
     this.scanSent = cursor;
     this.retained = undefined;
     this.#chunks.clear();

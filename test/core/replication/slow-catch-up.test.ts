@@ -79,14 +79,20 @@ it.each([1, 7, 8].flatMap((version) => [0, 1, 5].map((emptied) => ({ version, em
   },
 );
 
-it("sends each item once if nothing is lost", () => {
-  const world = new World(1, { chunkBytes: 512 });
+// A repeated report lists the hottest items again, so the two chunks in flight are sent twice.
+it.each([
+  [0, 0],
+  [120, 12],
+  [300, 12],
+])("with a delay of %i ms, sends %i items twice", (delayMs, repeated) => {
+  const world = new World(1, { chunkBytes: 512, inSyncTimeoutMs: 5000 });
   let items = 0;
   world.onSend = (_from, _to, message) => {
     if (message.kind === "chunk" || message.kind === "changes") items += message.items.length;
     return true;
   };
-  joinOver(world, noFaults, 300);
+  joinOver(world, { ...noFaults, delay: [delayMs, delayMs] }, 300);
+  world.run(2000);
   expectConvergence(world);
-  expect(items).toBe(300);
+  expect(items).toBe(300 + repeated);
 });
