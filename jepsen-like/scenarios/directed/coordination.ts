@@ -2,11 +2,7 @@
 // to the shard, and a rate limit may forget only the events that a failover lost.
 
 import { utf8 } from "../../../src/base/bytes.js";
-import {
-  type CoordinationResponse,
-  coordinationStep,
-  decodeResponse,
-} from "../../../src/model/coordination/coordinate.js";
+import { coordinationStep, decodeResponse } from "../../../src/model/coordination/coordinate.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -47,7 +43,7 @@ function lockRequest(key: string, owner: string, want: LockAction): DataRequest 
   return coordinationStep({ namespace, key: utf8(key) }, request);
 }
 
-function responseOf({ response }: PendingCall): CoordinationResponse | undefined {
+function responseOf({ response }: PendingCall): ReturnType<typeof decodeResponse> | undefined {
   const reply = response?.kind === "reply" ? response.reply : undefined;
   return reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
 }

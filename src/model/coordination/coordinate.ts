@@ -51,7 +51,6 @@ const responseShape = union({
   }),
   lock: struct({ fenceToken: counter(), ahead: counter(), heldMs: counter() }),
 });
-export type CoordinationResponse = ValueOf<typeof responseShape>;
 
 /** The state stored in the item. */
 const storedState = union({
