@@ -44,6 +44,8 @@ export type ResyncReason =
   | "log-too-short"
   /** The rewind would exceed the staging limit. */
   | "staging-too-large"
+  /** A write-behind key changed while the rewind fetched it. */
+  | "dirty-conflict"
   /** It was restored without some of its evictable items. */
   | "partial-checkpoint"
   /** A record could not be applied, which raises an alarm. */

@@ -135,8 +135,7 @@ export class Rewind {
       return data.led.has(epoch) && end > common;
     });
     if (ledEpoch === undefined) {
-      const emptySuffix = { names: [], lostCount: 0, primaryEpoch: data.lastPrimaryEpoch };
-      this.#reportLoss(emptySuffix, surviving.lineage);
+      this.#reportLoss({ lostCount: 0, primaryEpoch: data.lastPrimaryEpoch }, surviving.lineage);
       return;
     }
     const suffix = lostSuffix(data, common);
@@ -147,7 +146,7 @@ export class Rewind {
   /** Requests the next keys, or finally the tables, unless a request is outstanding. */
   #resume(staging: Staging, now: Instant): RewindStep {
     if (staging.isTooLarge) return "staging-too-large";
-    if (staging.complete) return "complete";
+    if (staging.complete) return staging.hasDirtyConflict ? "dirty-conflict" : "complete";
     if (staging.isFetched) this.#requestedAt = undefined;
     else if (this.#requestedAt === undefined) {
       this.#requestedAt = now;
@@ -156,7 +155,8 @@ export class Rewind {
     return "goes-on";
   }
 
-  #reportLoss({ primaryEpoch, lostCount }: LostSuffix, surviving: Lineage): void {
+  #reportLoss(loss: Pick<LostSuffix, "primaryEpoch" | "lostCount">, surviving: Lineage): void {
+    const { primaryEpoch, lostCount } = loss;
     if (primaryEpoch === undefined) return;
     const successor = surviving.find(({ epoch }) => epoch > primaryEpoch)?.epoch;
     if (successor === undefined) return;

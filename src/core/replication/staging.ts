@@ -28,6 +28,8 @@ const responseOverheadBytes = 128;
 /** The records that a replica must discard: the keys to refetch, and the number of lost writes. */
 export type LostSuffix = {
   readonly names: readonly RewindKey[];
+  /** Those of the keys whose write-behind state the records may have changed. */
+  readonly dirty: ReadonlySet<string>;
   /** Distinct keys that clients changed in epochs of which this process was the primary. */
   readonly lostCount: number;
   /** The last epoch missing from the surviving lineage, if this process was its primary. */
@@ -42,6 +44,7 @@ export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | un
   if (common < data.namesFrom || data.log.indexAfter(common) === undefined) return undefined;
   const names = new Map<string, { name: NamespacedKey; lost: boolean }>();
   const changed = new Set<string>();
+  const dirty = new Set<string>();
   const touch = (name: NamespacedKey, lost: boolean) => {
     const id = identityOf(name);
     const existing = names.get(id);
@@ -61,11 +64,12 @@ export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | un
       if (name === undefined) continue;
       const id = touch(name, wasPrimary && mayHaveBeenAcked(record));
       if (wasPrimary && record.kind !== "evict") changed.add(id);
+      if (entry.record.kind === "clean" || data.store.dirtyItem(name)) dirty.add(id);
     }
     // ⚑ rewind-names-pages
     for (const name of pageNamesIn(entry.record)) touch(name, false);
   }
-  return { names: [...names.values()], lostCount: changed.size, primaryEpoch };
+  return { names: [...names.values()], dirty, lostCount: changed.size, primaryEpoch };
 }
 
 /**
@@ -148,6 +152,21 @@ export class Staging {
   /** Whether all fetches are complete. */
   get isFetched(): boolean {
     return this.#tables !== undefined;
+  }
+
+  /**
+   * Whether a write-behind key changed between its fetch and that of the tables. The effect of such
+   * a record depends on the key's state in the tables, which this replica has lost.
+   */
+  get hasDirtyConflict(): boolean {
+    if (this.suffix.dirty.size === 0) return false;
+    const readAt = new Map(this.#responses.map(({ name, at }) => [identityOf(name), at]));
+    return this.#stream.some(({ sequence, record }) => {
+      if (sequence > (this.#tables?.at ?? this.#last)) return false;
+      const names = flattenRecord(record).flatMap((one) => nameOf(one) ?? []);
+      const ids = names.map(identityOf);
+      return ids.some((id) => this.suffix.dirty.has(id) && sequence > (readAt.get(id) ?? 0));
+    });
   }
 
   /** The next keys to fetch; empty when only the tables are missing. */
@@ -238,7 +257,8 @@ export class Staging {
     for (; cursor < this.#responses.length; cursor++) {
       const response = this.#responses[cursor];
       if (response === undefined || response.at > sequence) break;
-      if (response.item !== undefined) data.store.install(response.item);
+      if (response.item === undefined) data.store.remove(response.name);
+      else data.store.install(response.item);
     }
     return cursor;
   }
