@@ -84,7 +84,12 @@ for (const release of releases) {
       await cluster.untilHealthy();
       const { admin } = cluster.client;
       const namespaces = await admin.namespaces();
-      const policies = facts.namespaces.map(({ effectiveVersion: _, ...policy }) => {
+      const policies = facts.namespaces.map(({ effectiveVersion: _, ...stored }) => {
+        const policy = { ...stored, config: { ...stored.config } };
+        // Cluster version 4, which may be active by now, removes the former default limit.
+        if (release.clusterVersion < 4 && policy.config.maxStepElements === 20_000) {
+          policy.config.maxStepElements = expect.toBeOneOf([20_000, 0]);
+        }
         if (!policy.config.maxBytesPct) return policy;
         // An automatic size grows as soon as the cluster has raised its version.
         const config = { ...policy.config, maxBytes: atLeast(policy.config.maxBytes) };
