@@ -79,23 +79,22 @@ for (const release of releases) {
       ]);
     });
 
-    it.concurrent("can start a cluster on the current code", async () => {
+    it.concurrent("can start a cluster on the current code", async ({ expect }) => {
       await using cluster = await MixedCluster.start({ build: repoRoot, shards: 1, populate });
       await cluster.untilHealthy();
       const { admin } = cluster.client;
-      const namespaces = await admin.namespaces();
       const policies = facts.namespaces.map(({ effectiveVersion: _, ...stored }) => {
         const policy = { ...stored, config: { ...stored.config } };
-        // Cluster version 4, which may be active by now, removes the former default limit.
+        // Raising the cluster version to 4 removes the former default limit.
         if (release.clusterVersion < 4 && policy.config.maxStepElements === 20_000) {
-          policy.config.maxStepElements = expect.toBeOneOf([20_000, 0]);
+          policy.config.maxStepElements = 0;
         }
         if (!policy.config.maxBytesPct) return policy;
         // An automatic size grows as soon as the cluster has raised its version.
         const config = { ...policy.config, maxBytes: atLeast(policy.config.maxBytes) };
         return { ...policy, configVersion: atLeast(policy.configVersion), config };
       });
-      expect(namespaces).toMatchObject(policies);
+      await expect.poll(() => admin.namespaces(), { timeout: 60_000 }).toMatchObject(policies);
       expect((await admin.shards()).map(({ record }) => record.slots.lo)).toEqual(facts.slots);
       // Copy progress is reported by live nodes, and is not persisted.
       const operations = facts.operations.map(({ progress: _, ...operation }) => operation);
