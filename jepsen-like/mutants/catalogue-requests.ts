@@ -17,8 +17,8 @@ export const requestMutants: readonly Mutant[] = [
     rule: "§16 the node that ran a write replays its large result",
     at: "large-result-is-retained",
     change: valued("logged"),
-    scenarios: ["redis-clients:lost-replies"],
-    seedsMax: 6,
+    scenarios: ["forward-answer-lost"],
+    seedsMax: 3,
   },
   {
     name: "slot-requests-overlap",

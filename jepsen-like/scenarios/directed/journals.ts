@@ -245,7 +245,8 @@ const resharded: Directed = {
   rule: "§21 a crash right after a split or merge loses nothing, and revives nothing",
   knobs: knobsWith(2),
   script(stage) {
-    const written = prepare(stage);
+    // With fewer items, the new bases are complete before the crash, and no parent is replayed.
+    const written = prepare(stage).fill(200);
     for (const shards of [2, 1]) {
       awaitHealthy(stage);
       if (shards === 2) stage.split(0);
@@ -255,6 +256,8 @@ const resharded: Directed = {
       const key = `key-${shards}`;
       retry(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
       written.values.set(key, undefined);
+      const { fileCount } = stage.primary(0).disk.journal;
+      stage.assume(fileCount > shards, "the parent segments are still needed");
       requireOutcome(stage, crashAll(stage), "exact");
       written.check();
       let items = 0;
