@@ -271,6 +271,30 @@ const resharded: Directed = {
   },
 };
 
+const switchedOff: Directed = {
+  name: "journal-off-during-resharding",
+  rule: "§21 writes are acknowledged after a split or merge during a journal's last sync",
+  knobs: knobsWith(1),
+  script(stage) {
+    const written = prepare(stage);
+    for (const shards of [2, 1]) {
+      awaitHealthy(stage);
+      for (const { disk } of stage.others()) disk.journal.hangsUntil = stage.now + 300;
+      if (shards === 2) stage.split(0);
+      else stage.merge(0, 1);
+      // After an earlier change, the release would wait for the sync.
+      stage.until("the release", () => {
+        return stage.running(stage.primary(0)).driver.shard(0)?.replica.releasing() === true;
+      });
+      stage.changeSettings({ journal: "off" });
+      stage.eventually("the new shards", () => stage.cluster.shardCount === shards);
+      written.fill(8).check();
+      stage.changeSettings({ journal: "written" });
+      stage.runFor(1500);
+    }
+  },
+};
+
 const damaged: Directed = {
   name: "journal-damaged",
   rule: "§21 a damaged journal is restored up to the damage, and a loss is recorded",
@@ -363,6 +387,7 @@ export const journalScenarios: readonly Directed[] = [
   powerCut,
   weakened,
   resharded,
+  switchedOff,
   damaged,
   unreadable,
   fullPrimary,

@@ -187,9 +187,7 @@ export class ShardJournal implements ReplicaJournal {
     }
   }
 
-  /**
-   * Call this when the disk becomes nearly full, periodically while it is, and when it recovers.
-   */
+  /** Call this when disk space becomes low, periodically while it is, and when it recovers. */
   onSpaceChange(): void {
     const { store } = this.#replica();
     const writer = this.#writer;
@@ -302,10 +300,12 @@ export class ShardJournal implements ReplicaJournal {
     const { durable } = this.#replica().store;
     const header = this.#writer?.header;
     const isInherited = (this.#inheritance?.parents.length ?? 0) > 0;
-    if (header === undefined && durable.length === 0 && !isInherited && !this.hasFailed) return;
+    // A split can close a segment whose sync is awaited. Only the next segment's sync ends that.
+    const needsSegment = isInherited || this.hasFailed || this.safeThrough(noPending) < noPending;
+    if (header === undefined && durable.length === 0 && !needsSegment) return;
     const mode = this.#targetMode();
     if (mode === undefined || this.#retryTimer !== undefined) return;
-    if (header === undefined && mode === "off" && !isInherited && !this.hasFailed) return;
+    if (header === undefined && mode === "off" && !needsSegment) return;
     const isSame = header?.mode === mode && (mode === "off" || header.namespaces === durable);
     if (!isSame) this.#rotate(mode);
   }
