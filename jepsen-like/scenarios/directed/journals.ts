@@ -284,7 +284,8 @@ const switchedOff: Directed = {
       else stage.merge(0, 1);
       // After an earlier change, the release would wait for the sync.
       stage.until("the release", () => {
-        return stage.running(stage.primary(0)).driver.shard(0)?.replica.releasing() === true;
+        const { driver } = stage.running(stage.primary(0));
+        return driver.shard(stage.shard(0).id)?.replica.releasing() === true;
       });
       stage.changeSettings({ journal: "off" });
       stage.eventually("the new shards", () => stage.cluster.shardCount === shards);
