@@ -147,7 +147,7 @@ export const introducedIn = {
   /** A primary can discard the outcomes that a merge has left below their client's floor. */
   mergedOutcomeCuts: 7,
 
-  // Release 1.0.0
+  // Release 1.0.0-rc.1
   /** Steps carry CLIENT NO-TOUCH. */
   noTouchSteps: 8,
   /** A checkpoint is complete even if a handover promoted its replica after the seal. */
@@ -162,4 +162,6 @@ export const introducedIn = {
   linkedImports: 8,
   /** A replica checks that it has the items that were sent ahead of the scan. */
   checkedScans: 8,
+
+  // Release 1.0.0-rc.2
 } as const;
