@@ -6,6 +6,7 @@ import type { Instant } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
+import { noSequence } from "../../model/sequence.js";
 import {
   allReplicasOf,
   followersOf,
@@ -150,6 +151,10 @@ export class Replica {
     this.#now = now;
     this.#shard = shard;
     this.#role = roleOf(shard, this.#self);
+    const isScanning = !this.#data.complete && this.#data.last > noSequence;
+    // A split frees pages without an item, but the rest of the scan may still bring that item.
+    // ⚑ split-restarts-the-scan
+    if (isScanning && previous?.slots.hi !== shard.slots.hi) this.#data.clear();
     if (shard.epoch !== this.#fence.epoch) this.#beginEpoch(shard, now);
     else this.#reconfigure(shard, now);
     for (const { from, message } of this.#fence.release()) this.receive(from, message, now);
