@@ -424,6 +424,9 @@ export class CacheShardStore implements ShardStore {
   }
 
   complete(last: Sequence): void {
+    // A rewind may come before the next record. Its removals must not count as acknowledged.
+    // ⚑ complete-store-knows-its-sequence
+    this.#state.last = last;
     this.dropSetAside();
     // After a split or merge, pages can arrive before their item. The migration settles them.
     if (this.#state.waitingItems === undefined) this.#state.pages.settle(last);
