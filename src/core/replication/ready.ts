@@ -44,7 +44,7 @@ export type ResyncReason =
   | "log-too-short"
   /** The rewind would exceed the staging limit. */
   | "staging-too-large"
-  /** A write-behind key changed while the rewind fetched it. */
+  /** The rewind would replay records against abandoned write-behind state. */
   | "dirty-conflict"
   /** It was restored without some of its evictable items. */
   | "partial-checkpoint"

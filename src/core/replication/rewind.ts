@@ -146,6 +146,7 @@ export class Rewind {
   /** Requests the next keys, or finally the tables, unless a request is outstanding. */
   #resume(staging: Staging, now: Instant): RewindStep {
     if (staging.isTooLarge) return "staging-too-large";
+    // Even a rewind that cannot succeed finishes its fetch, which invalidates lost writes (§6.6).
     if (staging.complete) return staging.hasDirtyConflict ? "dirty-conflict" : "complete";
     if (staging.isFetched) this.#requestedAt = undefined;
     else if (this.#requestedAt === undefined) {

@@ -28,8 +28,8 @@ const responseOverheadBytes = 128;
 /** The records that a replica must discard: the keys to refetch, and the number of lost writes. */
 export type LostSuffix = {
   readonly names: readonly RewindKey[];
-  /** Those of the keys whose write-behind state the records may have changed. */
-  readonly dirty: ReadonlySet<string>;
+  /** Whether the records may have changed the write-behind state of a key. */
+  readonly hasDirty: boolean;
   /** Distinct keys that clients changed in epochs of which this process was the primary. */
   readonly lostCount: number;
   /** The last epoch missing from the surviving lineage, if this process was its primary. */
@@ -44,7 +44,7 @@ export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | un
   if (common < data.namesFrom || data.log.indexAfter(common) === undefined) return undefined;
   const names = new Map<string, { name: NamespacedKey; lost: boolean }>();
   const changed = new Set<string>();
-  const dirty = new Set<string>();
+  let hasDirty = false;
   const touch = (name: NamespacedKey, lost: boolean) => {
     const id = identityOf(name);
     const existing = names.get(id);
@@ -64,12 +64,12 @@ export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | un
       if (name === undefined) continue;
       const id = touch(name, wasPrimary && mayHaveBeenAcked(record));
       if (wasPrimary && record.kind !== "evict") changed.add(id);
-      if (entry.record.kind === "clean" || data.store.dirtyItem(name)) dirty.add(id);
+      if (entry.record.kind === "clean" || data.store.dirtyItem(name)) hasDirty = true;
     }
     // ⚑ rewind-names-pages
     for (const name of pageNamesIn(entry.record)) touch(name, false);
   }
-  return { names: [...names.values()], dirty, lostCount: changed.size, primaryEpoch };
+  return { names: [...names.values()], hasDirty, lostCount: changed.size, primaryEpoch };
 }
 
 /**
@@ -155,18 +155,14 @@ export class Staging {
   }
 
   /**
-   * Whether a write-behind key changed between its fetch and that of the tables. The effect of such
-   * a record depends on the key's state in the tables, which this replica has lost.
+   * Whether the switch would depend on abandoned write-behind state. The effect of a record on an
+   * unflushed key depends on the key's row, and that of CLEAN also on the invalidations. Both are
+   * in the tables, which the switch replaces only after it has replayed the records.
    */
   get hasDirtyConflict(): boolean {
-    if (this.suffix.dirty.size === 0) return false;
-    const readAt = new Map(this.#responses.map(({ name, at }) => [identityOf(name), at]));
-    return this.#stream.some(({ sequence, record }) => {
-      if (sequence > (this.#tables?.at ?? this.#last)) return false;
-      const names = flattenRecord(record).flatMap((one) => nameOf(one) ?? []);
-      const ids = names.map(identityOf);
-      return ids.some((id) => this.suffix.dirty.has(id) && sequence > (readAt.get(id) ?? 0));
-    });
+    const replaysClean = this.#stream.some(({ record }) => record.kind === "clean");
+    // ⚑ rewind-avoids-dirty-state
+    return this.suffix.hasDirty || replaysClean;
   }
 
   /** The next keys to fetch; empty when only the tables are missing. */

@@ -55,8 +55,10 @@ it.each(cases)(
       world.run(1000);
       expect(world.shard.inSync).toHaveLength(2);
       expect(former.digest(), `after ${delayMs} ms`).toBe(world.primary.digest());
-      if (delayMs === 0)
-        expect(world.events.map(({ event }) => event.kind)).not.toContain("needs-full");
+      const kinds = world.events.map(({ event }) => event.kind);
+      if (lost === write) expect(kinds).toContain("needs-full");
+      const isClean = shared === flush && lost === invalidate && later !== write;
+      if (isClean) expect(kinds).not.toContain("needs-full");
     }
   },
 );
