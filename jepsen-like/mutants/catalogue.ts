@@ -2,6 +2,7 @@
 // protocol.
 
 import { ageMutants } from "./catalogue-age.js";
+import { catchUpMutants } from "./catalogue-catch-ups.js";
 import { controlPlaneMutants } from "./catalogue-control-plane.js";
 import { coordinationMutants } from "./catalogue-coordination.js";
 import { copyMutants } from "./catalogue-copies.js";
@@ -46,6 +47,7 @@ export const catalogue: readonly Mutant[] = [
   ...leaseMutants,
   ...leaseChangeMutants,
   ...replicationMutants,
+  ...catchUpMutants,
   ...streamMutants,
   ...failoverMutants,
   ...moveMutants,

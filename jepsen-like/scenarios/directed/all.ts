@@ -6,6 +6,7 @@ import { automaticVoterScenarios } from "./automatic-voters.js";
 import { awaitedReturnScenarios } from "./awaited-returns.js";
 import { batchedCommandScenarios } from "./batched-commands.js";
 import { bootstrapScenarios } from "./bootstraps.js";
+import { catchUpScenarios } from "./catch-ups.js";
 import { configScenarios } from "./config-scenarios.js";
 import { coordinationScenarios } from "./coordination.js";
 import type { Directed } from "./directed.js";
@@ -138,4 +139,5 @@ export const directedScenarios: readonly Directed[] = [
   ...writeOnceScenarios,
   ...writeBehindScenarios,
   ...writeBehindRowScenarios,
+  ...catchUpScenarios,
 ];
