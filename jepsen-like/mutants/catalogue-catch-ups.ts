@@ -36,4 +36,12 @@ export const catchUpMutants: readonly Mutant[] = [
     scenarios: ["rewind-undoes-lost-flush"],
     seedsMax: 5,
   },
+  {
+    name: "policy-change-revives-locks",
+    rule: "§17 a change of the eviction policy neither revives nor removes a flushed lock",
+    at: "policy-change-settles-flushes",
+    change: dropped,
+    scenarios: ["policy-change-revives-no-lock"],
+    seedsMax: 5,
+  },
 ];

@@ -389,6 +389,11 @@ export const dataRecord = union({
    * a TTL. Used since cluster version 5.
    */
   "link-gap": struct({ namespace, isVolatile: flag, isSoft: flag }),
+  /**
+   * Precedes a config that turns eviction on or off, which decides whether locks survive a flush.
+   * Earlier flushes keep the effect that they have had. Used since cluster version 9.
+   */
+  "settle-flushes": struct({ namespace }),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;

@@ -164,4 +164,6 @@ export const introducedIn = {
   checkedScans: 8,
 
   // Release 1.0.0-rc.2
+  /** A change of the eviction policy neither revives nor removes a flushed lock. */
+  settledFlushes: 9,
 } as const;

@@ -179,6 +179,7 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
       isDropped: fc.boolean(),
     }),
     fc.record({ kind: kind("fence"), namespace: namespace() }),
+    fc.record({ kind: kind("settle-flushes"), namespace: namespace() }),
   );
 }
 

@@ -181,9 +181,42 @@ const limited: Directed = {
   },
 };
 
+const policyChange: Directed = {
+  name: "policy-change-revives-no-lock",
+  rule: "§17 the eviction policy at the time of a flush decides whether a lock survives it",
+  script(stage) {
+    prepare(stage, forLocks);
+    const { shard, primary } = pickRoles(stage);
+    const key = stage.keyIn(shard, "lock");
+    const setEviction = (eviction: string): void => {
+      const change = { name: namespace, config: { eviction }, expectVersion: 0 };
+      stage.runOnLeader(({ admin }, options) => admin.setNamespace(change, options, () => {}));
+      stage.runFor(60);
+    };
+    const flush = (): void => {
+      send(stage, primary, { kind: "invalidate", namespace, tags: [], wholeNamespace: true });
+      stage.runFor(60);
+    };
+    awaitOldLeases(stage);
+    lock(stage, primary, key, "first");
+    flush();
+    setEviction("lru");
+    setEviction("none");
+    stage.demand(lock(stage, primary, key, "second") === 0, "I32", "a held lock was removed");
+    setEviction("lru");
+    // No replica frees the lock while the flush is unacknowledged.
+    const records = stage.hold({ from: primary, replication: () => true });
+    flush();
+    setEviction("none");
+    records.release();
+    stage.demand(lock(stage, primary, key, "third") > 0, "I21", "a flushed lock has revived");
+  },
+};
+
 export const coordinationScenarios: readonly Directed[] = [
   fences,
   survivesFailover,
   coldStart,
   limited,
+  policyChange,
 ];

@@ -314,7 +314,7 @@ export class Stage {
 
   /** Requests a move of the primary's replica to a node, and does not wait for it. */
   move(shard: number, to: SimNode): void {
-    this.#runOnLeader(({ resharding }, options) => {
+    this.runOnLeader(({ resharding }, options) => {
       const request = { shard, from: "", to: to.id, reason: "the script asks" };
       resharding.moveShard(request, options, () => undefined);
     });
@@ -322,7 +322,7 @@ export class Stage {
 
   /** Drains a node, and does not wait for it. */
   drain(node: SimNode): void {
-    this.#runOnLeader(({ resharding }, options) => {
+    this.runOnLeader(({ resharding }, options) => {
       const request = { node: node.id, reason: "the script asks" };
       resharding.drainNode(request, options, () => undefined);
     });
@@ -330,7 +330,7 @@ export class Stage {
 
   /** Ends a node's drain or removes the node permanently, and does not wait for it. */
   setNodeState(node: SimNode, state: "ACTIVE" | "GONE"): void {
-    this.#runOnLeader(({ admin }, options) => {
+    this.runOnLeader(({ admin }, options) => {
       const record = this.cluster.control.newest.nodes.get(node.id);
       if (record === undefined) return;
       const spec = { node: memberOf(record), state, resting: false, reason: "the script asks" };
@@ -340,7 +340,7 @@ export class Stage {
 
   /** Requests a split of a shard, and does not wait for it. */
   split(shard: number, at?: number): void {
-    this.#runOnLeader(({ resharding }, options) => {
+    this.runOnLeader(({ resharding }, options) => {
       const request = { shard, at, reason: "the script asks" };
       resharding.splitShard(request, options, () => undefined);
     });
@@ -348,14 +348,14 @@ export class Stage {
 
   /** Requests a merge of two shards, and does not wait for it. */
   merge(shard: number, other: number): void {
-    this.#runOnLeader(({ resharding }, options) => {
+    this.runOnLeader(({ resharding }, options) => {
       resharding.mergeShards({ shard, other, reason: "the script asks" }, options, () => undefined);
     });
   }
 
   /** Cancels an operation, and does not wait for it. */
   cancel(id: number): void {
-    this.#runOnLeader(({ resharding }, options) => {
+    this.runOnLeader(({ resharding }, options) => {
       resharding.cancel({ id, reason: "the script gives it up" }, options, () => undefined);
     });
   }
@@ -495,7 +495,8 @@ export class Stage {
     this.#recordFault(name, link, () => this.#wire.has(match));
   }
 
-  #runOnLeader(invoke: (running: RunningNode, options: AdminChangeOptions) => void): void {
+  /** Starts an admin request at the leader, and does not wait for it. */
+  runOnLeader(invoke: (running: RunningNode, options: AdminChangeOptions) => void): void {
     const running = this.running(this.leader());
     running.process.run("client", () => {
       const deadline = instant(running.clock.now() + 5000);

@@ -59,6 +59,9 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
     case "config":
       applyConfig(state, record, sequence);
       return;
+    case "settle-flushes":
+      requireNamespace(state, record.namespace, record.kind).settleFlushes(sequence);
+      return;
     case "drop":
       applyDrop(state, record, sequence);
       return;

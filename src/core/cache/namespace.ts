@@ -258,7 +258,7 @@ export class Namespace {
   get isUnused(): boolean {
     const { stamps, soft, counts } = this;
     const isEmpty = this.items === 0 && this.waiting === undefined && this.droppedAt === 0;
-    if (this.pageOwner !== 0 || stamps.beforeGaps !== 0) return false;
+    if (this.pageOwner !== 0 || stamps.beforeGaps !== 0 || stamps.settledAt !== 0) return false;
     const isUnmarked = stamps.newest === stamps.all && soft.newest === 0;
     if (!isEmpty || !isUnmarked || stamps.floor !== 0 || this.loadMs !== 0) return false;
     return countNames.every((name) => name === "invalidations" || counts[name] === 0);
@@ -268,8 +268,21 @@ export class Namespace {
   invalidatedBy(item: Handle): Sequence {
     if (this.droppedAt !== 0) return this.droppedAt;
     const invalidation = this.stamps.invalidatedBy(this.#items, item);
-    const survives = invalidation !== 0 && (this.#survivesFlush(item) || this.#survivesGap(item));
-    return survives ? (0 as Sequence) : invalidation;
+    if (invalidation === 0 || this.#survivesGap(item)) return 0 as Sequence;
+    const stamp = this.#items.stamp(item);
+    const mayBeSpared = !this.evicts || stamp <= this.stamps.settledAt;
+    if (!mayBeSpared || !this.#isLockInUse(item)) return invalidation;
+    const flush = this.stamps.lastLockFlush(this.evicts);
+    return stamp < flush ? flush : (0 as Sequence);
+  }
+
+  /**
+   * Call this before eviction is turned on or off. Replicas free dead items at different times, so
+   * the new policy must not change which locks have survived a flush.
+   */
+  settleFlushes(sequence: Sequence): void {
+    this.stamps.locksFlushedAt = this.stamps.lastLockFlush(this.evicts);
+    this.stamps.settledAt = sequence;
   }
 
   /** A link gap stands in for lost cache invalidations, so it does not apply to rate limits. */
@@ -284,9 +297,9 @@ export class Namespace {
   /**
    * A lock is not cached data: removing it would admit a second holder while the first is active.
    */
-  #survivesFlush(item: Handle): boolean {
+  #isLockInUse(item: Handle): boolean {
     const items = this.#items;
-    if (this.evicts || items.expiresAt(item) === 0 || items.isTagged(item)) return false;
+    if (items.expiresAt(item) === 0 || items.isTagged(item)) return false;
     // ⚑ locks-survive-flushes
     return items.bytes(item) <= lockBytesMax && isLockInUse(items.fields(item).value);
   }
@@ -308,7 +321,7 @@ export class Namespace {
       isLoaded,
       isCached,
     );
-    return mark !== undefined && this.#survivesFlush(item) ? undefined : mark;
+    return mark !== undefined && !this.evicts && this.#isLockInUse(item) ? undefined : mark;
   }
 
   /** Whether an invalidation has affected values with this stamp and these tags. */

@@ -42,6 +42,8 @@ const commonStamps = {
   newest: stamp,
   expiring: since(5, stamp, 0 as Sequence),
   beforeGaps: since(5, stamp, 0 as Sequence),
+  settledAt: since(9, stamp, 0 as Sequence),
+  locksFlushedAt: since(9, stamp, 0 as Sequence),
 };
 
 const sharedNamespace = struct({ ...common, stamps: struct(commonStamps), soft: softMarks });

@@ -4,6 +4,7 @@
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { toStoredConfig } from "../../model/namespace-config.js";
 import { shareOf } from "../../model/namespace-schema.js";
@@ -12,6 +13,8 @@ import type { SlotRange } from "../../model/shard-map.js";
 import type { StoreNamespaces } from "../../model/shard-store.js";
 
 type Namespaces = ControlState["namespaces"];
+
+export type ConfigSource = Pick<ControlState, "namespaces" | "appliedIndex" | "clusterVersion">;
 
 /** The difference between the namespaces of two control states. */
 export type NamespaceUpdate = {
@@ -48,10 +51,11 @@ export class ConfigLog {
    * @param latest a precomputed difference, which avoids comparing all namespaces
    */
   takeMissing(
-    { namespaces, appliedIndex }: ControlState,
+    state: ConfigSource,
     slots: SlotRange,
     latest: LatestUpdate | undefined,
   ): readonly DataRecord[] {
+    const { namespaces, appliedIndex } = state;
     const store = this.#store;
     const before = this.#namespaces;
     this.#namespaces = namespaces;
@@ -59,7 +63,7 @@ export class ConfigLog {
     if (before === namespaces) return [];
     const isNext = latest !== undefined && latest.before === before;
     const update = isNext ? latest.update : allNamespaces(namespaces, store);
-    return missingConfigs(update, slots, store, appliedIndex);
+    return missingConfigs(update, slots, store, state);
   }
 }
 
@@ -95,7 +99,7 @@ function missingConfigs(
   update: NamespaceUpdate,
   slots: SlotRange,
   store: StoreNamespaces,
-  appliedIndex: number,
+  { appliedIndex, clusterVersion }: ConfigSource,
 ): readonly DataRecord[] {
   const records: DataRecord[] = [];
   for (const record of update.changed) {
@@ -107,6 +111,12 @@ function missingConfigs(
     const hasShares = existing?.shareBytes === shareBytes && existing.shareItems === shareItems;
     // ⚑ config-in-stream
     if (existing !== undefined && existing.version >= version && hasShares) continue;
+    const { eviction } = existing?.config ?? config;
+    const togglesEviction = (eviction === "none") !== (config.eviction === "none");
+    // ⚑ policy-change-settles-flushes
+    if (togglesEviction && clusterVersion >= introducedIn.settledFlushes) {
+      records.push({ kind: "settle-flushes", namespace });
+    }
     const shares = { shareBytes, shareItems };
     const streamed = { config: toStoredConfig(config), ...shares };
     records.push({ kind: "config", namespace, name, version, generation, ...streamed });

@@ -188,6 +188,9 @@ export class ShardExports {
 
   #buffer(session: Session, entry: StreamRecord): void {
     if (entry.record.kind !== "time" && !affects(entry.record, session.ids)) return;
+    // An earlier `cachectl` cannot decode this record, which affects only locks.
+    const isUnknown = session.version < introducedIn.settledFlushes;
+    if (isUnknown && entry.record.kind === "settle-flushes") return;
     let bytes = estimatedSize(entry);
     let slowest = session;
     for (const other of this.#sessions.values()) {

@@ -16,7 +16,7 @@ import {
 import type { LockRequest } from "../../../src/model/coordination/lock-queue.js";
 import { LockWaiters } from "../../../src/model/coordination/lock-waiters.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
-import { sequence } from "../../../src/model/ids.js";
+import { namespaceId, sequence } from "../../../src/model/ids.js";
 import { payloadBytes } from "../../../src/model/step.js";
 import { invalidateRequest, setRequest } from "./requests.js";
 import { SingleShard } from "./single-shard.js";
@@ -170,4 +170,27 @@ it.each([false, true])("keeps a held lock through a flush, and nothing else (sof
   expect([holds("b"), holds("a", { want: "renew" })]).toEqual([false, true]);
   advance(1000);
   expect(holds("b")).toBe(true);
+});
+
+it.each([
+  { first: "none", second: "lru", isKept: true },
+  { first: "lru", second: "none", isKept: false },
+] as const)("keeps the effect of a flush under $first after a change to $second", (row) => {
+  const { shard, holds } = lockFixture();
+  const namespace = namespaceId(7);
+  const setEviction = (eviction: "none" | "lru", version: number): void => {
+    shard.log({ kind: "settle-flushes", namespace });
+    shard.configure({ version, config: { ...config, eviction } });
+  };
+  const hasLock = () => shard.store.copyOf({ namespace, key: utf8("job") }) !== undefined;
+  expect(holds("a")).toBe(true);
+  setEviction(row.first, 11);
+  shard.send(invalidateRequest([]));
+  setEviction(row.second, 12);
+  expect(hasLock()).toBe(row.isKept);
+  shard.store.importTables(shard.store.exportTables());
+  shard.store.sweep(sequence(shard.last), 1000);
+  expect(hasLock()).toBe(row.isKept);
+  shard.send(invalidateRequest([]));
+  expect(hasLock()).toBe(false);
 });

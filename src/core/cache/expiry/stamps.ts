@@ -17,6 +17,10 @@ export type NamespaceStamps = {
   readonly expiring: Sequence;
   /** If `all` comes from a link's gap, the last invalidation that did not; otherwise 0. */
   readonly beforeGaps: Sequence;
+  /** The last SETTLE-FLUSHES record. The current policy applies only to later flushes. */
+  readonly settledAt: Sequence;
+  /** The last flush before that record that also removed locks; 0 if none. */
+  readonly locksFlushedAt: Sequence;
   /**
    * Tagged items with a lower stamp are dead, since cluster version 1 discarded the individual tag
    * invalidations.
@@ -38,6 +42,8 @@ export class InvalidationStamps implements NamespaceStamps {
   all = 0 as Sequence;
   expiring = 0 as Sequence;
   beforeGaps = 0 as Sequence;
+  settledAt = 0 as Sequence;
+  locksFlushedAt = 0 as Sequence;
   floor = 0 as Sequence;
   floorRaisedAt = 0 as Sequence;
   newest = 0 as Sequence;
@@ -93,6 +99,11 @@ export class InvalidationStamps implements NamespaceStamps {
     return this.expiring || this.all;
   }
 
+  /** The last flush that also removed locks, because the namespace was evicting at the time. */
+  lastLockFlush(evicts: boolean): Sequence {
+    return evicts && this.allLoads > this.settledAt ? this.allLoads : this.locksFlushedAt;
+  }
+
   invalidateTag(tag: string, sequence: Sequence, now: ShardTime): void {
     this.#tags.invalidate(this.#owner, tag, sequence, now);
     this.#advanceNewest(sequence);
@@ -117,6 +128,8 @@ export class InvalidationStamps implements NamespaceStamps {
     this.all = from.all;
     this.expiring = from.expiring;
     this.beforeGaps = from.beforeGaps;
+    this.settledAt = from.settledAt;
+    this.locksFlushedAt = from.locksFlushedAt;
     this.#allBefore = #allBefore in from ? from.#allBefore : alive;
     this.floor = from.floor;
     this.floorRaisedAt = from.floorRaisedAt;
