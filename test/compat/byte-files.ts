@@ -1,6 +1,7 @@
 // A release's encoding fixtures: each name is followed by its bytes in hexadecimal, for readable
 // diffs.
 import { controlSamples } from "./samples/control.js";
+import { eighthSamples } from "./samples/eighth.js";
 import { fifthSamples } from "./samples/fifth.js";
 import { fourthSamples } from "./samples/fourth.js";
 import { raftSamples } from "./samples/raft.js";
@@ -23,6 +24,7 @@ export const samplesByVersion: readonly Samples[] = [
   fifthSamples,
   sixthSamples,
   seventhSamples,
+  eighthSamples,
 ];
 
 /** Looks up a sample by format and name, with the cluster version that introduced it. */

@@ -39,6 +39,7 @@ import { ItemRun } from "../../src/model/item-run.js";
 import { namespaceConfig } from "../../src/model/namespace-config.js";
 import { relayRequest, relayResponse } from "../../src/model/relay.js";
 import { SessionToken } from "../../src/model/session-token.js";
+import { PreparedCall } from "../../src/redis/steps.js";
 import { readIndexResponse } from "../../src/service/admin/control-reader.js";
 import { statsRequest, statsResponse } from "../../src/service/admin/namespace-statistics.js";
 import { nodeReportFormat } from "../../src/service/admin/node-report.js";
@@ -210,6 +211,12 @@ export const formats: Readonly<Record<string, Format>> = {
   "forward-answer-6": forwardFormats[4].responseCodec,
   "forward-7": forwardFormats[5].requestCodec,
   "forward-answer-7": forwardFormats[5].responseCodec,
+  "forward-8": forwardFormats[6].requestCodec,
+  "forward-answer-8": forwardFormats[6].responseCodec,
+  "step-call": {
+    encode: (step, version) => new PreparedCall(step, version).encode(),
+    decode: (bytes) => PreparedCall.decode(bytes).step,
+  },
   "import-question": relayRequest,
   "import-answer": relayResponse,
   "submit-answer": { encode: encodeSubmitAnswer, decode: decodeSubmitAnswer },

@@ -67,12 +67,12 @@ it("still notices that durable batches are missing", async () => {
 
 it("rejects a later release's directory without suggesting its deletion", async () => {
   await write({ version: 2, entries: [entry(1)] });
-  writeFileSync(join(directory, "durable-mark", "format"), "cluster version 9\n");
+  writeFileSync(join(directory, "durable-mark", "format"), "cluster version 99\n");
   const refused = { name: "DataDirectoryError", problem: "newer" };
   for (const open of [openLogStore, formatStore]) {
     const opening = open(directory);
     await expect(opening).rejects.toMatchObject(refused);
-    await expect(opening).rejects.toThrow(/has cluster version 9.*start a newer release/);
+    await expect(opening).rejects.toThrow(/has cluster version 99.*start a newer release/);
     await expect(opening).rejects.not.toThrow(/damaged|move|remove|delete/);
   }
 });

@@ -333,8 +333,8 @@ describe("invalid input", () => {
 
   it("includes an unknown format number", () => {
     const bytes = encodeControlState(initialControlState).slice();
-    bytes[0] = 9;
-    expect(() => decodeControlState(bytes)).toThrow("needs cluster version 9");
+    bytes[0] = newest + 1;
+    expect(() => decodeControlState(bytes)).toThrow(`needs cluster version ${newest + 1}`);
   });
 
   it("includes a snapshot with misplaced shards", () => {
