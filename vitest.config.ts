@@ -45,7 +45,7 @@ const longFiles = {
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
     "test/redis/lua/differential.test.ts",
-    "test/simulation/live-{smoke,protocols}.test.ts",
+    "test/simulation/live-{smoke,protocols,maintenance}.test.ts",
     "test/compat/{stores,surfaces}.test.ts",
     "test/cli/{load,output}.test.ts",
     "test/console/{keys,page}.test.ts",
@@ -63,7 +63,7 @@ const longFiles = {
     // Many seeds of a simulation. Single scenarios with killed processes are in the short run.
     "test/simulation/{swarm,kill,negative,command,directed,mutants,pool,shrink,redis-clients}.test.ts",
     "test/simulation/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
-    "test/simulation/{cost-growth,failover-time,slow-turnover}.test.ts",
+    "test/simulation/{cost-growth,failover-time,restarts,slow-turnover}.test.ts",
     "test/driver/idle-timing.test.ts",
     "jepsen-like/goldens/goldens.test.ts",
     "test/core/raft/random-network.test.ts",
@@ -96,8 +96,8 @@ const nightlyFiles = {
     // Application builds, and the other versions of frameworks.
     "test/adapters/{peers,next/differential}.test.ts",
     // Real processes in situations that the simulator or shorter tests also cover.
-    "test/integration/minority.test.ts",
-    "test/simulation/live-protocols.test.ts",
+    "test/integration/{minority,stops}.test.ts",
+    "test/simulation/live-{protocols,maintenance}.test.ts",
     "test/workers/link/region-failover.test.ts",
     "test/adapters/query/query-processes.test.ts",
     "test/redis/large-steps.test.ts",

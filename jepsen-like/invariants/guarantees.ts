@@ -98,6 +98,7 @@ const invariants: Readonly<Record<string, readonly [name: string, statement: str
     "nested invalidation",
     "no value built from an invalidated one with the same tag is served as fresh",
   ],
+  I57: ["lossless restarts", "graceful stops and starts lose no in-sync write, and undo no delete"],
 };
 
 /** The statement of each checker and invariant, by its identifier. */

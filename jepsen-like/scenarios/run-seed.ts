@@ -10,6 +10,7 @@ import { introducedIn } from "../../src/model/feature-versions.js";
 import { slotOf } from "../../src/model/slot.js";
 import { operationText } from "../history.js";
 import { checkAdminHistory } from "../invariants/admin-model.js";
+import { ExplainedLosses } from "../invariants/explained-losses.js";
 import { checkHistory } from "../invariants/history-checks.js";
 import { missingForLiveness } from "../invariants/liveness.js";
 import { checkLoads } from "../invariants/loads.js";
@@ -129,6 +130,7 @@ class Run {
     this.#memory?.start();
     this.#unacked?.start();
     this.#redis?.start(this.#plan.redisClients ?? 0, this.#plan.thinkMsMax + 300);
+    new ExplainedLosses(cluster, this.#spans).start();
     this.#planFaults();
     cluster.runFor(this.#plan.faultsMs);
     this.#heal();

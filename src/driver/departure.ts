@@ -1,71 +1,97 @@
-// Graceful shutdown. The node waits until its primaries are handed over and its replicas have left
-// the in-sync sets, then transfers Raft leadership if it is the leader.
+// The first phase of a graceful stop. The node waits until its primaries are handed over and its
+// replicas have left the in-sync sets, then transfers Raft leadership if it is the leader. It waits
+// only while that makes progress.
 
-import { after, earlier, type Instant, later } from "../base/time.js";
+import { after, type Duration, type Instant } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
+import { isQuorumEnding } from "../core/control/state/planned-stops.js";
 import { holdsItems } from "../core/control/state/registry.js";
 import { majority } from "../core/raft/quorum.js";
 import type { Raft } from "../core/raft/raft.js";
+import type { ReplicaProgressStatus } from "../core/replication/ready.js";
 import { introducedIn } from "../model/feature-versions.js";
-import type { NodeId } from "../model/ids.js";
-import type { Shard } from "../model/shard-map.js";
-import type { Clock } from "../ports/clock.js";
-import type { Timers } from "../ports/timers.js";
+import type { NodeId, ShardId } from "../model/ids.js";
+import { hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";
 
 export type DepartureOptions = {
   readonly self: NodeId;
+  /** Undefined until the process is registered. */
+  readonly member: () => Member | undefined;
   readonly raft: Raft;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly state: () => ControlState;
+  /** The other replicas of a shard whose primary is this process. */
+  readonly replicas: (shard: ShardId) => readonly ReplicaProgressStatus[];
   readonly wake: () => void;
 };
 
-/** Milliseconds between checks. */
-const pollMs = 25;
-/** A shard whose last replica has just been copied still needs a handover, or it fails over. */
-const handOverAfterCopyMs = 3000;
+/** The time without progress after which a stopping node waits no longer. */
+export const stallMs: Duration = 3000;
 
-/** How long a departing node waits for the others to take over its work. */
-export type DepartureDeadlines = {
-  readonly until: Instant;
-  /** The deadline while this node has a shard's only live replica and another node can take it. */
-  readonly untilReplicated: Instant;
-};
+export class Departure {
+  readonly #options: DepartureOptions;
+  /** The best value of each measure of progress, so that repeated attempts do not count. */
+  readonly #best = new Map<string, number>();
+  #progressAt: Instant;
 
-/**
- * Calls `done` when the node is no longer needed, or the timeout passes. Meanwhile, the heartbeats
- * must report that the node is leaving.
- * @param extended the deadline, including the time that was needed to copy last replicas
- */
-export function depart(
-  options: DepartureOptions,
-  timeouts: DepartureDeadlines,
-  done: () => void,
-  extended: Instant = timeouts.until,
-): void {
-  const { self, raft, clock, timers, state } = options;
-  const now = clock.now();
-  const isNeeded = state().shards.some((shard) => dependsOnNode(shard, self, state()));
-  const { role, leader } = raft.status();
-  const nodes = [...state().nodes.values()];
-  const isVoter = leader !== undefined && isVoteNeeded(options);
-  const isOnlyNode = !nodes.some(
-    (node) => node.id !== self && node.state === "ACTIVE" && holdsItems(node),
-  );
-  const isLast =
-    leader !== undefined && state().shards.some((shard) => isLastReplica(shard, self, state()));
-  // ⚑ last-replica-stays
-  const until = isLast ? later(extended, after(now, handOverAfterCopyMs)) : extended;
-  const deadline = leader === undefined ? timeouts.until : earlier(until, timeouts.untilReplicated);
-  const canExit = (!isNeeded && !isVoter && role !== "leader") || isOnlyNode;
-  // ⚑ leave-after-hand-over
-  if ((canExit && !isShutdownUnrecorded(options, leader)) || now >= deadline) {
-    done();
-    return;
+  constructor(options: DepartureOptions, now: Instant) {
+    this.#options = options;
+    this.#progressAt = now;
   }
-  if (!isNeeded) transferLeadership(options, now);
-  timers.after(pollMs, () => depart(options, timeouts, done, until));
+
+  /** Call this regularly, while the heartbeats report that the node is leaving. */
+  step(now: Instant): "waiting" | "over" {
+    const options = this.#options;
+    const { self, raft, state } = options;
+    const { role, leader } = raft.status();
+    const { nodes } = state();
+    const endsQuorum = this.#endsQuorum();
+    const { primaries, orphans, backups } = dependentShards(options);
+    const remaining = primaries.length + orphans.length + (endsQuorum ? 0 : backups.length);
+    this.#measure("primaries", -primaries.length, now);
+    this.#measure("shards", -remaining, now);
+    // ⚑ last-replica-stays
+    for (const shard of primaries) this.#measureCopies(shard, now);
+    // ⚑ stalled-departure-ends
+    if (now >= after(this.#progressAt, stallMs)) return "over";
+    const isVoter = leader !== undefined && isVoteNeeded(options);
+    const isOnlyNode = ![...nodes.values()].some(
+      (node) => node.id !== self && node.state === "ACTIVE" && holdsItems(node),
+    );
+    const canExit = (remaining === 0 && !isVoter && role !== "leader") || isOnlyNode;
+    // ⚑ leave-after-hand-over
+    if (canExit && !isShutdownUnrecorded(options, leader)) return "over";
+    if (remaining === 0) transferLeadership(options, now);
+    return "waiting";
+  }
+
+  /** Whether remaining primaries list this node as in sync, and its exit ends the quorum. */
+  leavesBackupsInSync(): boolean {
+    // In earlier versions, other stopping nodes are awaited only if a quorum records their stops.
+    if (this.#options.state().clusterVersion < introducedIn.activation) return false;
+    return this.#endsQuorum() && dependentShards(this.#options).backups.length > 0;
+  }
+
+  #endsQuorum(): boolean {
+    const { self, raft, state } = this.#options;
+    const voters = raft.membership().voters.map(({ id }) => id);
+    return isQuorumEnding(state().nodes, voters, ({ id }) => id === self);
+  }
+
+  #measureCopies({ id }: Shard, now: Instant): void {
+    for (const { member, bytesScanned, inSync, awaitsJournal } of this.#options.replicas(id)) {
+      const progress = inSync ? Number.POSITIVE_INFINITY : bytesScanned;
+      this.#measure(`${id}/${member.node}`, progress, now);
+      // A durable replica acknowledges nothing while it writes the copy to its journal.
+      if (awaitsJournal && this.#options.state().nodes.get(member.node)?.state === "ACTIVE")
+        this.#progressAt = now;
+    }
+  }
+
+  #measure(name: string, value: number, now: Instant): void {
+    if (value <= (this.#best.get(name) ?? Number.NEGATIVE_INFINITY)) return;
+    this.#best.set(name, value);
+    this.#progressAt = now;
+  }
 }
 
 /**
@@ -77,35 +103,38 @@ function isShutdownUnrecorded(
   leader: NodeId | undefined,
 ): boolean {
   const { nodes, clusterVersion } = state();
+  const own = nodes.get(self);
+  if (own === undefined || own.state === "GONE") return false;
   const hasOthers = [...nodes.values()].some(({ id, state }) => id !== self && state !== "GONE");
+  const isRecorded =
+    clusterVersion >= introducedIn.activation ? own.isAwaited === true : own.state !== "ACTIVE";
   // ⚑ announced-before-the-end
   return (
-    hasOthers &&
+    (hasOthers || own.checkpoint !== undefined) &&
     clusterVersion >= introducedIn.restartNotices &&
     leader !== undefined &&
-    isActive(nodes.get(self))
+    !isRecorded
   );
 }
 
-function isActive(node: { readonly state: string } | undefined): boolean {
-  return node?.state === "ACTIVE";
-}
-
 /**
- * Whether the node is the shard's primary, or another primary would wait for its acknowledgements.
+ * The shards that this process leads, those that it may be about to take over, and those whose
+ * primary stays and would wait for its acknowledgements.
  */
-function dependsOnNode({ primary, inSync }: Shard, self: NodeId, state: ControlState): boolean {
-  // A replica is about to take over, perhaps this node.
-  if (primary === undefined) return inSync.some((member) => member.node === self);
-  if (primary.node === self) return true;
-  const isStaying = state.nodes.get(primary.node)?.state === "ACTIVE";
-  return isStaying && inSync.some((member) => member.node === self);
-}
-
-/** Whether the shard would be lost with this node, although another node could take it. */
-function isLastReplica({ inSync }: Shard, self: NodeId, { nodes }: ControlState): boolean {
-  const isStaying = (node: NodeId): boolean => node !== self && nodes.get(node)?.state === "ACTIVE";
-  return inSync.some(({ node }) => node === self) && !inSync.some(({ node }) => isStaying(node));
+function dependentShards(
+  options: DepartureOptions,
+): Record<"primaries" | "orphans" | "backups", readonly Shard[]> {
+  const { shards, nodes } = options.state();
+  const self = options.member();
+  const isActivated = self !== undefined && nodes.get(self.node)?.checkpoint === undefined;
+  const held = isActivated ? shards.filter(({ inSync }) => hasMember(inSync, self)) : [];
+  const isStaying = ({ node }: Member) =>
+    node !== self?.node && nodes.get(node)?.state === "ACTIVE";
+  return {
+    primaries: held.filter(({ primary }) => sameMember(primary, self)),
+    orphans: held.filter(({ primary }) => primary === undefined),
+    backups: held.filter(({ primary }) => primary !== undefined && isStaying(primary)),
+  };
 }
 
 /**

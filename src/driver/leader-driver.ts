@@ -80,7 +80,7 @@ export class LeaderDriver {
   changeRole(leading: boolean, term: Term, now: Instant): void {
     this.#held.end();
     // A node may win two consecutive terms without a role change. Restart the coordinator then too.
-    if (leading && this.#term !== term) this.#coordinator.becomeLeader(term, now);
+    if (leading && this.#term !== term) this.#coordinator.becomeLeader(term, now, this.#voters());
     if (leading !== this.#isLeader) this.#options.upgrade.changeRole(leading);
     if (!leading && this.#isLeader) this.#coordinator.stepDown();
     this.#isLeader = leading;

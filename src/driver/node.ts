@@ -18,7 +18,6 @@ import { noSequence } from "../model/sequence.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
 import type { AgeDriver } from "./age-driver.js";
 import { Background } from "./background.js";
-import { type DepartureDeadlines, depart } from "./departure.js";
 import { DiskWatch } from "./disk-watch.js";
 import { DuplicateNodeIds } from "./duplicate-node-id.js";
 import { ForeignClusters } from "./foreign-clusters.js";
@@ -44,6 +43,7 @@ import { WarmRestart } from "./restart.js";
 import { OpenRounds } from "./shard/open-rounds.js";
 import type { ShardDriver } from "./shard/shard-driver.js";
 import type { ShardTable } from "./shard/shard-table.js";
+import { Shutdown, type StopRequest, type StopResult } from "./shutdown.js";
 import { type TickDepth, Ticker } from "./ticker.js";
 
 /** The fraction of an admin command's timeout after which it is rejected if there is no leader. */
@@ -98,7 +98,7 @@ export class NodeDriver {
     this.self = options.self.id;
     this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger } = options.ports;
-    this.#restart = new WarmRestart(options.ports, () => this.#registration.restart());
+    this.#restart = this.#newRestart();
     const { stored } = options.start;
     this.#writeStart();
     const random = new Random(options.seed);
@@ -219,6 +219,16 @@ export class NodeDriver {
     });
   }
 
+  #newRestart(): WarmRestart {
+    return new WarmRestart({
+      ...this.options,
+      background: this.background,
+      state: () => this.state,
+      submit: (command) => this.#submitInternal(command, false),
+      registerEmpty: () => this.#registration.restart(),
+    });
+  }
+
   #newRegistration(): Registration {
     return new Registration(this.options, this.#submitter, this.machine, {
       voters: () => this.#raft.membership().voters,
@@ -279,6 +289,7 @@ export class NodeDriver {
     this.#stopped = true;
     this.#ticker.stop();
     this.#raftDriver.stop();
+    this.#restart.interrupt();
     this.#process?.shards.stop();
     this.calls.stop();
     for (const listener of this.#stopListeners) listener();
@@ -289,29 +300,32 @@ export class NodeDriver {
   }
 
   /**
-   * Hands over this node's primaries and Raft leadership. Calls `done` when that is complete or has
-   * timed out. The node is still running then.
+   * Stops gracefully; see {@link Shutdown}. Call this once. When `done` is called, the node no
+   * longer serves or acknowledges anything, but runs until {@link stop}.
    */
-  leave(timeouts: DepartureDeadlines, done: () => void): void {
+  shutDown(request: StopRequest, done: (result: StopResult) => void): void {
     this.#leaving = true;
-    this.#process?.leases.leave();
-    const { clock, timers } = this.options.ports;
-    const parts = { self: this.self, raft: this.#raft, clock, timers };
-    depart({ ...parts, state: () => this.state, wake: () => this.#wake() }, timeouts, () => {
-      // Shards that were not handed over fail over now, instead of after a lease.
-      if (this.servingShards().length > 0) this.#process?.leases.relinquish();
-      done();
-    });
+    const parts = {
+      self: this.self,
+      node: this.options,
+      raft: this.#raft,
+      restart: this.#restart,
+      state: () => this.state,
+      process: () => this.#process,
+      withdraw: () => this.#withdraw(),
+      wake: () => this.#wake(),
+    };
+    new Shutdown(parts, request, done).start();
   }
 
-  /**
-   * Writes the shutdown checkpoint, as far as the deadline allows. From now on nothing is served or
-   * acknowledged here. `done` receives the number of replicas that were saved.
-   */
-  seal(deadline: Instant, done: (retained: number) => void): void {
-    this.#leaving = true;
-    if (this.#process === undefined) done(0);
-    else this.#restart.write(this.#process.shards, { state: this.state, deadline }, done);
+  /** Whether the replicas of a checkpoint are yet to be activated. */
+  get isLoading(): boolean {
+    return this.#process?.shards.isLoading === true;
+  }
+
+  /** Why the node cannot load a shard's last replica, while it waits for an operator. */
+  get checkpointProblem(): string | undefined {
+    return this.#restart.problem;
   }
 
   get leaving(): boolean {
@@ -527,7 +541,7 @@ export class NodeDriver {
   #maintain(now: Instant): void {
     this.calls.tick(now);
     this.#bootstrap.tick(now);
-    this.#restart.tick(now);
+    this.#restart.advance(now);
     this.#lostVotes.report(this.machine.state);
     this.#directory.updateRemoved(this.#raft.membership(), this.#raft.committedMembership());
     this.#foreign.tick(now);
@@ -591,6 +605,7 @@ export class NodeDriver {
     this.#updateRegistration(state, before, now);
     this.#process?.leases.reconfigure(state, before, now);
     this.#process?.shards.reconfigure(state, before, now);
+    this.#restart.advance(now);
     this.#process?.interruptions.update(now);
     this.#process?.requests.processPending(now);
     this.#leaderDriver.onApplied(state, before, now);
@@ -629,7 +644,7 @@ export class NodeDriver {
     this.options.ports.logger.info("registered with the cluster", { incarnation });
     // This process is new, so it needs the whole state, not only the last change.
     const emptyState: ControlState = { ...before, shards: [], namespaces: new Map() };
-    this.#restart.read(this.#process.shards, state, this.background);
+    this.#restart.begin(this.#process.shards, state, before);
     this.#process.leases.reconfigure(state, emptyState, now);
     this.#process.shards.reconfigure(state, emptyState, now);
   }

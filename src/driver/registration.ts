@@ -40,7 +40,7 @@ export class Registration {
   #bootId: string;
   #restarts = 0;
   /** The checkpoint summary to register with; see {@link WarmRestart}. */
-  #sealed: (() => SealedReplicas | undefined) | undefined;
+  readonly #sealed: (() => SealedReplicas | undefined) | undefined;
   #wasRegistered = false;
   #nextAttemptAt: Instant = distantPast;
   /** The number of registrations that are logged but not yet applied locally. */
@@ -76,9 +76,8 @@ export class Registration {
     return this.#bootId;
   }
 
-  /** Registers again as a new process, without replicas. */
+  /** Registers again as a new process. */
   restart(): void {
-    this.#sealed = undefined;
     this.#wasRegistered = false;
     this.#bootId = `${this.#process}/${++this.#restarts}`;
     this.#nextAttemptAt = distantPast;

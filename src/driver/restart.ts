@@ -1,24 +1,31 @@
-// Warm restarts (PROTOCOL §12). At shutdown a node freezes its replicas and writes them to a
-// checkpoint file; the next process registers with the checkpoint's summary and then loads it.
+// Warm restarts (PROTOCOL §12). A process registers with the summary of its predecessor's
+// checkpoint, loads the replicas, and has Raft record their activation. Until then it serves and
+// acknowledges nothing, so the checkpoint stays usable for another start.
 
 import { counter, double, message, struct, text } from "../base/shape.js";
-import { after, type Duration, type Instant } from "../base/time.js";
-import { type SealedReplicas, sealedReplicas } from "../core/control/commands/command.js";
-import type { ControlState } from "../core/control/state/control-state.js";
-import { CheckpointReader } from "../core/replication/checkpoint-reader.js";
-import type { RestoredReplica } from "../core/replication/sealed-replica.js";
-import { introducedIn } from "../model/feature-versions.js";
+import { after, type Duration, distantPast, type Instant } from "../base/time.js";
+import {
+  type Command,
+  type SealedReplica,
+  type SealedReplicas,
+  sealedReplicas,
+} from "../core/control/commands/command.js";
+import type { ControlState, NodeRecord } from "../core/control/state/control-state.js";
+import { currentRecord, isEligible } from "../core/control/state/registry.js";
+import { rangesText } from "../model/id-ranges.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
-import type { StoreError } from "../ports/log-store.js";
+import { maxLeaseDuration } from "../model/settings.js";
+import { hasMember, type Member, type Shard } from "../model/shard-map.js";
 import type { Background } from "./background.js";
+import { CheckpointLoad } from "./checkpoint-load.js";
 import { elapsedShardTime, isPlausibleDowntime } from "./downtime.js";
-import type { NodePorts } from "./node-options.js";
+import type { NodeOptions } from "./node-options.js";
+import { assignedReplicas, assignReplicas, type LoadedReplica } from "./shard/loaded-replicas.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
 /** From cluster version 4, the unevictable items of all replicas precede the evictable ones. */
-const formats = { byShard: 1, unevictableFirst: 2 };
+export const checkpointFormats = { byShard: 1, unevictableFirst: 2 };
 export const checkpointSummary = message(
   struct({
     format: counter(),
@@ -28,233 +35,288 @@ export const checkpointSummary = message(
     copies: sealedReplicas,
   }),
 );
+type Summary = ReturnType<typeof checkpointSummary.decode>;
 
-/** The timeout for reading the next part of the checkpoint. */
+/** The timeout for reading the next part, unless the checkpoint has a shard's last replica. */
 const readTimeoutMs: Duration = 30_000;
+const resubmitMs: Duration = 500;
+/** After this many leases, a peer that had crashed is fenced. */
+const fenceLeases = 3;
 const unreadableMessage = "cannot read the shutdown checkpoint; starting empty";
 
-type RestartPorts = Pick<NodePorts, "checkpoints" | "clock" | "logger">;
+type WarmRestartOptions = Pick<NodeOptions, "ports" | "engine"> & {
+  readonly background: Background;
+  readonly state: () => ControlState;
+  readonly submit: (command: Command) => void;
+  /** Registers the process again, without the checkpoint. */
+  readonly registerEmpty: () => void;
+};
 
-/** Writes this process's shutdown checkpoint, and restores the previous process's. */
+/** The restore of one registration. */
+type Restore = {
+  readonly shards: ShardTable;
+  /** The replicas that the registration took over. */
+  readonly registered: readonly SealedReplica[];
+  /** Undefined if the registration used up the checkpoint, as before cluster version 9. */
+  readonly checkpoint: NodeRecord["checkpoint"];
+  readonly startedAt: Instant;
+  readonly downtimeMs: Duration;
+  load: CheckpointLoad;
+  /** `blocked` means that a shard's last replica cannot be loaded. */
+  phase: "loading" | "blocked" | "activating";
+  submittedAt: Instant;
+};
+
 export class WarmRestart {
-  readonly #ports: RestartPorts;
-  readonly #onDamage: () => void;
-  #previous: ReturnType<typeof checkpointSummary.decode> | undefined;
-  /** The shards being restored, and when the last part arrived. */
-  #reading: { readonly shards: ShardTable; lastContactAt: Instant } | undefined;
+  /** The replicas of a used-up checkpoint whose load a stop has cut off. */
+  unloaded: readonly SealedReplica[] = [];
+  readonly #options: WarmRestartOptions;
+  #summary: Summary | undefined;
+  #restore: Restore | undefined;
+  #isStopping = false;
 
-  /**
-   * @param onDamage called if the checkpoint is unreadable, so that the process registers without
-   * it
-   */
-  constructor(ports: RestartPorts, onDamage: () => void) {
-    this.#ports = ports;
-    this.#onDamage = onDamage;
-    this.#previous = this.#readSummary();
+  constructor(options: WarmRestartOptions) {
+    this.#options = options;
+    this.#summary = this.#readSummary();
   }
 
   /** The checkpointed replicas, if they belong to this cluster, for the registration. */
   replicasOf(cluster: ClusterId | undefined): SealedReplicas | undefined {
-    const previous = this.#previous;
+    const summary = this.#summary;
     // A node without a Raft log may not know its cluster yet; the store ID also identifies it.
-    return cluster === undefined || previous?.clusterId === cluster ? previous?.copies : undefined;
+    return cluster === undefined || summary?.clusterId === cluster ? summary?.copies : undefined;
   }
 
-  /** The last record of a checkpointed replica that is still being read. For checkers. */
-  lastSequenceOf(shard: ShardId): Sequence | undefined {
-    if (this.#reading === undefined) return undefined;
-    return this.#previous?.copies.copies.find((replica) => replica.shard === shard)?.last;
+  /** The last record of a checkpointed replica that is not activated yet. For checkers. */
+  lastSequenceOf(id: ShardId): Sequence | undefined {
+    const [restore, shard] = [this.#restore, this.#options.state().shards[id]];
+    if (restore === undefined || shard === undefined) return undefined;
+    return assignReplicas(restore.registered, [shard], restore.shards.self)[0]?.last;
   }
 
-  /** Loads the checkpointed replicas that this process registered into the shard table. */
-  read(shards: ShardTable, state: ControlState, background: Background): void {
-    const { checkpoints, clock, logger } = this.#ports;
-    const previous = this.#previous;
-    if (previous === undefined || checkpoints === undefined) return;
-    const toRestore = this.#shardsToRestore(shards.self, state);
-    if (toRestore.length === 0) {
-      this.#previous = undefined;
-      const isForeign = previous.clusterId !== state.clusterId;
-      const reason = isForeign ? "it belongs to another cluster" : "it is outdated";
-      logger.info("shutdown checkpoint ignored", { reason });
+  /** Why the node waits for an operator instead of activating its replicas. */
+  get problem(): string | undefined {
+    if (this.#restore?.phase !== "blocked") return undefined;
+    return `cannot load the shutdown checkpoint: ${obstacleOf(this.#restore.load)}`;
+  }
+
+  /** Whether stopping now would lose replicas, because their checkpoint is used up. */
+  get mustFinishLoad(): boolean {
+    return this.#restore !== undefined && this.#restore.checkpoint === undefined;
+  }
+
+  /** Starts to load the replicas that a newly registered process has taken over. */
+  begin(shards: ShardTable, state: ControlState, before: ControlState): void {
+    const { clock, logger } = this.#options.ports;
+    const summary = this.#summary;
+    if (summary === undefined) return;
+    const { self } = shards;
+    const saved = this.replicasOf(state.clusterId)?.copies ?? [];
+    const held = state.shards.filter(({ joining }) => !hasMember(joining, self));
+    const registered = assignedReplicas(assignReplicas(saved, held, self));
+    const checkpoint = currentRecord(state.nodes, self)?.checkpoint;
+    if (registered.length === 0) this.#logIgnored(summary, self, state, before);
+    if (registered.length === 0 && checkpoint === undefined) {
+      this.#summary = undefined;
       return;
     }
-    const downtimeMs = Math.floor(clock.wall() - previous.wall);
+    const downtimeMs = Math.floor(clock.wall() - summary.wall);
     if (!isPlausibleDowntime(downtimeMs)) {
       logger.warn("the clock jumped during the downtime; items age by 30 days", { downtimeMs });
     }
-    shards.expectRestore(toRestore);
-    const startedAt = clock.now();
-    let partial = 0;
-    const reader = new CheckpointReader(
-      (shard) => shards.openForRestore(shard),
-      (store, replica) => {
-        if (replica.isPartial) partial++;
-        shards.restore(store, withDowntime(replica, downtimeMs), clock.now());
-      },
-      (shard) => shards.isReading(shard),
-    );
-    const reading = { shards, lastContactAt: startedAt };
-    this.#reading = reading;
-    const onPart = (part: Uint8Array): boolean => {
-      if (this.#reading !== reading) return false;
-      reading.lastContactAt = clock.now();
-      try {
-        reader.addPart(part);
-        return true;
-      } catch (error) {
-        this.#abandon(error instanceof Error ? error.message : String(error));
-        return false;
-      }
-    };
-    const onEnd = (error: StoreError | undefined): void => {
-      if (this.#reading !== reading) return;
-      // Damage in the evictable section loses only evictable items.
-      reader.finish();
-      const reason = shards.restoreProblem() && (error?.message ?? shards.restoreProblem());
-      if (reason !== undefined) {
-        this.#abandon(reason);
-        return;
-      }
-      this.#reading = undefined;
-      const tookMs = Math.round(clock.now() - startedAt);
-      logger.info("shutdown checkpoint restored", {
-        shards: toRestore.length,
-        awayMs: downtimeMs,
-        tookMs,
-      });
-      if (error === undefined) checkpoints.discard?.();
-      if (partial === 0) return;
-      const cause = error?.message ?? reader.memoryError ?? "the checkpoint was cut short";
-      logger.warn("some evictable items were not restored", { shards: partial, reason: cause });
-    };
-    checkpoints.read(onPart, onEnd, (step) => background.add({ priority: "urgent", step }));
+    shards.isLoading = true;
+    const times = { startedAt: clock.now(), downtimeMs, submittedAt: distantPast };
+    const load = this.#startLoad(registered);
+    this.#restore = { shards, registered, checkpoint, load, phase: "loading", ...times };
   }
 
-  /** Times out an unresponsive disk, since other nodes are waiting for these replicas. */
-  tick(now: Instant): void {
-    const lastContactAt = this.#reading?.lastContactAt;
-    if (lastContactAt === undefined || now < after(lastContactAt, readTimeoutMs)) return;
-    this.#abandon(`the disk has not responded for ${readTimeoutMs / 1000} s`);
+  /** Takes the next step that is due. Call this regularly, and after the control state changed. */
+  advance(now: Instant): void {
+    const restore = this.#restore;
+    if (restore === undefined) return;
+    if (restore.phase !== "activating" && !this.#isLoaded(restore, now)) return;
+    const { load, shards } = restore;
+    if (restore.checkpoint === undefined) {
+      if (load.loaded.length === restore.registered.length) this.#activate(restore, now);
+      else this.#abandon(load.shortage);
+      return;
+    }
+    const record = currentRecord(this.#options.state().nodes, shards.self);
+    // ⚑ activation-is-recorded-first
+    const isRecorded = record !== undefined && record.checkpoint === undefined;
+    if (isRecorded) this.#activate(restore, now);
+    else if (!this.#isStopping && now >= after(restore.submittedAt, resubmitMs)) {
+      restore.phase = "activating";
+      restore.submittedAt = now;
+      const copies = load.loaded.map(({ store, replica, ...summary }) => summary);
+      this.#options.submit({ kind: "activate", node: shards.self, copies });
+    }
   }
 
-  /** Abandons the restore, because this process's registration was superseded. */
+  /** Ends the restore, because the process has stopped or its registration was superseded. */
   interrupt(): void {
     // ⚑ replaced-reads-no-more
-    this.#reading = undefined;
+    this.#restore?.load.discard();
+    this.#restore = undefined;
   }
 
-  #abandon(reason: string): void {
-    this.#reading = undefined;
-    this.#previous = undefined;
-    this.#ports.logger.warn(unreadableMessage, { reason });
-    this.#onDamage();
+  /** From now on, the checkpoint is left to the next process if that is still possible. */
+  beginStop(): void {
+    this.#isStopping = true;
   }
 
   /**
-   * Freezes the replicas and writes as many as possible to the checkpoint before the deadline.
-   * `onComplete` receives the number that were saved, once the journal is synced as well.
+   * Call this immediately before the seal. If the old checkpoint may be used up, the shard table
+   * receives the loaded replicas, so that they are saved again.
    */
-  write(
-    shards: ShardTable,
-    { state, deadline }: { readonly state: ControlState; readonly deadline: Instant },
-    onComplete: (retained: number) => void,
-  ): void {
-    const { checkpoints, clock, logger } = this.#ports;
-    const { clusterId } = state;
-    this.#reading = undefined;
-    // Before this cluster version, peers cannot decode a registration that lists replicas.
-    const isRetained =
-      checkpoints !== undefined && clusterId !== undefined && state.clusterVersion > 1;
-    const sealed = shards.seal(clock.now());
-    let pending = 2;
-    let retained = 0;
-    const done = (count = retained): void => {
-      retained = count;
-      if (--pending === 0) onComplete(retained);
-    };
-    shards.journals.syncClosed(() => done());
-    if (!isRetained || sealed.length === 0) {
-      done(0);
-      return;
-    }
-    const copies: SealedReplicas["copies"][number][] = [];
-    const wall = clock.wall();
-    // Stopping empties the stores. A replica written after that must not be recorded as complete ⚑.
-    // ⚑ emptied-replica-is-not-kept
-    const isAborted = (): boolean => clock.now() >= deadline || shards.isStopped;
-    const isOrdered = state.clusterVersion >= introducedIn.unevictableFirst;
-    const format = isOrdered ? formats.unevictableFirst : formats.byShard;
-    let complete = 0;
-    /** Returns whether all parts were written. */
-    function* untilDeadline(source: Generator<Uint8Array>): Generator<Uint8Array, boolean> {
-      while (!isAborted()) {
-        const next = source.next();
-        if (next.done === true) return true;
-        yield next.value;
-      }
-      return false;
-    }
-    function* parts(): Generator<Uint8Array> {
-      for (const { copy, parts: own } of sealed) {
-        if (yield* untilDeadline(isOrdered ? own.essential : own.whole)) copies.push(copy);
-      }
-      for (const { parts: own } of sealed) {
-        if (!isOrdered || (yield* untilDeadline(own.evictable))) complete++;
-      }
-      const { incarnation } = shards.self;
-      const all = { incarnation, copies };
-      yield checkpointSummary.encode({
-        format,
-        clusterId: clusterId as ClusterId,
-        wall,
-        copies: all,
-      });
-    }
-    checkpoints.write(parts(), (error) => {
-      const lost = error === undefined ? sealed.length - copies.length : sealed.length;
-      if (lost > 0) {
-        const reason = error?.message ?? "the shutdown deadline passed";
-        logger.warn("shutdown checkpoint failed", { shards: lost, reason });
-      } else if (complete < sealed.length) {
-        const fields = { shards: sealed.length - complete, reason: "the shutdown deadline passed" };
-        logger.warn("shutdown checkpoint lacks some evictable items", fields);
-      }
-      done(error === undefined ? copies.length : 0);
-    });
+  endLoad(): "still-usable" | "used-up" {
+    const restore = this.#restore;
+    if (restore === undefined) return "used-up";
+    // ⚑ submitted-activation-may-commit
+    const mayBeUsedUp = restore.checkpoint === undefined || restore.phase === "activating";
+    restore.load.end();
+    if (!mayBeUsedUp) return "still-usable";
+    const loaded = new Set(restore.load.loaded.map(({ shard }) => shard));
+    this.unloaded = restore.registered.filter(({ shard }) => !loaded.has(shard));
+    this.#activate(restore, this.#options.ports.clock.now());
+    return "used-up";
   }
 
-  #readSummary(): ReturnType<typeof checkpointSummary.decode> | undefined {
-    const { checkpoints, logger } = this.#ports;
+  #startLoad(wanted: readonly SealedReplica[]): CheckpointLoad {
+    const { engine, ports, background } = this.#options;
+    const { checkpoints, clock } = ports;
+    const load = new CheckpointLoad({ engine, clock, wanted });
+    if (checkpoints === undefined || wanted.length === 0) load.end();
+    else load.read(checkpoints, background, () => this.advance(clock.now()));
+    return load;
+  }
+
+  /** Whether the load has ended, and nothing that it lacks is worth waiting for. */
+  #isLoaded(restore: Restore, now: Instant): boolean {
+    const { load, checkpoint } = restore;
+    if (load.isOver && !load.lacksMemory) return true;
+    if (!load.isOver && now < after(load.progressAt, readTimeoutMs)) {
+      restore.phase = "loading";
+      return false;
+    }
+    const waitMs = this.#options.state().settings.returnWaitMs - (checkpoint?.blockedMs ?? 0);
+    const leftMs = checkpoint === undefined ? 0 : after(load.progressAt, waitMs) - now;
+    // ⚑ last-replica-awaits-memory
+    if (leftMs > 0 && this.#awaitLastReplicas(restore, now, leftMs)) return false;
+    load.end(obstacleOf(load));
+    return true;
+  }
+
+  /** Returns false if every shard can do without the replicas that were not loaded. */
+  #awaitLastReplicas(restore: Restore, now: Instant, leftMs: Duration): boolean {
+    const { load, registered } = restore;
+    const { self } = restore.shards;
+    const { shards, nodes, settings } = this.#options.state();
+    const restored = new Set(assignReplicas(load.loaded, shards, self).map(({ shard }) => shard));
+    const inSync = shards.filter((shard) => hasMember(shard.inSync, self));
+    if (inSync.every((shard) => restored.has(shard))) return false;
+    if (now < after(restore.startedAt, fenceLeases * maxLeaseDuration(settings))) return true;
+    const last = inSync.filter((shard) => !hasActivatedReplica(shard, nodes));
+    const missing = last.filter((shard) => !restored.has(shard));
+    if (missing.length === 0) return false;
+    const needed = assignedReplicas(assignReplicas(registered, last, self));
+    const isNeeded = (one: SealedReplica) => needed.some(({ shard }) => shard === one.shard);
+    if (load.isOver && !load.loaded.every(isNeeded)) {
+      // The last replicas may fit without those that other nodes have too.
+      load.discard();
+      restore.load = this.#startLoad(needed);
+    } else if (restore.phase !== "blocked") {
+      restore.phase = "blocked";
+      this.#options.ports.logger.error("cannot load the last replica of some shards; waiting", {
+        shards: rangesText(missing.map(({ id }) => id)),
+        reason: obstacleOf(load),
+        remedy: "fix the cause and restart the node, or it starts without these replicas",
+        waitMs: Math.round(leftMs),
+      });
+    }
+    return true;
+  }
+
+  #activate(restore: Restore, now: Instant): void {
+    const { checkpoints, logger } = this.#options.ports;
+    const { load, shards, registered, downtimeMs } = restore;
+    this.#restore = undefined;
+    this.#summary = undefined;
+    shards.activate(
+      load.loaded.map((one) => withDowntime(one, restore, now)),
+      now,
+    );
+    if (registered.length === 0) return;
+    const tookMs = Math.round(now - restore.startedAt);
+    const fields = { shards: load.loaded.length, awayMs: downtimeMs, tookMs };
+    if (fields.shards > 0) logger.info("shutdown checkpoint restored", fields);
+    const reason = load.shortage;
+    const missing = registered.length - load.loaded.length;
+    const partial = load.loaded.filter(({ replica }) => replica.isPartial).length;
+    if (fields.shards === 0) logger.warn(unreadableMessage, { reason });
+    else if (missing > 0)
+      logger.warn("some replicas were not restored", { shards: missing, reason });
+    if (partial > 0)
+      logger.warn("some evictable items were not restored", { shards: partial, reason });
+    if (missing === 0 && load.error === undefined) checkpoints?.discard?.();
+  }
+
+  /** Before cluster version 9, only another registration can take back the replicas. */
+  #abandon(reason: string): void {
+    this.interrupt();
+    this.#summary = undefined;
+    this.#options.ports.logger.warn(unreadableMessage, { reason });
+    this.#options.registerEmpty();
+  }
+
+  #logIgnored(summary: Summary, self: Member, state: ControlState, before: ControlState): void {
+    const { logger } = this.#options.ports;
+    const { copies, incarnation } = summary.copies;
+    const isUsableIn = ({ nodes }: ControlState) =>
+      nodes.get(self.node)?.checkpoint?.writer === incarnation;
+    if (copies.length === 0) return;
+    if (isUsableIn(before) && !isUsableIn(state)) {
+      logger.error(unreadableMessage, { reason: "failed starts have used up return_wait" });
+      return;
+    }
+    const isForeign = summary.clusterId !== state.clusterId;
+    const reason = isForeign ? "it belongs to another cluster" : "it is outdated";
+    logger.info("shutdown checkpoint ignored", { reason });
+  }
+
+  #readSummary(): Summary | undefined {
+    const { checkpoints, logger } = this.#options.ports;
     let reason = checkpoints?.damage;
     try {
-      const previous = checkpoints?.summary && checkpointSummary.decode(checkpoints.summary);
-      if (previous !== undefined && Object.values(formats).includes(previous.format))
-        return previous;
-      if (previous !== undefined) reason = "it was written by an incompatible release";
+      const summary = checkpoints?.summary && checkpointSummary.decode(checkpoints.summary);
+      if (summary !== undefined && Object.values(checkpointFormats).includes(summary.format))
+        return summary;
+      if (summary !== undefined) reason = "it was written by an incompatible release";
     } catch (error) {
       reason = String(error);
     }
     if (reason !== undefined) logger.warn(unreadableMessage, { reason });
     return undefined;
   }
-
-  /** The shards in which this process has replaced the one that wrote the checkpoint. */
-  #shardsToRestore(self: Member, state: ControlState): readonly Shard[] {
-    const toRestore: Shard[] = [];
-    for (const { shard: id, lo, hi } of this.replicasOf(state.clusterId)?.copies ?? []) {
-      const shard = state.shards[id];
-      const isSame = shard?.slots.lo === lo && shard.slots.hi === hi;
-      if (isSame && hasMember([...shard.backups, ...followersOf(shard)], self))
-        toRestore.push(shard);
-    }
-    return toRestore;
-  }
 }
 
-/** Advances a restored replica's clock. An unknown downtime exceeds every `trusted_outage`. */
-function withDowntime(replica: RestoredReplica, downtimeMs: number): RestoredReplica {
-  const time = (replica.time + elapsedShardTime(downtimeMs)) as ShardTime;
-  const outageMs = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs;
-  return { ...replica, time, outageMs: (replica.outageMs ?? 0) + outageMs };
+function obstacleOf(load: CheckpointLoad): string {
+  return load.isOver ? load.shortage : `the disk has not responded for ${readTimeoutMs / 1000} s`;
+}
+
+function hasActivatedReplica({ inSync }: Shard, nodes: ControlState["nodes"]): boolean {
+  return inSync.some((one) => isEligible(nodes, one) && !nodes.get(one.node)?.checkpoint);
+}
+
+/**
+ * Advances a replica's clock. Its outage includes any wait after the load, and an unknown downtime
+ * exceeds every `trusted_outage`.
+ */
+function withDowntime(loaded: LoadedReplica, restore: Restore, now: Instant): LoadedReplica {
+  const { replica } = loaded;
+  const { downtimeMs, startedAt, load } = restore;
+  const elapsedMs = elapsedShardTime(downtimeMs) + Math.floor(now - startedAt);
+  const time = (replica.time + elapsedMs) as ShardTime;
+  const awayMs = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs + Math.floor(now - load.progressAt);
+  return { ...loaded, replica: { ...replica, time, outageMs: (replica.outageMs ?? 0) + awayMs } };
 }

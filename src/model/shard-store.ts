@@ -620,10 +620,8 @@ export type CacheEngine = {
   /**
    * Applies a change to the node's set of primaries. If shared budgets are then exceeded, eviction
    * is deferred until {@link endOverdrafts}. Returns whether that call is needed.
-   * @param areReplicasPending whether more replicas, and their budget shares, are about to be read
-   * from the disk
    */
-  reassign(change: () => void, areReplicasPending: boolean): boolean;
+  reassign(change: () => void): boolean;
   endOverdrafts(): void;
   /** The highest fraction of any namespace's local budget that unevictable items fill, 0 to 1. */
   unevictableRatio(): number;

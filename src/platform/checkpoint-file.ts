@@ -1,12 +1,13 @@
 // The shutdown checkpoint file. It is written atomically (temporary file, sync, rename), and every
 // part has a checksum. The summary at its end is read on opening, the other parts on demand.
 
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
-import type { Checkpoints, StepScheduler } from "../ports/checkpoints.js";
+import type { CheckpointContents, Checkpoints, StepScheduler } from "../ports/checkpoints.js";
 import type { StoreError } from "../ports/log-store.js";
-import { SequentialWriter } from "./sequential-writer.js";
+import { freeBytesIn } from "./journal-directory.js";
+import { OutOfSpaceError, requireWritten, SequentialWriter } from "./sequential-writer.js";
 import { syncPath } from "./sync-path.js";
 
 const fileName = "copies";
@@ -19,6 +20,8 @@ const trailerMagic = 0x68_66_63_31;
 const partBytesMax = 512 * 1024 * 1024;
 /** The read size. It is large because each wait for the disk is expensive on a busy node. */
 const readBytes = 4 * 1024 * 1024;
+/** The space for the summary, and for the Raft entries of a stop and a start. */
+const spareBytes = 1024 * 1024;
 
 /** Opens the previous process's checkpoint in a data directory, if there is one. */
 export async function openCheckpoints(directory: string): Promise<Checkpoints> {
@@ -40,8 +43,10 @@ export async function openCheckpoints(directory: string): Promise<Checkpoints> {
         .then(() => syncPath(directory))
         .catch(() => undefined);
     },
-    write(parts, done) {
-      discarded.then(() => writeParts(path, parts)).then(() => done(undefined), errorHandler(done));
+    write(contents, done) {
+      discarded
+        .then(() => writeCheckpoint(path, contents))
+        .then(() => done(undefined), errorHandler(done));
     },
   };
 }
@@ -181,37 +186,82 @@ async function readFully(file: FileHandle, at: number, bytes: Buffer): Promise<B
   return bytes;
 }
 
-async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<void> {
-  // Only the checkpoint of a node's latest process is ever used, so the old one just takes space.
+async function writeCheckpoint(path: string, contents: CheckpointContents): Promise<void> {
+  const directory = dirname(path);
+  // The old checkpoint is used up, so it just takes space.
   await rm(path, { force: true });
   const temporary = `${path}.new`;
   // A leftover file would keep its mode.
   await rm(temporary, { force: true });
+  // Opening the Raft log may rewrite it.
+  const reserveBytes = spareBytes + (await bytesIn(join(directory, "raft")));
+  const roomIn = (bytes: number): number => Math.max(bytes - reserveBytes, bytes / 2);
   const file = await open(temporary, "w", 0o600);
   try {
-    const writer = new SequentialWriter(file);
-    const head = Buffer.alloc(headerBytes);
-    let last = 0;
-    for (let next = parts.next(); next.done !== true; next = parts.next()) {
-      last = next.value.length;
-      head.writeUInt32LE(last, 0);
-      head.writeUInt32LE(crc32(next.value), 4);
-      await writer.append(head);
-      await writer.append(next.value);
-      // Yield between parts, so that the node can do other work.
-      await new Promise(setImmediate);
+    const parts = contents.parts(roomIn(freeBytesIn(directory)));
+    const ends: number[] = [];
+    try {
+      await writeParts(file, parts, ends);
+      await writeSummary(file, contents, ends);
+    } catch (error) {
+      // Quotas, size limits and other writers do not show in the free space.
+      if (!(error instanceof OutOfSpaceError)) throw error;
+      const roomBytes = roomIn((await file.stat()).size);
+      const kept = ends.filter((end) => end <= roomBytes);
+      await file.truncate(kept.at(-1) ?? 0);
+      await writeSummary(file, contents, kept);
     }
-    const end = Buffer.alloc(trailerBytes);
-    end.writeUInt32LE(last, 0);
-    end.writeUInt32LE(trailerMagic, 4);
-    await writer.append(end);
-    await writer.finish();
+    await file.sync();
     await file.close();
     await rename(temporary, path);
-    await syncPath(dirname(path));
+    await syncPath(directory);
   } catch (error) {
     await file.close().catch(() => undefined);
     await rm(temporary, { force: true }).catch(() => undefined);
     throw error;
   }
+}
+
+/** @param ends receives the offset at which each part ends */
+async function writeParts(
+  file: FileHandle,
+  parts: Iterable<Uint8Array>,
+  ends: number[],
+): Promise<void> {
+  const writer = new SequentialWriter(file);
+  for (const part of parts) {
+    ends.push((ends.at(-1) ?? 0) + headerBytes + part.length);
+    await writer.append(twoNumbers(part.length, crc32(part)));
+    await writer.append(part);
+    // Yield between parts, so that the node can do other work.
+    await new Promise(setImmediate);
+  }
+  await writer.finish();
+}
+
+async function writeSummary(
+  file: FileHandle,
+  contents: CheckpointContents,
+  ends: readonly number[],
+): Promise<void> {
+  const summary = contents.summary(ends.length);
+  const header = twoNumbers(summary.length, crc32(summary));
+  const bytes = Buffer.concat([header, summary, twoNumbers(summary.length, trailerMagic)]);
+  await requireWritten(file.write(bytes, 0, bytes.length, ends.at(-1) ?? 0), bytes.length);
+}
+
+function twoNumbers(first: number, second: number): Buffer {
+  const bytes = Buffer.alloc(8);
+  bytes.writeUInt32LE(first, 0);
+  bytes.writeUInt32LE(second, 4);
+  return bytes;
+}
+
+/** The size of a directory's files. Those that are deleted meanwhile do not count. */
+async function bytesIn(directory: string): Promise<number> {
+  let bytes = 0;
+  for (const name of await readdir(directory).catch(() => [])) {
+    bytes += (await stat(join(directory, name)).catch(() => undefined))?.size ?? 0;
+  }
+  return bytes;
 }

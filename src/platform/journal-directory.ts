@@ -213,7 +213,7 @@ function ignoreFailure(changeMark: () => void): void {
 }
 
 /** If the file system does not report free space, failed writes will reveal a full disk. */
-function freeBytesIn(directory: string): number {
+export function freeBytesIn(directory: string): number {
   try {
     const stats: StatsFs & { frsize?: number } = statfsSync(
       existsSync(directory) ? directory : dirname(directory),

@@ -11,6 +11,24 @@ const defaultBlockBytes = 4 * 1024 * 1024;
 /** Syncing as the file grows leaves little for the end, when time may be short. */
 const blocksPerSync = 8;
 
+/** A file cannot grow. Unlike after a failed sync, the bytes that it has are intact. */
+export class OutOfSpaceError extends Error {
+  override readonly name = "OutOfSpaceError";
+}
+
+const outOfSpaceCodes = ["ENOSPC", "EDQUOT", "EFBIG"];
+
+/** Awaits a write of `length` bytes. @throws {OutOfSpaceError} */
+export async function requireWritten(
+  write: ReturnType<WritableFile["write"]>,
+  length: number,
+): Promise<void> {
+  const { bytesWritten } = await write.catch((error: NodeJS.ErrnoException) => {
+    throw outOfSpaceCodes.includes(error.code ?? "") ? new OutOfSpaceError(error.message) : error;
+  });
+  if (bytesWritten < length) throw new OutOfSpaceError("short write; the disk may be full");
+}
+
 /** Await each call before the next. A failed write or sync rejects a later call. */
 export class SequentialWriter {
   readonly #file: WritableFile;
@@ -56,8 +74,7 @@ export class SequentialWriter {
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
-    const { bytesWritten } = await this.#file.write(bytes);
-    if (bytesWritten < bytes.length) throw new Error("short write; the disk may be full");
+    await requireWritten(this.#file.write(bytes), bytes.length);
     if (++this.#blocksWritten % blocksPerSync !== 0) return;
     await this.#syncing;
     this.#syncing = awaitedLater(this.#file.datasync());

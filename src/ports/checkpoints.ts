@@ -6,6 +6,16 @@ import type { StoreError } from "./log-store.js";
 /** Calls `step` until it returns false, and lets other work run in between. */
 export type StepScheduler = (step: () => boolean) => void;
 
+export type CheckpointContents = {
+  /**
+   * The parts, each valid only until the next one is requested.
+   * @param roomBytes the free space, less what the Raft log needs
+   */
+  parts(roomBytes: number): Iterable<Uint8Array>;
+  /** The last part. It follows the first `partCount` others: all, unless a write failed. */
+  summary(partCount: number): Uint8Array;
+};
+
 /** Reads the previous process's checkpoint, and stores this process's. */
 export type Checkpoints = {
   /** The checkpoint's last part; undefined if the checkpoint is missing or incomplete. */
@@ -28,9 +38,8 @@ export type Checkpoints = {
    */
   discard?(): void;
   /**
-   * Replaces the checkpoint, consuming parts at the disk's pace; the last part is the summary.
-   * A part is valid only until the next one is requested.
-   * `done` is called once the whole checkpoint is durable or has failed.
+   * Replaces the checkpoint, consuming parts at the disk's pace.
+   * `done` is called once the checkpoint is durable or has failed.
    */
-  write(parts: Iterator<Uint8Array>, done: (error: StoreError | undefined) => void): void;
+  write(contents: CheckpointContents, done: (error: StoreError | undefined) => void): void;
 };

@@ -38,7 +38,7 @@ import { runLinkedRegions } from "./local/linked-regions.js";
 import { adminCredentials, ensureToken, prepareCredentials } from "./local/local-credentials.js";
 import { NodeProcess } from "./local/node-process.js";
 import { regionsOf, setHomeRegion } from "./local/regions.js";
-import { acceptStopRequests, stopCluster } from "./local/stop-request.js";
+import { acceptStopRequests, exitAfterStop, stopCluster } from "./local/stop-request.js";
 import { planLaunch } from "./local-members.js";
 
 const flagSpecs: FlagSpecs = {
@@ -107,8 +107,13 @@ async function run(args: readonly string[]): Promise<void> {
   const { data } = options;
   if (flags.has("stop")) {
     if (flags.has("detach")) throw new UsageError("use either --detach or --stop");
-    const result = (await stopCluster(data)) ? "Stopped the cluster" : "No cluster is running";
-    process.stdout.write(`${result} in ${data}.\n`);
+    const result = await stopCluster(data);
+    const text = result === "not-running" ? "No cluster is running" : "Stopped the cluster";
+    process.stdout.write(`${text} in ${data}.\n`);
+    if (result === "failed") {
+      printFailure(`some nodes could not save their data; see their node.log files in ${data}`);
+      process.exitCode = 1;
+    }
   } else if (flags.has("detach") && !isLauncherChild) {
     process.exitCode = await runDetached(args, data);
   } else if (flags.has("linked")) await runLinkedRegions(flags, options);
@@ -182,6 +187,7 @@ class LocalCluster {
   #processes: readonly NodeProcess[] = [];
   #isHealthy = false;
   #stopping = false;
+  #hasWarned = false;
 
   constructor(options: ClusterSpec, nodes: readonly PlannedNode[]) {
     this.#options = options;
@@ -261,23 +267,21 @@ class LocalCluster {
     const kill = (): void => {
       for (const one of this.#processes) one.kill();
     };
-    // A second request forces an immediate stop.
-    if (this.#stopping) kill();
+    // A second request forces an immediate stop, once the user knows what that costs.
+    if (this.#hasWarned) kill();
     if (this.#stopping) return;
     this.#stopping = true;
     this.#healthWait.abort();
-    for (const one of this.#processes) one.stop();
     const stopMsMax = Math.max(0, ...this.#processes.map((one) => one.stopMsMax));
-    const force = setTimeout(kill, stopMsMax + stopGraceMs);
-    const notice = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
-    setTimeout(() => process.stdout.write(notice), slowStopMs).unref();
-    Promise.all(this.#processes.map((one) => one.exited)).then(
-      () => {
-        clearTimeout(force);
-        process.exit(0);
-      },
-      () => process.exit(1),
-    );
+    setTimeout(kill, stopMsMax + stopGraceMs);
+    setTimeout(() => {
+      process.stdout.write("Writing the cache to disk; press Ctrl-C again to discard it.\n");
+      this.#hasWarned = true;
+    }, slowStopMs);
+    void Promise.all(this.#processes.map((one) => one.stop())).then((results) => {
+      const failures = results.filter((failure) => failure !== undefined);
+      exitAfterStop(this.#options.data, failures);
+    });
   }
 }
 

@@ -4,6 +4,7 @@
 import { resolve } from "node:path";
 import { setLogger } from "@grpc/grpc-js";
 import type { Removal } from "../driver/node-options.js";
+import type { StopRequest } from "../driver/shutdown.js";
 import { CacheError } from "../model/cache-error.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 import { onTerminationSignal } from "../platform/end-signals.js";
@@ -26,8 +27,6 @@ import { recoverStore } from "./node/recover-store.js";
 import { discardIfRemoved, markRemoved } from "./node/rejoin.js";
 import { type RunningNode, startNode } from "./node/start-node.js";
 
-/** The time allowed for final cleanup. */
-const closingMs = 1000;
 /** How often to check which nodes a new cluster is waiting for. */
 const bootstrapPollMs = 1000;
 /** Milliseconds for the last message to the launcher. */
@@ -134,27 +133,23 @@ function printStartup(config: NodeConfig): void {
 
 function shutDownOnSignals(running: RunningNode, stopMsMax: number): void {
   let leaving = false;
-  const exitAfter = (work: Promise<void>): void => {
-    work.then(() => process.exit(0)).catch((error: unknown) => fail(String(error), 1));
-  };
-  const leave = (signal: NodeJS.Signals): void => {
+  const stop = (handsOver: boolean): void => {
     if (leaving) return;
     leaving = true;
-    running.logger.info("shutting down", { signal });
-    const startedAt = performance.now();
-    const handedOver = running.leave(stopMsMax - closingMs);
-    const remainingMs = (): number => stopMsMax - closingMs - (performance.now() - startedAt);
-    exitAfter(handedOver.then(() => running.seal(remainingMs())).then(() => running.stop()));
+    stopAndExit(running, { timeoutMs: stopMsMax, handsOver }).catch((error: unknown) => {
+      fail(String(error), 1);
+    });
+  };
+  const leave = (signal: NodeJS.Signals): void => {
+    if (!leaving) running.logger.info("shutting down", { signal });
+    stop(true);
   };
   onTerminationSignal((signal) => {
     // A terminal signals the whole local cluster, and the launcher decides what to do.
     if (signal !== "SIGINT" || !process.connected) leave(signal);
   });
   // The parent process has died or is stopping the whole cluster, so no node can take over.
-  const stopNow = (): void => {
-    leaving = true;
-    exitAfter(running.seal(stopMsMax - closingMs).then(() => running.stop()));
-  };
+  const stopNow = (): void => stop(false);
   process.on("message", (notice: LauncherNotice) => {
     if (notice.kind === "stop") stopNow();
     else if (notice.kind === "leave") leave("SIGTERM");
@@ -167,6 +162,13 @@ function shutDownOnSignals(running: RunningNode, stopMsMax: number): void {
     running.logger.flush();
     fail(error.stack ?? error.message, 1);
   });
+}
+
+async function stopAndExit(running: RunningNode, request: StopRequest): Promise<void> {
+  const { failure } = await running.shutDown(request);
+  await running.stop();
+  if (failure === undefined) process.exit(0);
+  fail(`${running.node.self} ${failure}`, 1);
 }
 
 /** Exits with a one-line error, after notifying the parent process if there is one. */

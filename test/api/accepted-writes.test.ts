@@ -175,7 +175,7 @@ it("accepts only writes that replicas and the checkpoint reader can decode", asy
   await Promise.all(numberedTags(100).map((key) => redis.del(key)));
   expect(await decodingFailures(second.url)).toEqual([]);
   expect(await decodingFailures(`http://${node.httpAddress}`)).toEqual([]);
-  await node.running.seal(60_000);
+  await node.running.shutDown({ timeoutMs: 60_000, handsOver: false });
   const { items, ...dropped } = await readCheckpoint(node.data);
   expect(dropped).toEqual({ dropped: 0, droppedFromLog: 0 });
   expect(items.length).toBeGreaterThan(20);

@@ -1,10 +1,8 @@
 // Graceful shutdown: what a node waits for, and to which voter it transfers leadership.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
-import { depart } from "../../src/driver/departure.js";
+import { Departure, type DepartureOptions } from "../../src/driver/departure.js";
 import { incarnation, nodeId } from "../../src/model/ids.js";
-
-type Options = Parameters<typeof depart>[0];
 
 const member = (id: string) => ({ node: nodeId(id), incarnation: incarnation(1) });
 
@@ -19,11 +17,11 @@ function stoppingNode() {
     isChanging: false,
     peers: [] as { id: string; voter: boolean; storeMatches: boolean; matchIndex: number }[],
     shard,
-    states: { n2: "ACTIVE" } as Record<string, string>,
+    copy: { member: member("n2"), bytesScanned: 0, inSync: false, awaitsJournal: false },
+    states: { n2: "ACTIVE", n3: "ACTIVE" } as Record<string, string>,
     successors: [] as string[],
     hasExited: false,
   };
-  let next: (() => void) | undefined;
   const options = {
     self: nodeId("n1"),
     raft: {
@@ -38,8 +36,8 @@ function stoppingNode() {
       }),
       transferLeadership: (to: string) => world.successors.push(to),
     },
-    clock: { now: () => instant(world.now) },
-    timers: { after: (_: number, work: () => void) => (next = work) },
+    member: () => member("n1"),
+    replicas: () => [world.copy],
     state: () => ({
       clusterVersion: 3,
       settings: { autoVoters: true },
@@ -49,15 +47,12 @@ function stoppingNode() {
       ),
     }),
     wake: () => undefined,
-  } as unknown as Options;
+  } as unknown as DepartureOptions;
+  const departure = new Departure(options, instant(0));
   const step = () => {
-    const work = next;
-    next = undefined;
-    work?.();
+    world.hasExited = departure.step(instant(world.now)) === "over";
   };
-  depart(options, { until: instant(1000), untilReplicated: instant(5000) }, () => {
-    world.hasExited = true;
-  });
+  step();
   return { world, step };
 }
 
@@ -70,32 +65,26 @@ it("waits until a remaining primary drops its replica from the in-sync set", () 
   expect(world.hasExited).toBe(true);
 });
 
-it("waits longer with a shard's last replica, while another node can take it", () => {
-  const soleReplica = { primary: member("n1"), inSync: [member("n1")] };
-  const { world, step } = stoppingNode();
-  world.shard = soleReplica;
-  world.now = 1500;
-  step();
-  expect(world.hasExited).toBe(false);
-  // There is no leader to place the replica.
-  world.leader = undefined;
-  step();
-  expect(world.hasExited).toBe(true);
-});
-
 it.each([
-  [1500, 4500],
-  [4000, 5000],
-])("can hand over a shard that it copied until %i ms, but exits at %i", (copiedAt, deadline) => {
+  ["progresses", (now: number) => ({ bytesScanned: Math.min(now, 8000) }), 11_000],
+  ["never starts", () => ({}), 3000],
+  ["keeps starting over", (now: number) => ({ bytesScanned: now % 2000 }), 4500],
+  ["is being journaled", (now: number) => ({ awaitsJournal: now <= 6000 }), 9000],
+  ["ends and needs a handover", (now: number) => ({ inSync: now >= 2000 }), 5000],
+])("exits three seconds after the last progress of a copy that %s", (_, copyAt, exitAt) => {
   const { world, step } = stoppingNode();
   world.shard = { primary: member("n1"), inSync: [member("n1")] };
-  world.now = copiedAt;
-  step();
-  world.shard.inSync.push(member("n2"));
-  world.now = deadline - 1;
-  step();
-  expect(world.hasExited).toBe(false);
-  world.now = deadline;
+  for (; world.now < 20_000; world.now += 500) {
+    Object.assign(world.copy, copyAt(world.now));
+    step();
+    if (world.hasExited) break;
+  }
+  expect(world.now).toBe(exitAt);
+});
+
+it("does not wait to leave the in-sync sets if its exit ends the quorum", () => {
+  const { world, step } = stoppingNode();
+  world.states = { n2: "ACTIVE", n3: "FENCED" };
   step();
   expect(world.hasExited).toBe(true);
 });
@@ -145,14 +134,6 @@ it("announces no shutdown without a leader or in a single-node cluster", () => {
   }
 });
 
-it("times out while holding a shard's last replica", () => {
-  const { world, step } = stoppingNode();
-  world.shard = { primary: member("n1"), inSync: [member("n1")] };
-  world.now = 5000;
-  step();
-  expect(world.hasExited).toBe(true);
-});
-
 it("does not wait for a primary that leaves as well", () => {
   const { world, step } = stoppingNode();
   world.states["n2"] = "LEAVING";
@@ -181,12 +162,12 @@ it("transfers leadership to the most up-to-date voter once its replicas are not 
   expect(world.hasExited).toBe(true);
 });
 
-it("exits at its deadline even if it is still needed", () => {
+it("exits after three seconds without progress, even if it is still needed", () => {
   const { world, step } = stoppingNode();
-  world.now = 999;
+  world.now = 2999;
   step();
   expect(world.hasExited).toBe(false);
-  world.now = 1000;
+  world.now = 3000;
   step();
   expect(world.hasExited).toBe(true);
 });

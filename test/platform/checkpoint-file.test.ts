@@ -26,7 +26,10 @@ afterEach(() => rmSync(folder, { recursive: true }));
 async function write(...parts: readonly string[]): Promise<string | undefined> {
   const store = await openCheckpoints(folder);
   return new Promise((done) => {
-    store.write(parts.map(utf8).values(), (error) => done(error?.message));
+    const summary = () => utf8(parts.at(-1) ?? "");
+    store.write({ parts: () => parts.slice(0, -1).map(utf8), summary }, (error) =>
+      done(error?.message),
+    );
   });
 }
 
@@ -78,7 +81,7 @@ it("frees the old file's space first, and leaves nothing of an unfinished one", 
     yield utf8("new");
     throw new Error("out of luck");
   }
-  const error = await new Promise((done) => store.write(parts(), done));
+  const error = await new Promise((done) => store.write({ parts, summary: () => utf8("") }, done));
   expect(error).toEqual({ message: "out of luck" });
   expect(readdirSync(folder)).toEqual([]);
 });

@@ -17,7 +17,7 @@ it("rejects HTTP commands while it drains, and leaves time for the checkpoint", 
   closeSpy.mockImplementationOnce(function (this: RedisListener) {
     return close.call(this).then(() => new Promise(() => undefined));
   });
-  await node.running.leave(1100);
+  await node.running.shutDown({ timeoutMs: 1000, handsOver: true });
   expect(closeSpy).toHaveBeenCalledOnce();
   expect(await set()).toEqual([503, { error: "LOADING this node is stopping" }]);
 });

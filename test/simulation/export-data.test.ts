@@ -36,7 +36,12 @@ async function stopAndCopyData({ stage, node }: ReturnType<typeof singleNode>): 
   await new Promise((done) => log.store.write(disk.read() as StoreBatch, done));
   await log.close();
   const checkpoints = await openCheckpoints(data);
-  await new Promise((done) => checkpoints.write(disk.checkpointParts.values(), done));
+  const parts = [...disk.checkpointParts];
+  const summary = parts.pop();
+  if (summary !== undefined) {
+    const contents = { parts: () => parts, summary: () => summary };
+    await new Promise((done) => checkpoints.write(contents, done));
+  }
   const from = { data: mkdtempSync(join(folder, "journal-")), storeId: disk.storeId };
   const files = new JournalDirectory(from.data);
   for (const bytes of disk.journal.contents()) {

@@ -11,6 +11,7 @@ import { type Mutant, swarm } from "../../jepsen-like/mutants/mutant.js";
 import { isClean, runMutants } from "../../jepsen-like/mutants/run-mutants.js";
 import { directedScenarios } from "../../jepsen-like/scenarios/directed/all.js";
 import { redisClientScenarios } from "../../jepsen-like/scenarios/redis-clients/faults.js";
+import { restartScenario } from "../../jepsen-like/scenarios/restarts/plan.js";
 
 function mutantOf(name: string): Mutant {
   const match = catalogue.find((mutant) => mutant.name === name);
@@ -43,6 +44,7 @@ describe("catalogue", () => {
   it("tries every mutant with a directed scenario first, and names no unknown scenario", () => {
     const scenarioNames = new Set([
       swarm,
+      restartScenario.name,
       ...[...directedScenarios, ...redisClientScenarios].map(({ name }) => name),
     ]);
     for (const mutant of catalogue) {

@@ -40,6 +40,7 @@ import { originBudgetScenarios } from "./origin-budgets.js";
 import { originScenarios } from "./origins.js";
 import { outageScenarios } from "./outages.js";
 import { partialCheckpointScenarios } from "./partial-checkpoints.js";
+import { plannedStopScenarios } from "./planned-stops.js";
 import { primaryBalanceScenarios } from "./primary-balance.js";
 import { queueFailureScenarios } from "./queue-failures.js";
 import { raftScenarios } from "./raft-scenarios.js";
@@ -115,6 +116,7 @@ export const directedScenarios: readonly Directed[] = [
   ...recoveryScenarios,
   ...oneRegionScenarios,
   ...restartScenarios,
+  ...plannedStopScenarios,
   ...journalScenarios,
   ...diskScenarios,
   ...lastingFaultScenarios,

@@ -197,6 +197,7 @@ const hungDisks: Directed = {
   name: "restart-with-silent-disks",
   rule: "§12 the wait for loading checkpoints is bounded",
   script(stage) {
+    stage.changeSettings({ returnWaitMs: 35_000 });
     stage.set(stage.keyIn(0));
     stopAll(stage);
     for (const { disk } of stage.others()) disk.partMsMax = 10 ** 9;
@@ -317,9 +318,10 @@ const stoppedWhileSealing: Directed = {
     const [node] = stage.others(stage.leader());
     if (node === undefined) return;
     node.disk.partMsMax = 0.01;
-    // The second request finds nothing left to write, and stops the process at once.
+    const { driver, process } = stage.running(node);
     node.close();
-    node.close();
+    // As after a fatal error.
+    process.run("signal", () => driver.stop());
     stage.until("its exit", () => node.running === undefined);
     node.boot();
     stage.runFor(2 * stage.fullLeaseMs);

@@ -14,6 +14,9 @@ export type FaultContext = {
   readonly load: Load;
 };
 
+/** Enough for faults that involve no clients. */
+export type FaultTarget = Pick<FaultContext, "cluster" | "random">;
+
 /** The victim, and how to end the fault. */
 export type ActiveFault = {
   readonly whom: string;
@@ -34,7 +37,7 @@ export type Fault = (context: FaultContext) => Injected;
 export const nothingToUndo = (): void => undefined;
 
 /** A random node, running or not. */
-export function anyNode({ cluster, random }: FaultContext): SimNode {
+export function anyNode({ cluster, random }: FaultTarget): SimNode {
   return random.pick([...cluster.nodes.values()]);
 }
 

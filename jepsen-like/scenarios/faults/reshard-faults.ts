@@ -7,7 +7,7 @@ import { isInProgress } from "../../../src/core/control/state/operation.js";
 import type { AdminChangeOptions } from "../../../src/service/admin/admin-service.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
-import { anyNode, type FaultContext, type Injected, nothingToUndo } from "./fault.js";
+import { anyNode, type FaultTarget, type Injected, nothingToUndo } from "./fault.js";
 
 /** How long an operator waits for a response, in milliseconds. */
 const timeoutMs = 3000;
@@ -31,7 +31,7 @@ function sendAdmin(
 }
 
 /** Moves a random shard's replica between random nodes. */
-export function moveShard(context: FaultContext): Injected {
+export function moveShard(context: FaultTarget): Injected {
   const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
   const names = [...cluster.nodes.keys()];
@@ -48,7 +48,7 @@ export function moveShard(context: FaultContext): Injected {
 const splitsMax = 6;
 
 /** Splits a random shard at a random slot. */
-export function splitShard(context: FaultContext): Injected {
+export function splitShard(context: FaultTarget): Injected {
   const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
   if (cluster.shardCount >= cluster.knobs.shards + splitsMax) return undefined;
@@ -63,7 +63,7 @@ export function splitShard(context: FaultContext): Injected {
 }
 
 /** Merges a random shard with the one above it, or splits the only one. */
-export function mergeShards(context: FaultContext): Injected {
+export function mergeShards(context: FaultTarget): Injected {
   const { cluster, random } = context;
   const { shards } = cluster.control.newest;
   const upper = shards.filter(({ slots }) => slots.lo > 0);
@@ -81,7 +81,7 @@ export function mergeShards(context: FaultContext): Injected {
 const mergeStormSteps = 4;
 
 /** Merges and splits in turn, so that ids are freed and used again. */
-export function mergeStorm(context: FaultContext): Injected {
+export function mergeStorm(context: FaultTarget): Injected {
   const { cluster, random } = context;
   const every = random.pick(stormEveryMs);
   let left = mergeStormSteps;
@@ -101,7 +101,7 @@ export function mergeStorm(context: FaultContext): Injected {
 }
 
 /** Drains a node, then cancels the drain regardless of its progress. */
-export function drainNode(context: FaultContext, node: SimNode): Injected {
+export function drainNode(context: FaultTarget, node: SimNode): Injected {
   const request = { node: node.id, reason: "the suite asks" };
   const isSent = sendAdmin(anyNode(context), ({ resharding }, options) => {
     resharding.drainNode(request, options, () => undefined);
@@ -148,7 +148,7 @@ function isLogSettled(cluster: SimCluster): boolean {
  * Removes a node permanently once it is empty: its process exits when its vote is no longer needed.
  * At the end it comes back under the same node id with an empty disk.
  */
-export function removeNode(context: FaultContext, node: SimNode): Injected {
+export function removeNode(context: FaultTarget, node: SimNode): Injected {
   const { cluster, random } = context;
   if (node.isOnSpareDisk) return undefined;
   const drained = drainNode(context, node);
@@ -184,7 +184,7 @@ export function removeNode(context: FaultContext, node: SimNode): Injected {
 }
 
 /** Moves, splits, drains, rebalances and cancellations in quick succession. */
-export function reshardStorm(context: FaultContext): Injected {
+export function reshardStorm(context: FaultTarget): Injected {
   const { cluster, random } = context;
   const every = random.pick(stormEveryMs);
   const drained = new Set<SimNode>();
@@ -204,7 +204,7 @@ export function reshardStorm(context: FaultContext): Injected {
   };
 }
 
-function randomCommand(context: FaultContext, drained: Set<SimNode>): void {
+function randomCommand(context: FaultTarget, drained: Set<SimNode>): void {
   const { cluster, random } = context;
   const draw = random.float();
   if (draw < 0.5) moveShard(context);
@@ -224,7 +224,7 @@ function randomCommand(context: FaultContext, drained: Set<SimNode>): void {
 }
 
 /** Cancels a random operation in progress, if there is one. */
-function cancelSome(context: FaultContext): Injected {
+function cancelSome(context: FaultTarget): Injected {
   const { operations } = context.cluster.control.newest;
   const open = [...operations.values()].filter(isInProgress);
   if (open.length === 0) return undefined;

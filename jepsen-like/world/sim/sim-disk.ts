@@ -56,6 +56,12 @@ export class SimDisk {
   readonly journal: SimJournal;
   /** Milliseconds that a part of a checkpoint takes, at most. */
   partMsMax = 3;
+  /** The space for a checkpoint. A quota shows only when a write fails. */
+  checkpointRoom = { roomBytes: Number.POSITIVE_INFINITY, isQuota: false };
+  /** When a fault last damaged the checkpoint, or replaced it with an older one. */
+  checkpointTamperedAt = Number.NEGATIVE_INFINITY;
+  /** How far the latest process has read the checkpoint. */
+  checkpointRead: "nothing" | "some" | "all" = "nothing";
   readonly #scheduler: Scheduler;
   readonly #random: Random;
   readonly #config: DiskConfig;
@@ -209,6 +215,7 @@ export class SimDisk {
   /** The checkpoint store, which holds the previous process's replicas and accepts new ones. */
   checkpoints(process: SimProcess): Checkpoints {
     const previous = this.#checkpoint;
+    this.checkpointRead = "nothing";
     const defer = (step: () => void): void => {
       const durationMs = this.#random.float() * this.partMsMax;
       this.#scheduler.after(durationMs, () => process.run("disk", step));
@@ -216,24 +223,33 @@ export class SimDisk {
     return {
       summary: previous.parts.at(-1),
       read: (onPart, done) => {
+        if (this.checkpointRead === "nothing") this.checkpointRead = "some";
         const step = (at: number): void => {
           const part = previous.parts[at];
           if (at === previous.damagedAt) done({ message: "a part is damaged" });
           else if (part === undefined || at === previous.parts.length - 1 || !onPart(part)) {
+            this.checkpointRead = "all";
             done(undefined);
           } else defer(() => step(at + 1));
         };
         defer(() => step(0));
       },
-      write: (parts, done) => {
+      write: (contents, done) => {
+        const { roomBytes, isQuota } = this.checkpointRoom;
+        const parts = contents.parts(isQuota ? Number.POSITIVE_INFINITY : roomBytes);
+        const rest = parts[Symbol.iterator]();
         const written: Uint8Array[] = [];
+        let bytes = 0;
+        this.#checkpoint = { parts: [], damagedAt: -1 };
         const step = (): void => {
-          const next = parts.next();
-          if (next.done !== true) {
+          const next = rest.next();
+          if (next.done !== true && bytes + next.value.length <= roomBytes) {
+            bytes += next.value.length;
             written.push(next.value.slice());
             defer(step);
             return;
           }
+          written.push(contents.summary(written.length));
           if (!this.#full) this.#checkpoint = { parts: written, damagedAt: -1 };
           done(this.#full ? diskFull : undefined);
         };
@@ -251,6 +267,7 @@ export class SimDisk {
     const checkpoint = this.#checkpoint;
     return () => {
       this.#checkpoint = checkpoint;
+      this.checkpointTamperedAt = this.#scheduler.now;
     };
   }
 
@@ -261,6 +278,7 @@ export class SimDisk {
     // The last items are followed by their replica's end and by the summary.
     const damagedAt = where ? parts.length - 3 : this.#random.between(0, parts.length - 2);
     this.#checkpoint = { parts, damagedAt };
+    this.checkpointTamperedAt = this.#scheduler.now;
     return true;
   }
 

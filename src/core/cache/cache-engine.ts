@@ -8,7 +8,7 @@ import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import type { StepProgram } from "../../model/step.js";
 import { nextAllowance } from "../compat/allowances.js";
-import { type Amount, limitsOf, subtract, unlimited, zeroAmount } from "./budget/shared-budget.js";
+import { type Amount, subtract, unlimited, zeroAmount } from "./budget/shared-budget.js";
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";
 import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
@@ -85,8 +85,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return memory.budgets.overBudget.size > 0;
     },
     finishEviction: () => memory.budgets.finishEviction(),
-    reassign: (change, areReplicasAwaited) =>
-      memory.budgets.reassign(change, (id) => headroomOf(stores, id, areReplicasAwaited)),
+    reassign: (change) => memory.budgets.reassign(change, (id) => headroomOf(stores, id)),
     endOverdrafts: () => memory.budgets.endOverdrafts(),
     curves: memory.samplers,
     reads: memory.reads,
@@ -160,24 +159,21 @@ function storeOf(stores: Stores, shard: ShardId): CacheShardStore {
 
 /**
  * The maximum write headroom of an overdraft. Unevictable data cannot be reclaimed, so it must fit
- * into the memory of the node's replicas, wherever their primaries are. Replicas not yet loaded
- * from disk may hold all the rest of the namespace.
+ * into the memory of the node's replicas, wherever their primaries are.
  */
-function headroomOf(stores: Stores, id: NamespaceId, areReplicasAwaited: boolean): Amount {
+function headroomOf(stores: Stores, id: NamespaceId): Amount {
   const [share, held] = [{ ...zeroAmount }, { ...zeroAmount }];
-  let limits = zeroAmount;
   for (const store of stores.values()) {
     const view = store.configOf(id);
     if (view === undefined) continue;
     if (view.config.eviction !== "none") return unlimited;
-    limits = limitsOf(view.config);
     const { bytes, items } = store.heldOf(id);
     share.bytes += view.shareBytes;
     share.items += view.shareItems;
     held.bytes += bytes;
     held.items += items;
   }
-  return subtract(areReplicasAwaited ? limits : share, held);
+  return subtract(share, held);
 }
 
 type Stores = ReadonlyMap<ShardId, CacheShardStore>;

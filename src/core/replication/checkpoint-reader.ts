@@ -32,23 +32,23 @@ export class CheckpointReader {
   memoryError: string | undefined;
   readonly #open: (shard: ShardId) => ShardStore | undefined;
   readonly #onRestored: (store: ShardStore, replica: RestoredReplica) => void;
-  readonly #storeExists: (shard: ShardId) => boolean;
+  readonly #onTooLarge: ((shard: ShardId) => void) | undefined;
   readonly #usable = new Map<ShardId, PartialReplica>();
   #current: PartialReplica | undefined;
 
   /**
    * @param open an empty store for the shard; undefined means its replica is not wanted
    * @param onRestored receives every restored replica
-   * @param storeExists whether an opened store still exists: its shard may be merged meanwhile
+   * @param onTooLarge frees a replica whose unevictable items do not fit. By default, that throws
    */
   constructor(
     open: (shard: ShardId) => ShardStore | undefined,
     onRestored: (store: ShardStore, replica: RestoredReplica) => void,
-    storeExists: (shard: ShardId) => boolean = () => true,
+    onTooLarge?: (shard: ShardId) => void,
   ) {
     this.#open = open;
     this.#onRestored = onRestored;
-    this.#storeExists = storeExists;
+    this.#onTooLarge = onTooLarge;
   }
 
   /**
@@ -57,7 +57,6 @@ export class CheckpointReader {
    */
   addPart(encoded: Uint8Array): void {
     const next = checkpointPart.decode(encoded);
-    if (this.#current && !this.#storeExists(this.#current.head.shard)) this.#current = undefined;
     const partial = this.#current;
     if (next.kind === "copy" || next.kind === "resume") {
       if (partial !== undefined) throw new DecodeError("the replica's checkpoint is truncated");
@@ -79,7 +78,7 @@ export class CheckpointReader {
   finish(): void {
     for (const partial of this.#usable.values()) {
       partial.isPartial = true;
-      if (this.#storeExists(partial.head.shard)) this.#end(partial);
+      this.#end(partial);
     }
   }
 
@@ -101,7 +100,13 @@ export class CheckpointReader {
       if (this.memoryError === undefined) partial.store.seed(items);
     } catch (error) {
       const isOutOfMemory = !(error instanceof DecodeError || error instanceof AssertionError);
-      if (!partial.isUsable || !isOutOfMemory) throw error;
+      if (!isOutOfMemory) throw error;
+      if (!partial.isUsable) {
+        if (this.#onTooLarge === undefined) throw error;
+        this.#current = undefined;
+        this.#onTooLarge(partial.head.shard);
+        return;
+      }
       this.memoryError = error instanceof Error ? error.message : String(error);
     }
     partial.isPartial ||= this.memoryError !== undefined;

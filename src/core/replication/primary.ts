@@ -442,7 +442,8 @@ export class Primary {
     return this.#feeder.all().map((progress) => {
       const { member, acked, state, inFlightBytes, itemsScanned, bytesScanned } = progress;
       const inSync = hasMember(this.#inSync.committed, member);
-      return { member, acked, inSync, state, inFlightBytes, itemsScanned, bytesScanned };
+      const scan = { itemsScanned, bytesScanned, awaitsJournal: !progress.isJournalReady };
+      return { member, acked, inSync, state, inFlightBytes, ...scan };
     });
   }
 

@@ -122,6 +122,8 @@ export type ReplicaProgressStatus = {
   /** Items sent by the scan of a full catch-up, and their approximate bytes. */
   readonly itemsScanned: number;
   readonly bytesScanned: number;
+  /** Whether the replica is complete, but has yet to write its items to its journal. */
+  readonly awaitsJournal: boolean;
 };
 
 /** A replica's statistics, for metrics and `status`. */

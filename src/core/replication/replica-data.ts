@@ -147,7 +147,13 @@ export class ReplicaData {
     this.startAt(from.lineage, from.last, from.cursor);
     this.log.copyFrom(from.log, inheritedRecordsMax);
     this.splitAt = from.splitAt;
-    this.isPartial = from.isPartial;
+    this.inheritRestore(from);
+  }
+
+  /** Keeps what a restart means for a replica that is split or merged before it has resumed. */
+  inheritRestore({ isPartial, outageMs }: ReplicaData): void {
+    this.isPartial ||= isPartial;
+    if (outageMs !== undefined) this.outageMs = Math.max(outageMs, this.outageMs ?? 0);
   }
 
   /** Initializes the result of a merge. It shares no history with any replica of the parts. */

@@ -50,6 +50,7 @@ export type { ReplicationSettings } from "./settings.js";
 
 export type MergedReplica = {
   readonly merge: Merge;
+  readonly parts?: readonly Replica[];
   readonly time: ShardTime;
   readonly now: Instant;
 };
@@ -68,7 +69,7 @@ export type ReplicaOptions = {
   /** The replica as restored from the shutdown checkpoint; the store has its items. */
   readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;
   /** After a recovery: the shard's time now. `store` already has the durable items. */
-  readonly recovered?: Omit<MergedReplica, "merge"> | undefined;
+  readonly recovered?: Omit<MergedReplica, "merge" | "parts"> | undefined;
   /** Default: nothing is journaled. */
   readonly journal?: ReplicaJournal;
   /** Shared with the process's earlier replicas of the shard, whose messages may still arrive. */
@@ -126,6 +127,7 @@ export class Replica {
     this.#data.isRecovered = recovered !== undefined;
     if (recovered !== undefined) this.#data.clock.beginAt(recovered.time, recovered.now);
     if (merged !== undefined) this.#data.beginMerged(merged.merge, merged);
+    for (const part of merged?.parts ?? []) this.#data.inheritRestore(part.#data);
     if (restored !== undefined) restoreInto(this.#data, restored.copy, restored.now);
   }
 

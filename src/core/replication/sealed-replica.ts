@@ -74,9 +74,13 @@ export type RestoredReplica = ReplicaHeader & {
 
 /**
  * The parts of a sealed replica. Write either `whole`, or `essential` and later `evictable`. A part
- * is valid only until the next one is requested.
+ * is valid only until the next one is requested. The log only speeds up a catch-up, so it yields
+ * to the items on a full disk.
  */
-export type SealedParts = Record<"whole" | "essential" | "evictable", Generator<Uint8Array>>;
+export type SealedParts = Record<
+  "whole" | "essential" | "essentialWithoutLog" | "evictable",
+  Generator<Uint8Array>
+>;
 
 /** The approximate size of a part. */
 const partBytes = 256 * 1024;
@@ -84,7 +88,7 @@ const partBytes = 256 * 1024;
 const partBufferBytes = partBytes + 16 * 1024;
 /** The limits on log records and bytes in a checkpoint. */
 const recordsMax = 4096;
-const recordBytesMax = 1024 * 1024;
+export const recordBytesMax = 1024 * 1024;
 
 export function serializeReplica(shard: ShardId, data: ReplicaData, now: Instant): SealedParts {
   let items = 0;
@@ -99,10 +103,10 @@ export function serializeReplica(shard: ShardId, data: ReplicaData, now: Instant
       at = chunk.to;
     }
   }
-  function* mainParts(only?: ItemClass): Generator<Uint8Array> {
+  function* mainParts(only?: ItemClass, logBytes = recordBytesMax): Generator<Uint8Array> {
     yield* headParts(shard, data, now);
     yield* itemParts(only);
-    yield checkpointPart.encode(newestRecords(data));
+    yield checkpointPart.encode(newestRecords(data, logBytes));
     const { isPartial } = data;
     yield checkpointPart.encode(
       only ? { kind: "pause", items, isPartial } : { kind: "end", items },
@@ -113,7 +117,12 @@ export function serializeReplica(shard: ShardId, data: ReplicaData, now: Instant
     yield* itemParts("evictable");
     yield checkpointPart.encode({ kind: "end", items });
   }
-  return { whole: mainParts(), essential: mainParts("unevictable"), evictable: evictable() };
+  return {
+    whole: mainParts(),
+    essential: mainParts("unevictable"),
+    essentialWithoutLog: mainParts("unevictable", 0),
+    evictable: evictable(),
+  };
 }
 
 function* headParts(shard: ShardId, data: ReplicaData, now: Instant): Generator<Uint8Array> {
@@ -137,10 +146,10 @@ function* headParts(shard: ShardId, data: ReplicaData, now: Instant): Generator<
   }
 }
 
-function newestRecords({ log }: ReplicaData): LogPart {
+function newestRecords({ log }: ReplicaData, bytesMax: number): LogPart {
   const records: { encoded: Uint8Array; unnamed: boolean }[] = [];
   let floor = log.last;
-  for (let at = log.end - 1, bytesLeft = recordBytesMax; records.length < recordsMax; at--) {
+  for (let at = log.end - 1, bytesLeft = bytesMax; records.length < recordsMax; at--) {
     const entry = log.at(at);
     if (entry === undefined || entry.bytes > bytesLeft) break;
     bytesLeft -= entry.bytes;

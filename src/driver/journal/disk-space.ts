@@ -39,6 +39,10 @@ export class DiskSpace {
     this.#deps = deps;
   }
 
+  get neededBytes(): number {
+    return this.#neededBytes;
+  }
+
   /** Whether bases are about to free their predecessors' space. */
   get isCompacting(): boolean {
     return this.#bases.size > 0;

@@ -132,7 +132,15 @@ export class Journals {
 
   /** This outlasts the node's durable replicas, which move away from a nearly full disk. */
   #lacksRoom(): boolean {
-    if (!this.#space.isLow) return false;
+    return this.#space.isLow && this.#isInUse();
+  }
+
+  /** The free disk space below which durable data cannot grow. */
+  get reservedBytes(): number {
+    return this.#isInUse() ? this.#space.neededBytes : 0;
+  }
+
+  #isInUse(): boolean {
     const state = this.#options.state();
     return state.settings.journal !== "off" && durableNamespaces(state).length > 0;
   }
@@ -237,7 +245,7 @@ export class Journals {
     // The replica may know of a durable namespace before this node's control state does.
     const isDurable = (copies.get(shard.id)?.store.durable.length ?? 0) > 0;
     if (recoverySet === undefined && !isDurable) return false;
-    if (settings.journal === "off" && hasMember(inSync, self)) return false;
+    if (settings.journal === "off" && hasMember(inSync, self) && copies.has(shard.id)) return false;
     const isMember = recoverySet?.some(({ node }) => node === self.node) ?? false;
     return isMember || hasMember(allReplicasOf(shard), self) || inSync.length < settings.copies;
   }

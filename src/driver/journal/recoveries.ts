@@ -34,6 +34,8 @@ export type RecoveriesDeps = Omit<ReplayDeps, "files" | "scratch"> & {
   readonly logger: Logger;
   readonly state: () => ControlState;
   readonly submit: (command: Command, retry: boolean) => void;
+  /** Whether a checkpoint is loading. Until its activation, the process can open no replica. */
+  readonly isLoading: () => boolean;
   /** Requests a call to {@link Recoveries.maintain}. */
   readonly onProgress: () => void;
 };
@@ -136,7 +138,8 @@ export class Recoveries {
       const shard = state.shards[id];
       if (shard === undefined) continue;
       const source = recoverySourceOf(state, shard);
-      const isSource = source.kind === "restore" && sameMember(source.offer.by, self);
+      const isSource =
+        source.kind === "restore" && sameMember(source.offer.by, self) && !this.#deps.isLoading();
       if (attempt.phase === "failed" && now >= (attempt.retry?.at ?? now)) attempt.phase = "new";
       if (attempt.phase === "new") this.#start(attempt, "surveying", this.#survey(shard, attempt));
       if (attempt.phase === "surveyed" && isSource) {

@@ -56,15 +56,13 @@ export class Evictor {
   }
 
   /** Applies a change in which replicas may gain or lose the primary role. */
-  reassign(change: () => void, now: Instant, isRestoring: boolean): void {
-    const hasOverdraft = this.#engine.reassign(change, isRestoring);
+  reassign(change: () => void, now: Instant): void {
+    const hasOverdraft = this.#engine.reassign(change);
     if (hasOverdraft) this.#overdraftsEnd = after(now, overdraftMs);
   }
 
-  /** Ends expired overdrafts. The timer restarts while replicas are being loaded from disk. */
-  expireOverdrafts(now: Instant, isRestoring: boolean): void {
+  expireOverdrafts(now: Instant): void {
     if (this.#overdraftsEnd === undefined) return;
-    if (isRestoring) this.#overdraftsEnd = after(now, overdraftMs);
     if (now < this.#overdraftsEnd) return;
     this.#overdraftsEnd = undefined;
     this.#engine.endOverdrafts();

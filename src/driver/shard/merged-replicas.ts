@@ -68,5 +68,6 @@ export function mergeStores(
   });
   const times = parts.map(({ copy, behindMs }) => copy.replica.shardTime(now) + behindMs);
   const time = Math.max(merge.time, ...times) as ShardTime;
-  return { store: engine.merge(shard.id, histories, merge), merged: { merge, time, now } };
+  const merged = { merge, time, now, parts: parts.map(({ copy }) => copy.replica) };
+  return { store: engine.merge(shard.id, histories, merge), merged };
 }

@@ -4,7 +4,7 @@
 import { assert } from "../../base/assert.js";
 import { after, type Duration, type Instant } from "../../base/time.js";
 import { WorkList } from "../../base/work-list.js";
-import type { SealedReplicas } from "../../core/control/commands/command.js";
+import type { SealedReplica } from "../../core/control/commands/command.js";
 import { hashOfAddress, shardOfAddress } from "../../core/control/origin/key-address.js";
 import type { Origins } from "../../core/control/origin/origins.js";
 import {
@@ -17,8 +17,9 @@ import { CatchUpPacer } from "../../core/replication/catch-up-pacer.js";
 import { Contacts } from "../../core/replication/contacts.js";
 import { LogMemory } from "../../core/replication/log-memory.js";
 import type { ReplicaReady } from "../../core/replication/ready.js";
-import type { RestoredReplica, SealedParts } from "../../core/replication/sealed-replica.js";
+import type { SealedParts } from "../../core/replication/sealed-replica.js";
 import type { Epoch, MapVersion, NodeId, ShardId } from "../../model/ids.js";
+import { unevictableBytesOf } from "../../model/memory/room.js";
 import {
   holdsReplica,
   isShardIdReused,
@@ -41,9 +42,10 @@ import type { ShardFastPath } from "./fast-path.js";
 import { IncomingFrames } from "./incoming-frames.js";
 import { KeyHolds } from "./key-holds.js";
 import type { LoadEnds } from "./load-ends.js";
+import { assignedReplicas, assignReplicas, type LoadedReplica } from "./loaded-replicas.js";
 import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
-import { localMergesOf, mergeStores } from "./merged-replicas.js";
+import { type LocalMerge, localMergesOf, mergeStores } from "./merged-replicas.js";
 import type { OpenRounds } from "./open-rounds.js";
 import { OutgoingSnapshots } from "./outgoing-snapshots.js";
 import { PairFrames } from "./pair-frames.js";
@@ -85,7 +87,8 @@ export type ShardTableOptions = ReplicaReportsOptions & {
 
 /** A sealed replica: the summary that the next process registers, and its contents in parts. */
 export type SealedShard = {
-  readonly copy: SealedReplicas["copies"][number];
+  readonly copy: SealedReplica;
+  readonly unevictableBytes: number;
   readonly parts: SealedParts;
 };
 
@@ -115,14 +118,11 @@ export class ShardTable {
   readonly ticks: ReplicaTicks;
   readonly #reports: ReplicaReports;
   readonly #logMemory: LogMemory;
-  /**
-   * Replicas awaiting restore from the checkpoint, with their shards' epochs, and those being read.
-   */
-  #toRestore = new Map<ShardId, Epoch>();
-  readonly #reading = new Set<ShardId>();
   /** The namespaces as they were before the config changes that are not yet logged. */
   #loggedNamespaces: ControlState["namespaces"] | undefined;
   readonly #deferredWrites: Job;
+  /** Set until {@link activate}. Meanwhile the process has no replica, and acknowledges nothing. */
+  isLoading = false;
   /** Whether all replicas are sealed, because the node is shutting down. */
   isSealed = false;
   isStopped = false;
@@ -150,8 +150,13 @@ export class ShardTable {
     const replicate = (): void => this.#dirty.run(this.#drain);
     this.evictor = new Evictor(options.engine, this.#drivers, this.memory, replicate);
     this.#reports = new ReplicaReports(options);
-    const isFull = () => this.memory.isFull();
-    this.journals = new Journals({ ...options, ...options.journal, isFull, copies: this.#drivers });
+    const status = { isFull: () => this.memory.isFull(), isLoading: () => this.isLoading };
+    this.journals = new Journals({
+      ...options,
+      ...options.journal,
+      ...status,
+      copies: this.#drivers,
+    });
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#holds = new KeyHolds(options);
     this.longSteps = new LongSteps({ ...options, logMemory: this.#logMemory });
@@ -170,7 +175,7 @@ export class ShardTable {
   }
 
   get activity(): ReplicaActivity {
-    return this.#toRestore.size > 0 ? "busy" : this.ticks.activity;
+    return this.isLoading ? "busy" : this.ticks.activity;
   }
 
   /** This process's replica of a shard, if any. */
@@ -204,7 +209,7 @@ export class ShardTable {
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
     const applyMap = (): void => this.#applyMap(next, before, now);
-    if (this.#changesEpochs(next)) this.evictor.reassign(applyMap, now, this.#toRestore.size > 0);
+    if (this.#changesEpochs(next)) this.evictor.reassign(applyMap, now);
     else applyMap();
     this.memory.configure(next);
     if (next.namespaces !== before.namespaces) this.#recordNamespaces(before.namespaces);
@@ -232,8 +237,6 @@ export class ShardTable {
     const { recoveries } = this.journals;
     for (const shard of recoveries.isBusy ? state.shards : []) {
       if (!recoveries.isSourceOf(shard)) continue;
-      this.#toRestore.delete(shard.id);
-      this.#abandonRestore(shard.id);
       this.#drop(shard.id);
       const { store, time, inheritance } = recoveries.adopt(shard);
       this.#open(store, state, { recovered: { time, now }, inheritance });
@@ -292,39 +295,38 @@ export class ShardTable {
     if (update.removed.length > 0 || update.changed.some(isNew)) this.#options.onUpdate();
   }
 
-  /** Registers replicas that are about to be loaded from disk. They do not respond until then. */
-  expectRestore(shards: readonly Shard[]): void {
-    this.#toRestore = new Map(shards.map(({ id, epoch }) => [id, epoch]));
-  }
-
-  /** Opens a store for a replica being restored; undefined if the replica is no longer needed. */
-  openForRestore(shard: ShardId): ShardStore | undefined {
-    if (!this.#toRestore.has(shard)) return undefined;
-    this.#reading.add(shard);
-    return this.#options.engine.open(shard);
-  }
-
-  /** Whether the store returned by {@link openForRestore} is still needed. */
-  isReading(shard: ShardId): boolean {
-    return this.#reading.has(shard);
-  }
-
-  /** Activates a replica that has finished loading. */
-  restore(store: ShardStore, copy: RestoredReplica, now: Instant): void {
-    const shard = this.#state.shards[store.shard];
-    this.#toRestore.delete(store.shard);
-    this.#reading.delete(store.shard);
-    if (copy.dropped > 0) this.#reports.recordDroppedItems(store.shard, copy.dropped);
-    this.#open(store, this.#state, { restored: { copy, now } });
-    if (shard !== undefined) this.#configure(shard, this.#state, now);
-    this.memory.configure(this.#state, true);
+  /** Opens the replicas of a checkpoint, and repeats any split or merge that they have missed. */
+  activate(loaded: readonly LoadedReplica[], now: Instant): void {
+    const state = this.#state;
+    const assignments = assignReplicas(loaded, state.shards, this.self);
+    const assigned = new Set(assignedReplicas(assignments));
+    const drivers = new Map<LoadedReplica | undefined, ShardDriver>();
+    for (const one of loaded) {
+      const { shard, store, replica: copy } = one;
+      if (copy.dropped > 0) this.#reports.recordDroppedItems(shard, copy.dropped);
+      if (!assigned.has(one)) this.#options.engine.drop(shard);
+      else drivers.set(one, this.#open(store, state, { restored: { copy, now } }));
+    }
+    const merges = assignments.flatMap(({ shard, merge, replicas }) => {
+      const parts = merge?.parts.flatMap((part, at) => {
+        const copy = drivers.get(replicas[at]);
+        return copy === undefined ? [] : { ...part, copy };
+      });
+      return merge && parts ? { shard, merge, parts } : [];
+    });
+    this.#merge(merges, state, now);
+    for (const one of assignedReplicas(assignments.filter(({ merge }) => merge === undefined))) {
+      const [driver, shard] = [drivers.get(one), state.shards[one.shard]];
+      if (driver && shard && !isWithin(one, shard.slots)) this.#fork(driver, one, state);
+    }
+    this.isLoading = false;
+    const configureAll = (): void => {
+      for (const shard of state.shards) this.#configure(shard, state, now);
+    };
+    this.evictor.reassign(configureAll, now);
+    this.memory.configure(state, true);
+    this.ticks.expedite();
     this.#options.wake();
-  }
-
-  /** Explains why expected replicas will never be loaded; undefined if all have been. */
-  restoreProblem(): string | undefined {
-    const { size } = this.#toRestore;
-    return size === 0 ? undefined : `${size} replicas have not been restored`;
   }
 
   /** Permanently stops all changes to the local replicas. Returns the data to checkpoint. */
@@ -337,7 +339,8 @@ export class ShardTable {
       this.throttles.end(driver);
       if (record === undefined || parts === undefined) continue;
       const { lo, hi } = record.slots;
-      sealed.push({ copy: { shard, lo, hi, last: driver.replica.last(), alone }, parts });
+      const copy = { shard, lo, hi, last: driver.replica.last(), alone };
+      sealed.push({ copy, parts, unevictableBytes: unevictableBytesOf(driver.store.usage()) });
     }
     this.isSealed = true;
     this.journals.stop();
@@ -353,7 +356,7 @@ export class ShardTable {
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
-    this.evictor.expireOverdrafts(now, this.#toRestore.size > 0);
+    this.evictor.expireOverdrafts(now);
     const isFullTick =
       this.ticks.isFullTickDue(now) ||
       this.#dropAt.size > 0 ||
@@ -413,12 +416,6 @@ export class ShardTable {
     this.journals.stop();
     this.#drivers.clear();
     this.#fastPaths.length = 0;
-    for (const shard of this.#reading) this.#abandonRestore(shard);
-  }
-
-  /** Abandons a replica that is being loaded from disk. */
-  #abandonRestore(shard: ShardId): void {
-    if (this.#reading.delete(shard)) this.#options.engine.drop(shard);
   }
 
   #isConfigured(shard: Shard): boolean {
@@ -432,7 +429,7 @@ export class ShardTable {
 
   #configure(shard: Shard, state: ControlState, now: Instant): void {
     // ⚑ awaited-replica-is-silent
-    if (this.#toRestore.has(shard.id)) return;
+    if (this.isLoading) return;
     const isAssigned = this.#isAssigned(shard);
     let driver = this.#drivers.get(shard.id);
     if (driver === undefined) {
@@ -452,24 +449,20 @@ export class ShardTable {
    * Merges or drops the replicas of merged shards, before any of them uses the new map (ADR 35).
    */
   #mergeAll(state: ControlState, now: Instant): void {
-    for (const [shard, epoch] of this.#toRestore) {
-      if (!isShardIdReused(epoch, state.shards[shard])) continue;
-      this.#toRestore.delete(shard);
-      this.#abandonRestore(shard);
-    }
     const replaced = [...this.#drivers.values()].filter(({ record, shard }) => {
       // ⚑ replaced-replica-goes
       return record !== undefined && isShardIdReused(record.epoch, state.shards[shard]);
     });
     if (replaced.length === 0) return;
-    const shards = state.shards.filter(({ id }) => !this.#toRestore.has(id));
-    const merges = localMergesOf(replaced, shards, this.#options.self);
-    const inheritances = merges.map(({ merge, parts }) => mergedInheritance(merge, parts));
+    const merges = localMergesOf(replaced, state.shards, this.#options.self);
     const used = new Set(merges.flatMap(({ parts }) => parts.map(({ copy }) => copy)));
-    for (const replica of replaced) {
-      if (used.has(replica)) this.#close(replica);
-      else this.#drop(replica.shard);
-    }
+    for (const replica of replaced) if (!used.has(replica)) this.#drop(replica.shard);
+    this.#merge(merges, state, now);
+  }
+
+  #merge(merges: readonly LocalMerge[], state: ControlState, now: Instant): void {
+    const inheritances = merges.map(({ merge, parts }) => mergedInheritance(merge, parts));
+    for (const { copy } of merges.flatMap(({ parts }) => parts)) this.#close(copy);
     for (const [at, merge] of merges.entries()) {
       const { store, merged } = mergeStores(this.#options.engine, merge, now);
       this.#open(store, state, { merged, inheritance: inheritances[at] });
@@ -502,8 +495,7 @@ export class ShardTable {
         shard.id !== driver.shard &&
         isWithin(shard.slots, held) &&
         this.#isAssigned(shard) &&
-        !this.#drivers.has(shard.id) &&
-        !this.#toRestore.has(shard.id),
+        !this.#drivers.has(shard.id),
     );
     const retained = state.shards[driver.shard]?.slots ?? held;
     const children = parts.map(({ id, slots }) => ({ shard: id, slots }));

@@ -23,7 +23,7 @@ import { credentialsFolder, isSecured } from "./credential-paths.js";
 import { awaitReady, notifyChild, onStop, reportReady, startChild } from "./launcher-process.js";
 import { adminCredentials } from "./local-credentials.js";
 import { cachectlCommand, shellQuote, withCredentials } from "./shell-commands.js";
-import { acceptStopRequests } from "./stop-request.js";
+import { acceptStopRequests, exitAfterStop } from "./stop-request.js";
 
 type Region = {
   readonly name: string;
@@ -47,7 +47,13 @@ export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise
     const running = [...clusters, ...workers].filter(
       (one) => one.exitCode === null && !one.signalCode,
     );
-    void Promise.all(running.map((child) => once(child, "exit"))).then(() => process.exit(0));
+    void Promise.all(running.map((child) => once(child, "exit"))).then(() => {
+      const failures = clusters.flatMap((cluster, at) => {
+        const hasFailed = running.includes(cluster) && cluster.exitCode !== 0;
+        return hasFailed ? `the cluster of ${regions[at]?.name} did not stop cleanly` : [];
+      });
+      exitAfterStop(base.data, failures);
+    });
   });
   await Promise.all(regions.map((region) => startCluster(region, clusters)));
   acceptStopRequests(base.data, stopOnce);

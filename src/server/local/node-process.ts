@@ -15,6 +15,7 @@ export class NodeProcess {
   stopMsMax = 25_000;
   readonly #child: ChildProcess;
   #alive = true;
+  #hasStarted = false;
   #lastMessage: string | undefined;
   #storeIsLost = false;
 
@@ -30,8 +31,11 @@ export class NodeProcess {
     });
     closeSync(output);
     this.#child.on("message", (notice: NodeNotice) => {
-      if (notice.kind === "started") this.stopMsMax = notice.stopMsMax;
-      if (notice.kind !== "failed") return;
+      if (notice.kind === "started") {
+        this.#hasStarted = true;
+        this.stopMsMax = notice.stopMsMax;
+        return;
+      }
       this.#lastMessage = notice.message;
       this.#storeIsLost = notice.storeIsLost;
     });
@@ -62,10 +66,15 @@ export class NodeProcess {
     return this.#child.pid;
   }
 
-  /** Notifies the node that the whole cluster is stopping. */
-  stop(): void {
+  /** Notifies the node that the whole cluster is stopping. Resolves with any failure. */
+  async stop(): Promise<string | undefined> {
+    if (!this.#alive) return undefined;
     const notice: LauncherNotice = { kind: "stop" };
-    if (this.#alive && this.#child.connected) this.#child.send(notice, () => undefined);
+    if (this.#child.connected) this.#child.send(notice, () => undefined);
+    const reason = await this.exited;
+    // A node that had not started yet keeps its checkpoint.
+    if (this.#child.exitCode === 0 || !this.#hasStarted) return undefined;
+    return this.#lastMessage ?? `${this.node.id} did not save its data (${reason})`;
   }
 
   kill(): void {

@@ -1,10 +1,11 @@
 // `holdfast dev --stop`. The request is a file in the data directory, because Windows has no
 // graceful signal, and because a recorded process ID may since belong to another program.
 
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
+import { printFailure } from "../config/failure.js";
 import { isRunning } from "./parent-watch.js";
 
 const pollMs = 250;
@@ -15,10 +16,12 @@ const stopMsMax = 600_000;
 
 const pidFile = (data: string): string => join(data, "dev.pid");
 const requestFile = (data: string): string => join(data, "dev.stop");
+const failureFile = (data: string): string => join(data, "dev.failed");
 
 /** Records this process as the launcher of `data`, and keeps it alive until it exits itself. */
 export function acceptStopRequests(data: string, stop: () => void): void {
   rmSync(requestFile(data), { force: true });
+  rmSync(failureFile(data), { force: true });
   writeFileSync(pidFile(data), `${process.pid}\n`);
   process.on("exit", () => {
     if (launcherOf(data) === process.pid) rmSync(pidFile(data), { force: true });
@@ -31,13 +34,22 @@ export function acceptStopRequests(data: string, stop: () => void): void {
   }, pollMs);
 }
 
+/** Ends the launcher, and passes any failure on to `--stop`. */
+export function exitAfterStop(data: string, failures: readonly string[]): never {
+  if (failures.length === 0) process.exit(0);
+  for (const failure of failures) printFailure(failure);
+  // The disk may be too full for a new file.
+  if (launcherOf(data) === process.pid) renameSync(pidFile(data), failureFile(data));
+  process.exit(1);
+}
+
 /**
- * Stops the cluster in `data`, and waits until it has ended. Returns whether one was running.
+ * Stops the cluster in `data`, and waits until it has ended.
  * @throws {CacheError} DEADLINE_EXCEEDED
  */
-export async function stopCluster(data: string): Promise<boolean> {
+export async function stopCluster(data: string): Promise<"stopped" | "failed" | "not-running"> {
   const pid = launcherOf(data);
-  if (pid === undefined) return false;
+  if (pid === undefined) return "not-running";
   writeFileSync(requestFile(data), "");
   const startedAt = performance.now();
   while (launcherOf(data) === pid) {
@@ -51,7 +63,7 @@ export async function stopCluster(data: string): Promise<boolean> {
     }
     await delay(pollMs);
   }
-  return true;
+  return existsSync(failureFile(data)) ? "failed" : "stopped";
 }
 
 /** The recorded process ID, if such a process is running. */

@@ -2,7 +2,6 @@
 // front of the services.
 
 import { randomBytes } from "node:crypto";
-import { setTimeout as delay } from "node:timers/promises";
 import type { AccessGuard } from "../../api/admission/guard.js";
 import { RateLimiters } from "../../api/admission/rate-limiter.js";
 import { RequestQueue } from "../../api/admission/request-queue.js";
@@ -17,13 +16,13 @@ import { HttpServer } from "../../api/http/server.js";
 import { ItemInspector } from "../../api/resp/item-inspector.js";
 import { RedisListener, type RedisListenerOptions } from "../../api/resp/listener.js";
 import { Latencies } from "../../base/latencies.js";
-import { after } from "../../base/time.js";
 import { createCacheEngine } from "../../core/cache/cache-engine.js";
 import type { ArenaOptions } from "../../core/cache/memory/arena.js";
 import { defaultRaftConfig, timingForLease } from "../../core/raft/config.js";
 import { NodeDriver } from "../../driver/node.js";
 import type { NodeOptions } from "../../driver/node-options.js";
 import type { NodeStart } from "../../driver/raft/start-decision.js";
+import type { StopRequest, StopResult } from "../../driver/shutdown.js";
 import type { cache as messages } from "../../gen/messages.js";
 import { supportedVersions } from "../../model/cluster-version.js";
 import type { LinkHealth } from "../../model/links.js";
@@ -68,10 +67,8 @@ import { warnOfIgnoredFlags } from "./start-warnings.js";
 export type RunningNode = {
   readonly node: NodeDriver;
   readonly logger: PinoLogger;
-  /** Hands over the shards that this node leads, within at most this many milliseconds. */
-  leave(budgetMs: number): Promise<void>;
-  /** Stops serving, and writes the shutdown checkpoint for at most `budgetMs`. */
-  seal(budgetMs: number): Promise<void>;
+  /** Hands over, stops serving, and writes the checkpoint. A second call waits for the first. */
+  shutDown(request: Omit<StopRequest, "drainClients">): Promise<StopResult>;
   /** Stops everything. A second call waits for the first. */
   stop(): Promise<void>;
 };
@@ -225,7 +222,7 @@ async function compose(
     logger.info("node stopped");
     logger.flush();
   };
-  return { node, logger, leave: handover(node, grpc, redis), ...shutdown(node, stop) };
+  return { node, logger, ...stopSteps(node, { grpc, redis }, stop) };
 }
 
 function logStart(config: NodeConfig, logger: NodeParts["logger"]): void {
@@ -291,28 +288,6 @@ function relayOf(
 function topologyOf(node: NodeDriver): ConstructorParameters<typeof GrpcServer>[0]["topology"] {
   const { self, machine } = node;
   return { self, state: () => node.state, onState: (listener) => machine.listen(listener) };
-}
-
-/** Milliseconds for the handover after a signal. */
-const handOverMs = 3000;
-/** The assumed throughput of a slow disk, for reserving time to write the checkpoint. */
-const diskBytesPerMs = 50_000;
-
-function handover(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): RunningNode["leave"] {
-  return async (stopMsMax) => {
-    grpc.health.set("NOT_SERVING");
-    const now = systemClock.now();
-    const writeMs = node.options.engine.bytesUsed() / diskBytesPerMs;
-    const spareMs = stopMsMax - writeMs - syncMs;
-    const copyMs = Math.max(handOverMs, spareMs);
-    const until = after(now, Math.min(handOverMs, stopMsMax));
-    const untilReplicated = after(now, Math.min(copyMs, stopMsMax));
-    await new Promise<void>((done) => node.leave({ until, untilReplicated }, done));
-    // A sealed node could only return errors, which Redis clients do not retry. However, they must
-    // not use up the time reserved for the checkpoint.
-    const remainingMs = Math.max(0, now + spareMs - systemClock.now());
-    await Promise.race([redis.close(), delay(remainingMs, undefined, { ref: false })]);
-  };
 }
 
 async function openDiskPorts({ data }: NodeConfig, { store }: OpenLogStore, syncs: Latencies) {
@@ -410,29 +385,21 @@ function redisListener(
   });
 }
 
-/** The time reserved for the final sync at shutdown. */
-const syncMs = 1000;
-
-/** The shutdown steps. A second call of either waits for the first. */
-function shutdown(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode, "seal" | "stop"> {
-  let sealed: Promise<void> | undefined;
+function stopSteps(
+  node: NodeDriver,
+  { grpc, redis }: { readonly grpc: GrpcServer; readonly redis: RedisListener },
+  stop: () => Promise<void>,
+): Pick<RunningNode, "shutDown" | "stop"> {
+  let result: Promise<StopResult> | undefined;
   let stopped: Promise<void> | undefined;
+  const drainClients = (done: () => void): void => void redis.close().then(done, done);
   return {
-    seal: (budgetMs) => {
-      const deadline = after(systemClock.now(), budgetMs - syncMs);
-      sealed ??= new Promise((done) => {
-        // The disk may hang, but the shutdown must not wait longer.
-        const timer = setTimeout(() => {
-          const reason = "timed out waiting for the disk";
-          node.options.ports.logger.warn("shutdown checkpoint failed", { reason });
-          done();
-        }, budgetMs);
-        node.seal(deadline, () => {
-          clearTimeout(timer);
-          done();
-        });
-      });
-      return sealed;
+    shutDown: (request) => {
+      grpc.health.set("NOT_SERVING");
+      // When the whole cluster stops, the clients have nowhere else to go.
+      const steps = request.handsOver ? { ...request, drainClients } : request;
+      result ??= new Promise((done) => node.shutDown(steps, done));
+      return result;
     },
     stop: () => {
       stopped ??= stop();

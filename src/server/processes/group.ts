@@ -60,6 +60,8 @@ export class ProcessGroup {
     const onExit = (reason: string, code: number): void => {
       if (child.process !== started) return;
       child.process = undefined;
+      // The node could not save its replicas. One that had not started yet keeps its checkpoint.
+      if (this.#isStopping && code !== 0 && this.#serving.has(started)) this.#exitCode ||= 1;
       this.#onExit(child, reason, code);
     };
     started.once("error", (error) => onExit(error.message, 1));

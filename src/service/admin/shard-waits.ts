@@ -2,6 +2,7 @@
 // (PROTOCOL §6.7), so that an operator can decide whether their items are worth the wait.
 
 import type { ControlState } from "../../core/control/state/control-state.js";
+import { awaitsCheckpoint } from "../../core/control/state/planned-stops.js";
 import { holdsItems, isCurrent, isEligible } from "../../core/control/state/registry.js";
 import { unevictableNamespacesIn } from "../../core/control/state/unevictable-wait.js";
 import { rangesText } from "../../model/id-ranges.js";
@@ -11,15 +12,37 @@ import type { NodeReport } from "./node-report.js";
 const listedMax = 5;
 
 /**
- * Describes the wait for unevictable items, if there is one.
+ * Describes the waits for stopped nodes, unevictable items and checkpoints.
  * @param coldStarts the leader's report, without which the time left is unknown
  */
 export function shardWaits(state: ControlState, coldStarts: NodeReport["coldStarts"]): string[] {
+  return [...absenceWaits(state, coldStarts), ...loadWaits(state)];
+}
+
+function loadWaits({ shards, nodes }: ControlState): string[] {
+  const waits = shards.flatMap(({ id, inSync }) => {
+    const live = inSync.filter((one) => isEligible(nodes, one)).map(({ node }) => node);
+    return live.length > 0 && live.every((node) => nodes.get(node)?.checkpoint) ? { id, live } : [];
+  });
+  if (waits.length === 0) return [];
+  const loading = listText(distinct(waits.flatMap(({ live }) => live)));
+  return [
+    `${subjectOf(waits.map(({ id }) => id))} for ${loading} to load a checkpoint: ` +
+      "if this lasts, see the log there, since --memory may be too small",
+  ];
+}
+
+function subjectOf(ids: readonly number[]): string {
+  return ids.length === 1 ? `shard ${ids[0]} waits` : `shards ${rangesText(ids)} wait`;
+}
+
+function absenceWaits(state: ControlState, coldStarts: NodeReport["coldStarts"]): string[] {
   const waits = state.shards.flatMap((shard) => {
     if (shard.inSync.some((member) => isEligible(state.nodes, member))) return [];
     const nodes = shard.inSync.filter((one) => isCurrent(state.nodes, one)).map(({ node }) => node);
     const namespaces = nodes.length === 0 ? [] : unevictableNamespacesIn(state, shard);
-    return namespaces.length === 0 ? [] : { id: shard.id, nodes, namespaces };
+    const isWaiting = namespaces.length > 0 || awaitsCheckpoint(state.nodes, shard);
+    return isWaiting ? { id: shard.id, nodes, namespaces } : [];
   });
   if (waits.length === 0) return [];
   const ids = waits.map(({ id }) => id);
@@ -27,15 +50,16 @@ export function shardWaits(state: ControlState, coldStarts: NodeReport["coldStar
   const namespaces = distinct(waits.flatMap((one) => one.namespaces));
   const msLeft = new Map(coldStarts?.map(({ shard, inMs }) => [shard, inMs]));
   const seconds = Math.ceil(Math.max(...ids.map((id) => msLeft.get(id) ?? Number.NaN)) / 1000);
-  const subject = ids.length === 1 ? `shard ${ids[0]} waits` : `shards ${rangesText(ids)} wait`;
+  const subject = subjectOf(ids);
   const time = Number.isNaN(seconds) ? "" : ` up to ${seconds} s more`;
   const owners = `namespace${namespaces.length === 1 ? "" : "s"} ${listText(namespaces)}`;
+  const items = namespaces.length === 0 ? "saved items" : `unevictable items of ${owners}`;
   const removal =
     nodes.length === 1 ? `\`cachectl node remove ${nodes[0]}\`` : "`cachectl node remove` for each";
   const failover = coldStarts === undefined ? undefined : failoverCommand(state, nodes);
   const others = failover === undefined ? " and all other non-durable items there" : "";
   return [
-    `${subject}${time} for ${listText(nodes)} to return with the unevictable items of ${owners}: ` +
+    `${subject}${time} for ${listText(nodes)} to return with the ${items}: ` +
       `${failover ?? removal} ends the wait, which discards them${others}`,
   ];
 }

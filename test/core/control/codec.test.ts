@@ -168,6 +168,20 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
     expect: fc.record({ leaseMs: fc.double(), leaseWaitMs: fc.double(), leaseGoalMs: goal }),
   },
   "settle-newcomers": { nodes: members },
+  "settle-returns": { returned: members, missing: members },
+  activate: {
+    node: member,
+    copies: fc.array(
+      fc.record({
+        shard: fc.nat(),
+        lo: fc.nat(),
+        hi: fc.nat(),
+        last: fc.nat(),
+        alone: fc.boolean(),
+      }),
+      { maxLength: 3 },
+    ),
+  },
   "leave-regions-out": { regions: text, reason: text },
   "move-memory": {
     from: text,

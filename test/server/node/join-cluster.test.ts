@@ -44,7 +44,7 @@ describe("--join", () => {
     const completeReplicas = () =>
       [...second.node.copies()].filter(({ replica }) => replica.position().complete);
     await eventually(() => expect(completeReplicas()).toHaveLength(8));
-    await second.leave(3000);
+    await second.shutDown({ timeoutMs: 10_000, handsOver: true });
     await second.stop();
   });
 

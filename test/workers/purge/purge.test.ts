@@ -214,7 +214,7 @@ describe.skipIf(!existsSync("/usr/sbin/varnishd"))("Varnish", () => {
     rmSync(product);
     await client.namespace("pages").invalidateTags(["product:7"], { soft: true, wait: "all" });
     await expectStaleUntil("10 EUR", "20 EUR");
-    await own.running.seal(60_000);
+    await own.running.shutDown({ timeoutMs: 60_000, handsOver: false });
     await own[Symbol.asyncDispose]();
     lines.length = 0;
     own = await startRedisNode(flags);

@@ -42,6 +42,7 @@ import { applyOffers, applyRecoverNamespace, applyRestore } from "./recoveries.j
 import { updateRecoverySets } from "./recovery-sets.js";
 import { applyLeaveRegionsOut } from "./region-settings.js";
 import { respondWithoutApplying, withRequestResult } from "./requests.js";
+import { applyActivate, applySettleReturns } from "./restarts.js";
 import { applyChangeSettings, applyStepLease } from "./settings.js";
 import { settleOperations } from "./settle-operations.js";
 import { applyChangeCopies, applyChangeInSync } from "./shards.js";
@@ -103,6 +104,10 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyBootstrap(draft, command);
     case "register":
       return applyRegister(draft, command);
+    case "activate":
+      return applyActivate(draft, command);
+    case "settle-returns":
+      return applySettleReturns(draft, command);
     case "failover":
       return applyFailover(draft, command);
     case "unfence":

@@ -391,15 +391,22 @@ const command = union({
   "put-incoming-link": kindSince(5, struct({ link: incomingLink, replaces: list(text()) })),
   /** Records who requested a change of leader or voters, since Raft's own entries name no user. */
   "note-request": kindSince(6, struct({ reason })),
+  /** A process has loaded these replicas. Once they may change, its checkpoint is outdated. */
+  activate: kindSince(9, struct({ node: member, copies: sealedReplicas.fields.copies })),
+  /** Nodes have returned from planned stops, so the missing ones were presumably stopped too. */
+  "settle-returns": kindSince(9, struct({ returned: list(member), missing: list(member) })),
 });
 
 export type Command = ValueOf<typeof command>;
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 export type SealedReplicas = ValueOf<typeof sealedReplicas>;
+export type SealedReplica = SealedReplicas["copies"][number];
 export type FailoverItem = ValueOf<typeof failoverItem>;
 export type MoveItem = ValueOf<typeof moveItem>;
 export type Bootstrap = CommandOf<"bootstrap">;
 export type Register = CommandOf<"register">;
+export type Activate = CommandOf<"activate">;
+export type SettleReturns = CommandOf<"settle-returns">;
 export type Failover = CommandOf<"failover">;
 export type Unfence = CommandOf<"unfence">;
 export type SetNodeState = CommandOf<"set-node-state">;
@@ -474,7 +481,7 @@ export const loggedCommand = struct({
   requestId: optional(text()),
   /** The index that the sender had applied. */
   basisIndex: counter(),
-  /** Leader's wall clock, for display only; never compared. */
+  /** The sender's wall clock. It is displayed, and measures how long failed starts took. */
   at: double(),
   /** The requesting user; undefined if anonymous. */
   by: omittable(since(2, optional(text()), undefined), undefined),

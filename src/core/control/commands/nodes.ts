@@ -2,25 +2,18 @@
 // supersedes the node's previous incarnation.
 
 import { introducedIn } from "../../../model/feature-versions.js";
-import { type Incarnation, isNodeId, type NodeId, type ShardId } from "../../../model/ids.js";
+import { type Incarnation, isNodeId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import { removedStoreText } from "../../../model/released-texts.js";
-import { firstSequence } from "../../../model/sequence.js";
-import {
-  followersOf,
-  type Member,
-  memberText,
-  type Shard,
-  withFollowers,
-} from "../../../model/shard-map.js";
+import { memberText } from "../../../model/shard-map.js";
 import type { NodeRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { currentRecord, memberCount } from "../state/registry.js";
 import { budgetRefusal } from "./budget.js";
-import type { CommandResult, Register, SealedReplicas, SetNodeState, Unfence } from "./command.js";
+import type { CommandResult, Register, SetNodeState, Unfence } from "./command.js";
 import { registersAsNewcomer } from "./newcomers.js";
 import { done, type Refusal, refused } from "./outcome.js";
-import { withoutNode } from "./shard-change.js";
+import { removeReplicas, restartFields, usableCheckpoint } from "./restarts.js";
 
 /**
  * Registers a process in place of its node's earlier ones: their replicas are dropped, except those
@@ -35,6 +28,7 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
 
   const { kind, node, sealed, ...fields } = command;
   const drained = before?.drained === true && before.state !== "GONE";
+  const usable = usableCheckpoint(draft, before, command);
   draft.putNode({
     id: node,
     ...fields,
@@ -44,9 +38,10 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
     provesPredecessorDead: provesDead(draft, command, before),
     resting: false,
     ...(registersAsNewcomer(draft, before) ? { isNewcomer: true } : {}),
+    ...restartFields(draft, usable),
   });
   // ⚑ new-process-has-no-replicas
-  const orphaned = removeReplicas(draft, node, restorableReplicas(before, command));
+  const orphaned = removeReplicas(draft, node, usable);
   draft.record({
     kind,
     shards: orphaned,
@@ -102,77 +97,6 @@ function exceedsNodeLimit(
 }
 
 /**
- * Removes the node's processes from every shard, or substitutes the new process where it has their
- * data. Returns the shards that lost their primary.
- */
-function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): ShardId[] {
-  const orphaned: ShardId[] = [];
-  const retained = new Map(sealed?.copies.map((replica) => [replica.shard, replica]));
-  for (const shard of draft.shards) {
-    const removed = withoutNode(shard, node);
-    if (removed === shard) continue;
-    const replica = retained.get(shard.id);
-    const updated =
-      replica === undefined ? removed : withNewIncarnation(node, shard, replica, draft);
-    const wasPrimary = shard.primary?.node === node;
-    // Keep a handover that lost only its target: its primary may have released, and only an entry
-    // (AbortHandOver) ends that. If the primary is gone, a failover follows.
-    if (wasPrimary) draft.endHandOver(shard, "superseded");
-    draft.putShard(wasPrimary ? { ...updated, pendingOp: undefined } : updated);
-    if (wasPrimary) orphaned.push(shard.id);
-  }
-  return orphaned;
-}
-
-/**
- * The replicas that the new process restores, if its node's last process sealed them ⚑. An earlier
- * process's checkpoint, whether restored from a backup or used twice, may lack acknowledged writes.
- */
-function restorableReplicas(
-  before: NodeRecord | undefined,
-  { sealed, storeId }: Register,
-): SealedReplicas | undefined {
-  if (before?.storeId !== storeId) return undefined;
-  // ⚑ last-process-sealed
-  return sealed?.incarnation === before.incarnation ? sealed : undefined;
-}
-
-/** Returns the shard with a node's new process in place of its previous one. */
-function withNewIncarnation(
-  node: NodeId,
-  shard: Shard,
-  replica: SealedReplicas["copies"][number],
-  { index, clusterVersion }: Draft,
-): Shard {
-  const removed = withoutNode(shard, node);
-  const { slots, primary, backups, inSync } = shard;
-  const isOnNode = (member: Member | undefined): boolean => member?.node === node;
-  const wasReplica = isOnNode(primary) || backups.some(isOnNode);
-  const wasReadReplica = followersOf(shard).some(isOnNode);
-  const isSame = replica.lo === slots.lo && replica.hi === slots.hi;
-  // The shard has since been assigned a cold start on this process, which exited before starting
-  // it.
-  // ⚑ sealed-before-a-cold-start
-  const isAbandoned = shard.beginning === "cold" && replica.last < firstSequence(shard.ordinal);
-  // Likewise after a recovery: if promoted, the replica would silently lack the restored data.
-  const isSuperseded = replica.last < (shard.restored?.start ?? 0);
-  if (!(wasReplica || wasReadReplica) || !isSame || isAbandoned || isSuperseded) return removed;
-  const next = { node, incarnation: index as Incarnation };
-  if (wasReadReplica) return withFollowers(removed, [...followersOf(removed), next]);
-  // A handover can commit after its target has sealed. The old primary has then released the shard,
-  // and the target has all its records.
-  // ⚑ sealed-before-its-promotion
-  const isClean = clusterVersion >= introducedIn.sealedSuccessors && shard.takeover === "clean";
-  return {
-    ...removed,
-    backups: [...removed.backups, next],
-    inSync: inSync.some(isOnNode) ? [...removed.inSync, next] : removed.inSync,
-    // ⚑ sealed-alone
-    ...(isOnNode(primary) && (replica.alone || isClean) ? { sealedAt: replica.last } : {}),
-  };
-}
-
-/**
  * Lets a fenced process hold leases again. A Failover resumes the shards of which it is still
  * primary.
  */
@@ -181,7 +105,8 @@ export function applyUnfence(draft: Draft, command: Unfence): CommandResult {
   if (node?.state !== "FENCED") {
     return refused(draft, "CONFLICT", `${memberText(command.node)} is not fenced`);
   }
-  draft.putNode({ ...node, state: node.drained ? "DRAINING" : "ACTIVE", resting: false });
+  const { isAwaited, ...running } = node;
+  draft.putNode({ ...running, state: node.drained ? "DRAINING" : "ACTIVE", resting: false });
   draft.record({ kind: "unfence", to: node.id, reason: "came back" });
   return done(draft);
 }
@@ -193,11 +118,13 @@ export function applySetNodeState(draft: Draft, command: SetNodeState): CommandR
     return refused(draft, "CONFLICT", `${memberText(command.node)} is not registered`);
   }
   const resting = command.state === "DRAINING" && command.resting;
-  // A node that is being drained does not keep its replicas.
-  const returns = command.returns === true && !node.drained;
+  // Earlier versions ignore the stop of a drained node, although it may still have a last replica.
+  const isStop = command.returns === true && draft.clusterVersion >= introducedIn.activation;
+  const returns = isStop || (command.returns === true && !node.drained);
   const leftAt = command.state === "DRAINING" && returns ? draft.time : undefined;
   const isSame = node.state === command.state && node.resting === resting;
-  if (isSame && (leftAt === undefined || node.leftAt !== undefined)) return done(draft);
+  const isRecorded = isStop ? node.isAwaited : leftAt === undefined || node.leftAt !== undefined;
+  if (isSame && isRecorded) return done(draft);
   const refusal = transitionRefusal(draft, node, command.state);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
 
@@ -205,7 +132,7 @@ export function applySetNodeState(draft: Draft, command: SetNodeState): CommandR
   const endsTemporaryDrain = node.resting && node.drained && command.state === "ACTIVE";
   const state = endsTemporaryDrain ? "DRAINING" : command.state;
   const drained = node.drained && state !== "ACTIVE";
-  draft.putNode({ ...node, state, resting, drained, leftAt });
+  draft.putNode({ ...node, state, resting, drained, leftAt, ...(isStop && { isAwaited: true }) });
   const kind = { ACTIVE: "undrain", DRAINING: "drain", GONE: "leave" } as const;
   const shards = command.state === "GONE" ? removeReplicas(draft, node.id) : [];
   draft.record({ kind: kind[command.state], shards, from: node.id, reason: command.reason });

@@ -1,7 +1,7 @@
 // Starts shards empty (PROTOCOL §6.7): at the initial placement, after all processes lost their
 // data, or when no in-sync replica returns in time.
 
-import { after, type Duration, type Instant } from "../../../base/time.js";
+import { after, type Duration, type Instant, later } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import {
   expectationOf,
@@ -11,6 +11,7 @@ import {
 } from "../../../model/shard-map.js";
 import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
+import { awaitsCheckpoint } from "../state/planned-stops.js";
 import { isEligible } from "../state/registry.js";
 import { unevictableWaitMs } from "../state/unevictable-wait.js";
 import { orphanedShards } from "./failover.js";
@@ -38,8 +39,6 @@ export type ReachabilityEvidence = {
   /** Whether the leader was elected less than one lease duration ago. */
   readonly isNewLeader: boolean;
   readonly probe: IndirectProbe;
-  /** Nodes that were stopped and are expected back. */
-  readonly awaited: ReadonlySet<NodeId>;
 };
 
 /** Manages cold starts for one leader term. */
@@ -54,6 +53,8 @@ export class ColdStarts {
   readonly #inUnreachableRegions = new Set<ShardId>();
   /** When each shard became due for promotion of a read replica. */
   readonly #promotableSince = new Map<ShardId, Instant>();
+  /** Since when some node could take an empty shard; undefined while none can. */
+  #hasTargetSince: Instant | undefined;
 
   constructor(expectedNodes: number, electedAt: Instant) {
     this.#expectedNodes = expectedNodes;
@@ -78,6 +79,8 @@ export class ColdStarts {
   ): readonly Shard[] {
     const orphaned = orphanedShards(cluster, proposals);
     this.#trackOrphans(orphaned, cluster, evidence.isNewLeader);
+    const hasTarget = targetNodes(cluster).length > 0;
+    this.#hasTargetSince = hasTarget ? (this.#hasTargetSince ?? cluster.time.now) : undefined;
     this.deadlines.clear();
     if (orphaned.length === 0 || this.#isSettling(cluster)) return [];
     const due = orphaned.filter((shard) => this.#isDue(shard, cluster, evidence));
@@ -152,11 +155,7 @@ export class ColdStarts {
     return !state.shards.some((shard) => roster.isServed(shard));
   }
 
-  #isDue(
-    shard: Shard,
-    cluster: LeaderView,
-    { isNewLeader, probe, awaited }: ReachabilityEvidence,
-  ): boolean {
+  #isDue(shard: Shard, cluster: LeaderView, { isNewLeader, probe }: ReachabilityEvidence): boolean {
     const { state, roster, time } = cluster;
     const { givenUp, onNoReplica, coldAfterMs, regionPatienceMs } = state.settings;
     if (shard.epoch === 0) return true;
@@ -165,8 +164,6 @@ export class ColdStarts {
     if (absent.length === 0) return true;
     if (givenUp !== "" && isInUnreachableRegions(new Set([givenUp]), shard, cluster)) return true;
     if (onNoReplica === "wait") return false;
-    // ⚑ stopped-replica-is-awaited
-    if (absent.some(({ node }) => awaited.has(node))) return false;
     // The shard may hold unflushed write-behind changes, which only an operator may discard ⚑.
     // ⚑ dirty-never-starts-cold
     if (mayHoldDirtyItems(state)) return false;
@@ -177,13 +174,25 @@ export class ColdStarts {
     const timeoutMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;
     const startsEmpty = !isRegionLost || state.settings.onHomeLost === "cold";
     const unevictableMs = unevictableWaitMs(state, shard);
-    if (startsEmpty) this.deadlines.set(shard.id, after(since, Math.max(timeoutMs, unevictableMs)));
+    const returnDeadline = this.#returnDeadline(shard, since, cluster);
+    const deadline = later(returnDeadline, after(since, Math.max(timeoutMs, unevictableMs)));
+    if (startsEmpty) this.deadlines.set(shard.id, deadline);
+    // ⚑ stopped-replica-is-awaited
+    if (!time.hasPassed(returnDeadline)) return false;
     // ⚑ cold-start-waits
     if (!time.hasPassed(after(since, timeoutMs))) return false;
     // ⚑ unevictable-is-awaited
     if (startsEmpty && !time.hasPassed(after(since, unevictableMs))) return false;
     // ⚑ reachable-replica-is-awaited
     return probe.areUnreachable(absent, cluster);
+  }
+
+  /** When the wait for stopped nodes ends. It costs nothing while no node could serve the shard. */
+  #returnDeadline(shard: Shard, orphanedSince: Instant, { state, time }: LeaderView): Instant {
+    if (!awaitsCheckpoint(state.nodes, shard)) return orphanedSince;
+    // ⚑ wait-starts-with-a-target
+    const since = later(orphanedSince, this.#hasTargetSince ?? time.now);
+    return after(since, state.settings.returnWaitMs);
   }
 
   /** Whether a read replica may be promoted, and the wait for it has not timed out. */
@@ -207,9 +216,14 @@ function mayHoldDirtyItems({ namespaces }: ControlState): boolean {
   );
 }
 
+/** The nodes that can start an empty shard. One that is loading its checkpoint serves nothing. */
+function targetNodes({ roster }: LeaderView): NodeId[] {
+  return roster.active.flatMap(({ record }) => (record.checkpoint ? [] : record.id));
+}
+
 /** Nodes that are currently ineligible for shards. */
-function ineligibleNodes({ roster }: LeaderView): ReadonlySet<NodeId> {
-  const active = new Set(roster.active.map(({ record }) => record.id));
-  const all = roster.all.map(({ record }) => record.id);
-  return new Set(all.filter((node) => !active.has(node)));
+function ineligibleNodes(cluster: LeaderView): ReadonlySet<NodeId> {
+  const targets = new Set(targetNodes(cluster));
+  const all = cluster.roster.all.map(({ record }) => record.id);
+  return new Set(all.filter((node) => !targets.has(node)));
 }

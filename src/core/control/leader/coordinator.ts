@@ -88,7 +88,8 @@ export class Coordinator {
     this.#options = options;
   }
 
-  becomeLeader(term: Term, now: Instant): void {
+  /** @param voters as for {@link tick}; a plan may precede the first tick */
+  becomeLeader(term: Term, now: Instant, voters?: Voters): void {
     this.stepDown();
     this.#leadership = new Leadership({
       term,
@@ -98,6 +99,7 @@ export class Coordinator {
       expectedNodes: this.#options.expectedNodes,
       plansAlways: this.#options.plansAlways ?? false,
     });
+    if (voters !== undefined) this.#leadership.setVoters(voters);
   }
 
   /** Call this when the node stops being leader. It then grants and decides nothing. */

@@ -41,6 +41,7 @@ import { Promotions } from "./regions/promotions.js";
 import { type PlanInputs, ReplanTrigger } from "./replanning.js";
 import { type LeaderView, Roster, type RosterEntry } from "./roster.js";
 import { ServeTimes } from "./serve-times.js";
+import { planUnrecordedStops } from "./unrecorded-stops.js";
 
 export type OutgoingMessage = { readonly to: NodeId; readonly message: LeaseMessage };
 
@@ -205,7 +206,7 @@ export class Leadership {
    * first, so that no planner assigns work to a newly suspected one. A proposal locks its shards
    * and nodes, so earlier planners take precedence: restoring a primary comes before handovers,
    * then replica repair, then moves and balancing. Finally, some planners use earlier results: cold
-   * starts need the probes and absences, promotions need the cold starts, and replica repair needs
+   * starts need the probes, promotions need the cold starts, and replica repair needs
    * to know which nodes are still handing over.
    */
   #planAll(before: LeaderView, proposals: ProposalTracker): readonly OutgoingMessage[] {
@@ -220,8 +221,8 @@ export class Leadership {
     const probe = this.#probe;
     messages.push(...this.#sendProbes(cluster, proposals));
     const absent = this.#absences.at(cluster);
-    const { awaited } = absent;
-    const promotable = this.#coldStarts.plan(cluster, proposals, { isNewLeader, probe, awaited });
+    planUnrecordedStops(cluster, proposals);
+    const promotable = this.#coldStarts.plan(cluster, proposals, { isNewLeader, probe });
     messages.push(...this.#promotions.plan(promotable, cluster, proposals));
     this.#nodes.plan(cluster, proposals);
     messages.push(...this.#handOvers.plan(cluster, proposals));

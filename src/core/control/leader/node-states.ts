@@ -83,7 +83,10 @@ export class NodeStates {
       proposals.propose({ kind: "set-node-state", node: member, ...to }, { shards: [], nodes });
     };
     const returns = cluster.state.clusterVersion >= introducedIn.restartNotices;
-    const isAnnounced = record.leftAt !== undefined || record.drained || !returns;
+    const isAnnounced =
+      cluster.state.clusterVersion >= introducedIn.activation
+        ? record.isAwaited === true
+        : record.leftAt !== undefined || record.drained || !returns;
     if (heartbeat?.leaving && (record.state === "ACTIVE" || !isAnnounced)) {
       this.#drainedSince.delete(memberText(member));
       propose({ state: "DRAINING", resting: false, reason: "the node is shutting down", returns });

@@ -38,6 +38,14 @@ import { type OperationRecord, type Operations, operation } from "./operation.js
 import { inKeyOrder } from "./ordered.js";
 import { type Request, type RequestRow, RequestTable, request } from "./request-table.js";
 
+const pendingCheckpoint = struct({
+  writer: counter<Incarnation>(),
+  /** The node's wall clock at its latest registration. */
+  registeredAt: double(),
+  /** The time that earlier starts have spent on it. */
+  blockedMs: double(),
+});
+
 const node = joined(
   struct({
     id: text<NodeId>(),
@@ -59,6 +67,12 @@ const node = joined(
      * the rebalance.
      */
     isNewcomer: omittable(since(3, optional(flag), undefined), undefined),
+    /** Set until the process activates the replicas of the checkpoint that it registered with. */
+    checkpoint: omittable(since(9, optional(pendingCheckpoint), undefined), undefined),
+    /** Set from such a registration until the leader has looked for other stopped nodes. */
+    hasReturned: omittable(since(9, optional(flag), undefined), undefined),
+    /** Whether the process was stopped, or is presumed so. Its last replicas are then awaited. */
+    isAwaited: omittable(since(9, optional(flag), undefined), undefined),
   }),
   flags({
     /** Temporarily DRAINING, until the leader reactivates the node. */

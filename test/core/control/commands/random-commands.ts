@@ -23,8 +23,10 @@ import {
 import { roles } from "../../../../src/model/user.js";
 import { registerOf } from "../machine.js";
 
-/** These need closed shards, lost locks or other clusters, which only the simulator has. */
+/** These need checkpoints, closed shards, lost locks or other clusters, as in the simulator. */
 type SimulatorOnlyKind =
+  | "activate"
+  | "settle-returns"
   | "raise-lock-ttl"
   | "end-lock-wait"
   | "report-stale"

@@ -20,9 +20,41 @@ export function affordablePlans(
   plans: readonly ReplicaPlan[],
   canWait: (shard: Shard) => boolean,
   areMoreDue: boolean,
-  { roster, time, state }: LeaderView,
+  cluster: LeaderView,
 ): readonly ReplicaPlan[] {
   if (plans.length === 0) return plans;
+  const { time } = cluster;
+  const { free, sizes } = memoryReports(cluster);
+  if (free.size === 0) return plans;
+  // ⚑ rebuild-evicts-nothing
+  if (!areMoreDue && fitWithoutEviction(plans, cluster)) return plans;
+  time.hasPassed(after(time.now, recheckMs));
+  return plans.filter(({ shard }) => {
+    // ⚑ unevictable-is-rebuilt-at-once
+    if (sizes.get(shard.id)?.hasUnevictable) return true;
+    return !canWait(shard);
+  });
+}
+
+/** Whether the new replicas fit into the free memory of their nodes. */
+export function fitWithoutEviction(plans: readonly ReplicaPlan[], cluster: LeaderView): boolean {
+  const { free, sizes } = memoryReports(cluster);
+  if (free.size === 0) return true;
+  for (const { shard, join } of plans) {
+    // A new primary reports the shard with its next heartbeat.
+    const bytes = sizes.get(shard.id)?.bytes ?? Number.POSITIVE_INFINITY;
+    for (const { node } of join) free.set(node, (free.get(node) ?? 0) - bytes);
+  }
+  const fits = [...free.values()].every((bytes) => bytes >= 0);
+  if (!fits) cluster.time.hasPassed(after(cluster.time.now, recheckMs));
+  return fits;
+}
+
+/** Nodes report nothing before cluster version 5. */
+function memoryReports({ roster, state }: LeaderView): {
+  readonly free: Map<NodeId, number>;
+  readonly sizes: ReadonlyMap<ShardId, MemoryReport["shards"][number]>;
+} {
   const free = new Map<NodeId, number>();
   const sizes = new Map<ShardId, MemoryReport["shards"][number]>();
   for (const { record, heartbeat } of roster.live) {
@@ -32,19 +64,5 @@ export function affordablePlans(
       if (state.shards[one.shard]?.primary?.node === record.id) sizes.set(one.shard, one);
     }
   }
-  // Nodes report nothing before cluster version 5.
-  if (free.size === 0) return plans;
-  for (const { shard, join } of plans) {
-    // A new primary reports the shard with its next heartbeat.
-    const bytes = sizes.get(shard.id)?.bytes ?? Number.POSITIVE_INFINITY;
-    for (const { node } of join) free.set(node, (free.get(node) ?? 0) - bytes);
-  }
-  // ⚑ rebuild-evicts-nothing
-  if (!areMoreDue && [...free.values()].every((bytes) => bytes >= 0)) return plans;
-  time.hasPassed(after(time.now, recheckMs));
-  return plans.filter(({ shard }) => {
-    // ⚑ unevictable-is-rebuilt-at-once
-    if (sizes.get(shard.id)?.hasUnevictable) return true;
-    return !canWait(shard);
-  });
+  return { free, sizes };
 }

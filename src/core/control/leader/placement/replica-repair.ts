@@ -16,8 +16,10 @@ import {
 } from "../../../../model/shard-map.js";
 import type { ChangeCopies } from "../../commands/command.js";
 import type { DropRequest } from "../../lease/message.js";
-import type { ControlState } from "../../state/control-state.js";
+import type { ControlState, NodeRecord } from "../../state/control-state.js";
 import { drainOf, type MoveRecord, movesByShard } from "../../state/operation.js";
+import { isQuorumEnding } from "../../state/planned-stops.js";
+import { memberOf } from "../../state/registry.js";
 import { countAtSite, isAtSite, type Site, sitesOf, totalReplicas } from "../../state/sites.js";
 import type { AbsentNodes } from "../absences.js";
 import { canWaitForRestart, writeRequirementsOf } from "../awaited-replicas.js";
@@ -25,7 +27,7 @@ import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { isBlockedByDisk } from "./bad-disks.js";
 import { departureBatchSize } from "./departures.js";
-import { affordablePlans } from "./rebuild-cost.js";
+import { affordablePlans, fitWithoutEviction } from "./rebuild-cost.js";
 import { planReplicas } from "./replica-plans.js";
 
 type ReplicaChange = ChangeCopies["items"][number];
@@ -38,6 +40,7 @@ export class ReplicaRepair {
   #moves: ReadonlyMap<ShardId, MoveRecord> = new Map();
   #sites: readonly Site[] = [];
   #isHandingOver: (node: NodeId) => boolean = () => false;
+  #isQuorumEnding = false;
   /** Replica counts per node, cached when a shard has a surplus, since many others may too. */
   #cachedCounts: { shards: readonly Shard[]; copies: ReadonlyMap<NodeId, number> } | undefined;
   /** When the wait for each live spare replica's loss report began, by shard and member. */
@@ -56,6 +59,11 @@ export class ReplicaRepair {
     isHandingOver: (node: NodeId) => boolean,
   ): readonly { readonly to: NodeId; readonly message: DropRequest }[] {
     this.#isHandingOver = isHandingOver;
+    const { state, voters, roster } = cluster;
+    const isLeaving = (node: NodeRecord): boolean => roster.isLeaving(memberOf(node));
+    this.#isQuorumEnding =
+      roster.live.some(({ record }) => isLeaving(record)) &&
+      isQuorumEnding(state.nodes, voters, isLeaving);
     this.#sites = sitesOf(cluster.state, absent.lost);
     this.#moves = movesByShard(cluster.state.inProgress);
     const changes = [
@@ -129,6 +137,8 @@ export class ReplicaRepair {
       ...plan(blocked, unusable),
       ...plan(lacking.stranded, new Set([...all, ...draining.map(({ id }) => id)])),
     ];
+    // A cluster that is about to stop gains nothing for which it should evict items.
+    if (this.#isQuorumEnding && !fitWithoutEviction(plans, cluster)) return [];
     return plans.flatMap(({ shard, join }) => {
       const ready = join.filter((member) => roster.isLive(member));
       return ready.length === 0 ? [] : [{ expect: expectationOf(shard), join: ready, drop: [] }];
@@ -285,6 +295,9 @@ export class ReplicaRepair {
       (member) => !sameMember(member, shard.primary) && roster.isLive(member),
     );
     const leaving = spare.find((member) => roster.isLeaving(member));
+    // Without a quorum no write follows, so the replica's checkpoint remains current.
+    // ⚑ last-voter-stays-in-sync
+    if (leaving !== undefined && this.#isQuorumEnding) return undefined;
     if (leaving !== undefined) return this.#isHandingOver(leaving.node) ? undefined : leaving;
     if (spare.length + 1 <= totalReplicas(this.#sites)) return undefined;
     const move = this.#moves.get(shard.id);
