@@ -113,6 +113,11 @@ export const scenarios: readonly Scenario[] = [
     faults: /restart|terminate|return|kill-all/,
   },
   {
+    name: "maintenance",
+    summary: "all workloads while all nodes are stopped gracefully and started again",
+    faults: /^stop-all-/,
+  },
+  {
     name: "returns",
     summary: "nodes that stop and return, also with empty disks, and duplicate node IDs",
     faults: /return|wipe|rolling|pause-for-seconds|copy-machine|replace|restart-empty|isolate$/,

@@ -9,12 +9,14 @@ import { diskNemeses } from "./disk-nemeses.js";
 import { linkNemeses } from "./link-nemeses.js";
 import { HarnessFailure } from "./live-report.js";
 import { loadNemeses } from "./load-nemeses.js";
+import { maintenanceNemeses } from "./maintenance-nemeses.js";
 import type { Nemesis, RegisterContext } from "./nemesis.js";
 import { policyNemeses } from "./policy-nemeses.js";
 import { processNemeses } from "./process-nemeses.js";
 
 export const nemeses = {
   ...processNemeses,
+  ...maintenanceNemeses,
   ...linkNemeses,
   ...diskNemeses,
   ...controlNemeses,

@@ -8,7 +8,7 @@ import { historyText } from "../../history-file.js";
 import { impliedIn } from "../../implied.js";
 import { checkCutOff } from "../../invariants/cut-off.js";
 import { checkHistory } from "../../invariants/history-checks.js";
-import { Violation } from "../../invariants/violation.js";
+import { demand, Violation } from "../../invariants/violation.js";
 import { eventsPathOf, eventsText } from "../../run-events.js";
 import { LiveCluster } from "../../world/live/live-cluster.js";
 import { linearizableNamespaces, workloadNamespaces } from "../workload.js";
@@ -21,6 +21,7 @@ import {
 } from "./live-report.js";
 import { LiveRun } from "./live-run.js";
 import { type LiveScenario, liveScenarioNamed } from "./live-scenarios.js";
+import { maintenanceNemeses } from "./maintenance-nemeses.js";
 
 export const leaseMs = 1000;
 /** Milliseconds that boot, the last heal and the final reads may take together. */
@@ -58,6 +59,10 @@ export async function runOn(
     failures.push(failureOf(error, options));
   }
   const coverage = { ...coverageOf(run), ...(await metricsOf(cluster)) };
+  runCheck(() => {
+    if (!scenario.nemeses.every((name) => name in maintenanceNemeses)) return;
+    demand(run.watch.count("cold-start") === 0, "I57", () => "graceful stops emptied a shard");
+  });
   runCheck(() => checkHistory(run.history, workloadNamespaces, factsOf(run)));
   runCheck(() => {
     const { answered, refused } = checkCutOff(run.history, run.cutOffs);

@@ -1,0 +1,101 @@
+// Real nodes that stop with too little disk space save what fits, and report the rest.
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { connect } from "../../src/sdk/index.js";
+import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
+import { eventually } from "../eventually.js";
+import { PortBlock } from "../support/port-block.js";
+
+beforeAll(build);
+
+const keys = Array.from({ length: 200 }, (_, at) => `k${at}`);
+const mountArgs = (folder: string) => [
+  ...["-rm", "sh", "-c", 'mount -t tmpfs -o size=4m none "$0" && echo && exec cat'],
+  folder,
+];
+const canMount = spawnSync("unshare", mountArgs(tmpdir()), { input: "" }).status === 0;
+
+/** A machine whose data directory is on a 4 MiB volume, unless it is `large`. */
+async function machine(disk: "small" | "large" = "small") {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-stops-"));
+  const ports = await PortBlock.reserve(11);
+  const volume = spawn("unshare", mountArgs(folder));
+  await once(volume.stdout, "data");
+  const data = disk === "small" ? `/proc/${volume.pid}/root${folder}` : folder;
+  const address = `127.0.0.1:${ports.base}`;
+  const started: CapturedProcess[] = [];
+  onTestFinished(async () => {
+    for (const one of started) one.child.kill("SIGTERM");
+    await Promise.all(started.map((one) => exitStatusOf(one)));
+    volume.kill();
+    await ports[Symbol.asyncDispose]();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  const run = (line: string) => {
+    const args = line.replace("ADDRESS", address).replace("PORT", `${ports.base}`).split(" ");
+    const process = launch(programs.node, [...args, "--data", data]);
+    started.push(process);
+    return process;
+  };
+  const open = () => eventually(() => connect({ endpoints: [address], shared: false }));
+  const fill = async (name: string, eviction: string, bytes: number) => {
+    await using cache = await open();
+    await eventually(() => cache.namespace("default").get("probe"));
+    await cache.admin.createNamespace(name, { eviction, max_bytes: "24mb" });
+    for (const key of keys)
+      await eventually(() => cache.namespace(name).set(key, "v".repeat(bytes)));
+  };
+  const count = async (name: string) => {
+    await using cache = await open();
+    const values = await eventually(() => cache.namespace(name).getMany(keys));
+    return values.filter((value) => value !== undefined).length;
+  };
+  return { run, fill, count };
+}
+
+const sizes = "--shards 2 --memory 256mb";
+const single = `--id n1 --listen ADDRESS --http none ${sizes}`;
+
+describe.skipIf(!canMount)("with user namespaces for a small volume", () => {
+  it.each(["small", "large"] as const)(
+    "keeps the sessions on a %s disk that fills",
+    async (disk) => {
+      const { run, fill, count } = await machine(disk);
+      const node = run(single);
+      await fill("sessions", "none", 1000);
+      await fill("pages", "lru", 40_000);
+      if (disk === "large") execFileSync("prlimit", [`--pid=${node.child.pid}`, "--fsize=5000000"]);
+      node.child.kill("SIGTERM");
+      expect(await exitStatusOf(node)).toBe(0);
+      expect(node.output()).toContain("shutdown checkpoint lacks some evictable items");
+      run(single);
+      expect(await count("sessions")).toBe(keys.length);
+      expect(await count("pages")).toBeGreaterThan(0);
+    },
+  );
+
+  it.each([single, `${single} --processes 2`])(
+    "exits with 1 if sessions are lost: %s",
+    async (line) => {
+      const { run, fill } = await machine();
+      const node = run(line);
+      await fill("sessions", "none", 40_000);
+      node.child.kill("SIGTERM");
+      expect(await exitStatusOf(node)).toBe(1);
+      expect(node.errors()).toContain("could not save its in-sync replica");
+    },
+  );
+
+  it.each(["--nodes 1", "--linked eu,us"])("fails dev %s and --stop likewise", async (flags) => {
+    const { run, fill } = await machine();
+    const cluster = run(`dev ${flags} --base-port PORT ${sizes}`);
+    await eventually(() => expect(cluster.output()).toContain("Holdfast is up"));
+    await fill("sessions", "none", 40_000);
+    expect(await exitStatusOf(run("dev --stop"))).toBe(1);
+    expect(await exitStatusOf(cluster)).toBe(1);
+  });
+});
