@@ -5,12 +5,15 @@ import type { Command } from "commander";
 import { CacheError, type NodeView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { NotFoundError } from "../exit-code.js";
+import { awaitSpareVote, queryVoteNeed } from "../needed-vote.js";
 import { argument, type RegisterVerb, withDefaultWait } from "../verb.js";
 import { awaitCompletion, follow, type StartOptions, withStartOptions } from "./operation.js";
 import { runRebalance, showPlan } from "./rebalance.js";
 
 /** Milliseconds that a newly started node may take to register. */
 const registrationMs = 15_000;
+/** How long a removal waits for the change of voters. */
+const voteWaitMs = 30_000;
 
 export function addNodeChanges(node: Command, register: RegisterVerb): void {
   const add = node.command("add").description("rebalance shards onto a new or drained node");
@@ -34,11 +37,16 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
   });
   addDrain(node, register);
   addReload(node, register);
+  addRemove(node, register);
+}
+
+function addRemove(node: Command, register: RegisterVerb): void {
   const remove = node.command("remove").description("drain a node and remove it permanently");
   withDefaultWait(remove).option("--reason <text>", "reason to record in the history");
   register<{ reason?: string }>(withName(remove), async (context, call) => {
     const name = argument(call, 0);
-    const { admin } = context.client;
+    // The topology supplies other addresses, in case the only endpoint is the node that leaves.
+    const { admin } = await context.connected();
     const { reason } = call.options;
     const target = await findNode(context, name);
     if (target.pid !== null && target.state === "ACTIVE") {
@@ -55,8 +63,17 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     }
     const work = admin.setNodeState({ node: name, state: "GONE", reason });
     const { index } = await context.change(`removing ${name}`, work);
-    return context.emit({ node: name, removed: true, index }, () => {
-      return `${name} was removed from the cluster; its process can be stopped`;
+    const warning =
+      `keep ${name} running: the Raft quorum may still need its vote. ` +
+      "It exits by itself once it has none; see `cachectl raft status`";
+    const canStop = await context.withProgress(
+      `waiting for a quorum without ${name}`,
+      awaitSpareVote(admin, name, Math.min(context.options.timeout ?? voteWaitMs, voteWaitMs)),
+      `${name} was removed, but ${warning}`,
+    );
+    if (!canStop) context.note(`warning: ${warning}`);
+    return context.emit({ node: name, removed: true, index, canStop }, () => {
+      return `${name} was removed from the cluster${canStop ? "; its process can be stopped" : ""}`;
     });
   });
 }
@@ -76,7 +93,17 @@ function addDrain(node: Command, register: RegisterVerb): void {
     }
     const change = { node: name, state: "DRAINING", reason } as const;
     const work = context.client.admin.setNodeState(change, { requestId });
-    return follow(context, await context.change(`starting to drain ${name}`, work), call);
+    const drain = await context.change(`starting to drain ${name}`, work);
+    const code = await follow(context, drain, call);
+    const need = await queryVoteNeed(context.client.admin, name);
+    if (need === "needed" || need === "unknown") {
+      const verb = need === "needed" ? "needs" : "may need";
+      context.note(
+        `warning: the Raft quorum ${verb} the vote of ${name}: ` +
+          `run \`cachectl node remove ${name}\` before you stop it`,
+      );
+    }
+    return code;
   });
 }
 
