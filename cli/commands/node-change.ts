@@ -61,6 +61,7 @@ function addRemove(node: Command, register: RegisterVerb): void {
         `; ${name} is not removed yet: run \`node remove\` again to finish`,
       );
     }
+    await confirmLoss(context, name);
     const work = admin.setNodeState({ node: name, state: "GONE", reason });
     const { index } = await context.change(`removing ${name}`, work);
     const warning =
@@ -76,6 +77,14 @@ function addRemove(node: Command, register: RegisterVerb): void {
       return `${name} was removed from the cluster${canStop ? "; its process can be stopped" : ""}`;
     });
   });
+}
+
+/** Call this after the drain, during which the node or its peers may have failed. */
+async function confirmLoss(context: Context, name: string): Promise<void> {
+  const { removalWarning } = await findNode(context, name);
+  if (removalWarning === undefined) return;
+  context.note(`warning: ${removalWarning}`);
+  await context.confirm(`Remove ${name} anyway?`);
 }
 
 function addDrain(node: Command, register: RegisterVerb): void {
@@ -159,7 +168,7 @@ async function awaitRegistration(context: Context, name: string): Promise<NodeVi
 /** Explains why a node cannot accept shards. */
 function unavailableReason({ id, state, pid }: NodeView): string {
   if (state === "GONE") {
-    return `${id} was removed from the cluster; to rejoin, start it with an empty data directory`;
+    return `${id} was removed from the cluster; to rejoin, start it with a new data directory`;
   }
   const what = pid === null ? `${id} is not responding` : `the leader cannot reach ${id}`;
   return `${what}; start it or check its log`;

@@ -38,6 +38,9 @@ export namespace cache {
             /** For ApplyPolicy, the committed changes. Unset if the responding node does not know them. */
             policy?: (cache.v1.DiffPolicyResponse|null)|undefined;
 
+            /** For the removal of a node, its removal_warning. Empty in the response to a retry. */
+            warning: string;
+
             /**
              * Creates a new AdminChange instance using the specified properties.
              * @param [properties] Properties to set
@@ -81,6 +84,9 @@ export namespace cache {
 
                 /** For ApplyPolicy, the committed changes. Unset if the responding node does not know them. */
                 policy?: (cache.v1.DiffPolicyResponse.$Properties|null)|undefined;
+
+                /** For the removal of a node, its removal_warning. Empty in the response to a retry. */
+                warning?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1021,6 +1027,9 @@ export namespace cache {
             /** How many of its primaries hold a lease now; absent if the node is down. */
             serving?: (number|null)|undefined;
 
+            /** What its removal could lose, if it may have the last replica of a shard; otherwise empty. */
+            removalWarning: string;
+
             /**
              * Creates a new NodeStatus instance using the specified properties.
              * @param [properties] Properties to set
@@ -1091,6 +1100,9 @@ export namespace cache {
 
                 /** How many of its primaries hold a lease now; absent if the node is down. */
                 serving?: (number|null)|undefined;
+
+                /** What its removal could lose, if it may have the last replica of a shard; otherwise empty. */
+                removalWarning?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

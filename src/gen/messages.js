@@ -29,6 +29,7 @@ export const cache = $root.cache = (() => {
             AdminChange.prototype.conflicts = $util.emptyArray;
             AdminChange.prototype.id = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             AdminChange.prototype.policy = null;
+            AdminChange.prototype.warning = "";
 
             AdminChange.create = function(properties) {
                 return new AdminChange(properties);
@@ -49,6 +50,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(24).uint64(message.id);
                 if (message.policy != null && $Object.hasOwnProperty.call(message, "policy"))
                     $root.cache.v1.DiffPolicyResponse.encode(message.policy, writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.warning != null && $Object.hasOwnProperty.call(message, "warning") && message.warning !== "")
+                    writer.uint32(42).string(message.warning);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -118,6 +121,15 @@ export const cache = $root.cache = (() => {
                             if (wireType !== 2)
                                 break;
                             message.policy = $root.cache.v1.DiffPolicyResponse.decode(reader, reader.size(), $undefined, _depth + 1, message.policy);
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.warning = value;
+                            else
+                                delete message.warning;
                             continue;
                         }
                     }
@@ -1515,6 +1527,7 @@ export const cache = $root.cache = (() => {
             NodeStatus.prototype.backups = 0;
             NodeStatus.prototype.memoryBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             NodeStatus.prototype.serving = null;
+            NodeStatus.prototype.removalWarning = "";
 
             let $oneOfFields;
 
@@ -1567,6 +1580,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(96).uint64(message.memoryBytes);
                 if (message.serving != null && $Object.hasOwnProperty.call(message, "serving"))
                     writer.uint32(160).uint32(message.serving);
+                if (message.removalWarning != null && $Object.hasOwnProperty.call(message, "removalWarning") && message.removalWarning !== "")
+                    writer.uint32(170).string(message.removalWarning);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1711,6 +1726,15 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.serving = reader.uint32();
                             message._serving = "serving";
+                            continue;
+                        }
+                    case 21: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.removalWarning = value;
+                            else
+                                delete message.removalWarning;
                             continue;
                         }
                     }

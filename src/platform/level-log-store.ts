@@ -395,7 +395,7 @@ function storeIdPath(directory: string): string {
   return join(directory, "store-id");
 }
 
-function readStoreIdFile(directory: string): StoreId | undefined {
+export function readStoreIdFile(directory: string): StoreId | undefined {
   try {
     const text = readFileSync(storeIdPath(directory), "utf8").trim();
     return /^[0-9a-f]{32}$/.test(text) ? storeId(text) : undefined;

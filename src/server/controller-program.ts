@@ -48,7 +48,11 @@ async function run(flags: Flags): Promise<void> {
     endpoints: [0, 1, 2].map((pod) => `${name}-${pod}.${name}.${namespace}.svc:7401`),
     credentials: flags.get("credentials"),
     certificates: flags.has("issue") ? certificates : undefined,
-    scaleDown: new ScaleDown({ name, onStep: (step, node) => logger.info(step, { node }) }),
+    scaleDown: new ScaleDown({
+      name,
+      onStep: (step, node) => logger.info(step, { node }),
+      onLoss: (node, warning) => logger.warn("removal may have lost data", { node, warning }),
+    }),
     rollingUpdate: new RollingUpdate({
       api,
       name,

@@ -163,7 +163,7 @@ it("promoting read replicas drops the sessions that are not durable, and says so
   await app.works();
   await follow("Invalidation", 0);
   await stop(home);
-  await run("status", /^(?!.*(node remove|region_patience)).*<ap\|us> --lost` ends the wait/s);
+  await run("status", /^(?!.*(node remove|region_patience)).*<ap\|us> --lost` can lose/s);
   await follow("Failing over", 0);
   await run("losses", /\d+ items of carts dropped/);
   await run("get -n kept ada", /user/);

@@ -55,6 +55,8 @@ export type NodeView = {
   readonly memoryBytes: number;
   /** How many of its primaries hold a lease now; null if the node does not report it. */
   readonly serving: number | null;
+  /** What its removal could lose; absent unless it may have the last replica of a shard. */
+  readonly removalWarning?: string;
 };
 
 /** An overview of the cluster's health. */
@@ -215,6 +217,8 @@ export type ChangeView = {
   readonly id: number;
   /** For a policy, the committed changes. Absent if the responding node does not know them. */
   readonly changes?: readonly PolicyChange[];
+  /** For the removal of a node, the data that it may have abandoned. */
+  readonly warning?: string;
 };
 
 /** The Raft leader's replication state for one other member. */
@@ -267,6 +271,7 @@ function nodeViewOf(node: cache.v1.NodeStatus): NodeView {
     backups: node.backups,
     memoryBytes: node.memoryBytes,
     serving: node.serving ?? null,
+    ...(node.removalWarning && { removalWarning: node.removalWarning }),
   };
 }
 
@@ -385,8 +390,20 @@ export function lossViewOf(loss: cache.v1.Loss.$Properties): LossView {
   };
 }
 
-export function changeViewOf({ index, conflicts, id, policy }: cache.v1.AdminChange): ChangeView {
-  return { index, conflicts, id, ...(policy && { changes: policyChangesOf(policy) }) };
+export function changeViewOf({
+  index,
+  conflicts,
+  id,
+  policy,
+  warning,
+}: cache.v1.AdminChange): ChangeView {
+  return {
+    index,
+    conflicts,
+    id,
+    ...(policy && { changes: policyChangesOf(policy) }),
+    ...(warning && { warning }),
+  };
 }
 
 export function policyChangesOf(diff: cache.v1.DiffPolicyResponse.$Properties): PolicyChange[] {

@@ -76,7 +76,7 @@ export const nodeFields: Readonly<Record<string, NodeField>> = {
   join: { value: "HOST:PORT,…", type: string, help: "join the cluster of any of these nodes" },
   rejoin: {
     ...toggle,
-    help: "if removed from the cluster, wipe --data except for the journal, and join as a new node",
+    help: "if removed from the cluster, set the items in --data aside, and join as a new node",
   },
   peers: {
     value: "ID=HOST:PORT,…",

@@ -8,8 +8,7 @@ import { unevictableNamespacesIn } from "../../core/control/state/unevictable-wa
 import { rangesText } from "../../model/id-ranges.js";
 import type { NodeId } from "../../model/ids.js";
 import type { NodeReport } from "./node-report.js";
-
-const listedMax = 5;
+import { irreplaceableText, listText } from "./removal-loss.js";
 
 /**
  * Describes the waits for stopped nodes, unevictable items and checkpoints.
@@ -57,11 +56,12 @@ function absenceWaits(state: ControlState, coldStarts: NodeReport["coldStarts"])
   const removal =
     nodes.length === 1 ? `\`cachectl node remove ${nodes[0]}\`` : "`cachectl node remove` for each";
   const failover = coldStarts === undefined ? undefined : failoverCommand(state, nodes);
-  const others = failover === undefined ? " and all other non-durable items there" : "";
-  return [
-    `${subject}${time} for ${listText(nodes)} to return with the ${items}: ` +
-      `${failover ?? removal} ends the wait, which discards them${others}`,
-  ];
+  const shards = ids.flatMap((id) => state.shards[id] ?? []);
+  const effect = failover === undefined ? "discards all" : "can lose the";
+  const advice =
+    `start ${nodes.length === 1 ? "it" : "them"} to keep the data, since ending the wait with ` +
+    `${failover ?? removal} ${effect} items there${irreplaceableText(state, shards)}`;
+  return [`${subject}${time} for ${listText(nodes)} to return with the ${items}: ${advice}`];
 }
 
 /**
@@ -82,9 +82,4 @@ function failoverCommand(
 
 function distinct<Name extends string>(names: readonly Name[]): Name[] {
   return [...new Set(names)].sort();
-}
-
-function listText(names: readonly string[]): string {
-  const more = names.length > listedMax ? ` and ${names.length - listedMax} more` : "";
-  return `${names.slice(0, listedMax).join(", ")}${more}`;
 }

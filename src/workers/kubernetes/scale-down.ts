@@ -8,6 +8,8 @@ export type ScaleDownOptions = {
   /** The StatefulSet's name: its pods and their nodes are NAME-0, NAME-1, … */
   readonly name: string;
   readonly onStep: (step: "draining" | "removed", node: string) => void;
+  /** Called after a removal that may have abandoned data. */
+  readonly onLoss: (node: string, warning: string) => void;
 };
 
 export type ScaleDownAdmin = Pick<AdminClient, "nodes" | "operations" | "setNodeState">;
@@ -52,6 +54,7 @@ export class ScaleDown {
     // An unresponsive node cannot hand over its shards.
     if (isEmpty || state === "FENCED") {
       await admin.setNodeState({ node: id, state: "GONE", reason });
+      if (node.removalWarning !== undefined) this.#options.onLoss(id, node.removalWarning);
       this.#removing.delete(id);
       this.#options.onStep("removed", id);
     } else if (!isDraining) {

@@ -183,7 +183,15 @@ function cluster(ids: readonly string[]) {
 
 describe("scaling down", () => {
   const pods = ["cache-0", "cache-1", "cache-2", "cache-3", "cache-4"];
-  const scaleDown = () => new ScaleDown({ name: "cache", onStep: () => undefined });
+  const scaleDown = (onLoss: (...report: string[]) => void = () => expect.unreachable()) =>
+    new ScaleDown({ name: "cache", onStep: () => undefined, onLoss });
+
+  it("warns when it removes a dead node with a last replica", async () => {
+    const { admin, requests, put } = cluster(pods);
+    put("cache-4", { state: "FENCED", removalWarning: "has shard 1" });
+    await scaleDown((...report) => requests.push(report.join(" "))).step(admin, 4);
+    expect(requests).toEqual(["cache-4 GONE", "cache-4 has shard 1"]);
+  });
 
   it("removes only its own nodes, once they are empty or dead", async () => {
     const { admin, requests, put, empty } = cluster([...pods, "cache-us-7", "cache-07", "witness"]);

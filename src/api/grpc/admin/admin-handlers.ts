@@ -17,6 +17,7 @@ import type { HotKeyReports } from "../../../service/admin/hot-key-reports.js";
 import type { NamespaceStatistics } from "../../../service/admin/namespace-statistics.js";
 import type { Policies } from "../../../service/admin/policies.js";
 import type { RegionStatistics } from "../../../service/admin/region-statistics.js";
+import { removalWarnings } from "../../../service/admin/removal-loss.js";
 import type { Resharding } from "../../../service/admin/resharding.js";
 import type { ShardExports } from "../../../service/admin/shard-exports.js";
 import type { MemoryReports } from "../../../service/memory/memory-reports.js";
@@ -193,7 +194,16 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
         backend.resharding.drainNode({ node: request.node, reason }, options, respond);
         return;
       }
-      admin.propose(options, respond, (state) => nodeStateCommand(request, state));
+      const isRemoval = nodeStateOf(request.state) === "GONE";
+      const details = { warning: "" };
+      admin.propose(
+        options,
+        (result) => respond(result, details),
+        (state) => {
+          if (isRemoval) details.warning = removalWarnings(state).get(request.node) ?? "";
+          return nodeStateCommand(request, state);
+        },
+      );
     }),
     failoverShard: change<cache.v1.FailoverShardRequest>((request, options, respond) => {
       if (request.force) throwUnimplemented("force");

@@ -25,6 +25,7 @@ import type { StatusReport } from "../../../service/admin/admin-service.js";
 import type { VersionStatus } from "../../../service/admin/cluster-admin.js";
 import type { StateAge } from "../../../service/admin/control-reader.js";
 import { healthFacts } from "../../../service/admin/health-facts.js";
+import { removalWarnings } from "../../../service/admin/removal-loss.js";
 import { nodeStateNumber, shardRecordMessage } from "../topology-messages.js";
 
 const { RaftRole } = cache.v1.NodeStatus;
@@ -106,9 +107,10 @@ export function asOfMessage(asOf: StateAge, self: string): cache.v1.AsOf.$Proper
 }
 
 export function nodeStatuses(status: StatusReport): cache.v1.NodeStatus.$Properties[] {
+  const warnings = removalWarnings(status.state);
   return [...status.state.nodes.values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
-    .map((node) => nodeStatus(node, status));
+    .map((node) => ({ removalWarning: warnings.get(node.id) ?? "", ...nodeStatus(node, status) }));
 }
 
 function nodeStatus(

@@ -1,0 +1,74 @@
+// Describes the data that the removal of a node would abandon. Health reports, `cachectl node
+// remove`, the admin API and the Kubernetes controller all use these words.
+
+import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
+import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
+import { isEligible } from "../../core/control/state/registry.js";
+import { rangesText } from "../../model/id-ranges.js";
+import type { NodeId } from "../../model/ids.js";
+import { isUnevictable } from "../../model/namespace-config.js";
+import type { Shard } from "../../model/shard-map.js";
+
+const listedMax = 5;
+
+/** The data that cannot be loaded again. Decided by configuration, since its nodes may be down. */
+const irreplaceable: Readonly<Record<string, (namespace: NamespaceRecord) => boolean>> = {
+  "durable items": ({ config }) => config.durable,
+  "unflushed database writes": ({ config, mayHaveBacklog }) =>
+    config.writePolicy === "write_behind" || mayHaveBacklog === true,
+  "unevictable items": ({ config }) => isUnevictable(config) && !config.durable,
+};
+
+/** A clause such as ", including the durable items of orders"; empty for a pure cache. */
+export function irreplaceableText(state: ControlState, shards: readonly Shard[]): string {
+  const present = [...state.namespaces.values()].filter((namespace) =>
+    shards.some(({ slots }) => hasItemsIn(namespace, slots)),
+  );
+  const parts = Object.entries(irreplaceable).flatMap(([what, applies]) => {
+    const names = present.filter(applies).map(({ name }) => name);
+    return names.length === 0 ? [] : `the ${what} of ${listText(names)}`;
+  });
+  return parts.length === 0 ? "" : `, including ${parts.join(" and ")}`;
+}
+
+/** A warning for each node that may have the last replica or journal of a shard. */
+export function removalWarnings(state: ControlState): ReadonlyMap<string, string> {
+  const endangered = new Map<NodeId, Shard[]>();
+  for (const shard of state.shards) {
+    for (const node of new Set([...lastReplicas(state, shard), ...awaitedJournals(state, shard)])) {
+      endangered.set(node, [...(endangered.get(node) ?? []), shard]);
+    }
+  }
+  return new Map(Array.from(endangered, ([id, shards]) => [id, warningText(state, id, shards)]));
+}
+
+function lastReplicas({ nodes }: ControlState, { primary, inSync }: Shard): NodeId[] {
+  // A live primary cannot be removed before it has handed over.
+  if (primary !== undefined && isEligible(nodes, primary)) return [];
+  const live = inSync.filter((member) => isEligible(nodes, member));
+  if (live.length > 1) return [];
+  return (live.length === 1 ? live : inSync).map(({ node }) => node);
+}
+
+function awaitedJournals({ nodes }: ControlState, { recovery, recoverySet = [] }: Shard): NodeId[] {
+  if (recovery === undefined) return [];
+  return recoverySet.flatMap(({ node, storeId }) => {
+    const record = nodes.get(node);
+    return record?.storeId === storeId && record.state !== "GONE" ? node : [];
+  });
+}
+
+function warningText(state: ControlState, node: NodeId, shards: readonly Shard[]): string {
+  const ids = `shard${shards.length === 1 ? "" : "s"} ${rangesText(shards.map(({ id }) => id))}`;
+  return (
+    `${node} may have the last replica of ${ids}. ` +
+    `Removing it can lose all items there${irreplaceableText(state, shards)}. ` +
+    `The alternative is to run ${node} with its data directory until the cluster is healthy. ` +
+    "After a removal, keep that directory: `cachectl export rdb FILE --from-data DIR` reads it"
+  );
+}
+
+export function listText(names: readonly string[]): string {
+  const more = names.length > listedMax ? ` and ${names.length - listedMax} more` : "";
+  return `${names.slice(0, listedMax).join(", ")}${more}`;
+}
