@@ -58,12 +58,15 @@ function run({ fromSnapshot, data, id }: Options): RecoveryResult {
   const root = createRequire(import.meta.url).resolve("holdfast/package.json");
   const program = resolve(root, "../dist/src/server/main.js");
   const args = ["--recover-from", resolve(fromSnapshot), "--data", resolve(data), "--id", id];
-  const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
+  const { status, signal, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
     encoding: "utf8",
     // The backup may be /dev/stdin.
     stdio: ["inherit", "pipe", "pipe"],
   });
   if (status === 0) return JSON.parse(stdout) as RecoveryResult;
+  if (signal !== null) {
+    throw new CacheError("CORRUPT", `the recovery was interrupted by ${signal}; run it again`);
+  }
   const message = stderr.replace(/^holdfast: /, "").trim() || "holdfast --recover-from failed";
   throw status === 2 ? new UsageError(message) : new CacheError("CORRUPT", message);
 }

@@ -25,6 +25,7 @@ import { makeDirectory } from "./make-directory.js";
 import { randomIdentity } from "./random-identity.js";
 import { changeFormat, markPath, readFormat } from "./store-format.js";
 import { renameDurably } from "./sync-path.js";
+import { requireFinished } from "./unfinished-recovery.js";
 
 /** The driver writes one batch at a time, so a longer queue indicates a bug. */
 const waitingBatchesMax = 64;
@@ -61,6 +62,7 @@ export type OpenLogStore = {
  * @throws {CacheError} CORRUPT when it is damaged
  */
 export async function formatStore(directory: string): Promise<StoreId> {
+  requireFinished(directory);
   const path = levelPath(directory);
   readFormat(directory);
   if (hasLevelFiles(path)) {
@@ -70,6 +72,10 @@ export async function formatStore(directory: string): Promise<StoreId> {
     await opened.close();
     return opened.storeId;
   }
+  return createStore(directory);
+}
+
+async function createStore(directory: string): Promise<StoreId> {
   makeStoreDirectory(directory);
   try {
     return await makeStore(directory);
@@ -105,9 +111,15 @@ export async function requireUnlocked(directory: string): Promise<void> {
  * @throws {CacheError} CORRUPT when a file is damaged, or durable batches are missing
  */
 export async function openLogStore(directory: string): Promise<OpenLogStore> {
+  requireFinished(directory);
+  return openUnfinishedStore(directory);
+}
+
+/** Like {@link openLogStore}, for the recovery that is writing the directory. */
+export async function openUnfinishedStore(directory: string): Promise<OpenLogStore> {
   const path = levelPath(directory);
   const version = readFormat(directory);
-  if (!hasLevelFiles(path)) await formatStore(directory);
+  if (!hasLevelFiles(path)) await createStore(directory);
   await throwIfLocked(directory);
   checkLevelFiles(path);
   const database = await openDatabase(directory, { create: false });

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DataDirectoryError } from "./data-directory-error.js";
 import { type OpenLogStore, openLogStore, requireUnlocked } from "./level-log-store.js";
+import { requireFinished } from "./unfinished-recovery.js";
 
 /**
  * Throws as {@link openLogStore} does.
@@ -16,6 +17,7 @@ export async function readLogStore(
   directory: string,
   scratch: string,
 ): Promise<Pick<OpenLogStore, "stored" | "storeId">> {
+  requireFinished(directory);
   await requireUnlocked(directory);
   const copy = await mkdtemp(join(tmpdir(), "holdfast-log-"))
     .catch(() => mkdtemp(join(scratch, "holdfast-log-")))

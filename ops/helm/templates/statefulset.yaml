@@ -104,7 +104,8 @@ spec:
               trap 'exit 1' TERM
               [ "$POD_NAME" = {{ $name }}-0 ] || exit 0
               # A volume with a log is in use, unless a recovery into it has not finished.
-              if [ -e /var/lib/holdfast/raft ] && [ ! -e /run/restore/backup ]; then exit 0; fi
+              if [ -e /var/lib/holdfast/raft ] && [ ! -e /run/restore/backup ] &&
+                [ ! -e /var/lib/holdfast/recovery-unfinished ]; then exit 0; fi
               echo "waiting for /run/restore/backup, and then /run/restore/ready"
               until rm /run/restore/ready 2>/dev/null; do sleep 1; done
               holdfast --recover-from /run/restore/backup --data /var/lib/holdfast --id "$POD_NAME" &&

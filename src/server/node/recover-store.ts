@@ -5,13 +5,18 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { decodeBackup } from "../../driver/raft/cluster-backup.js";
-import { recoverCluster } from "../../driver/raft/recover-cluster.js";
+import { recoverCluster, replayStoredLog } from "../../driver/raft/recover-cluster.js";
+import { CacheError } from "../../model/cache-error.js";
 import type { NodeId } from "../../model/ids.js";
-import { formatStore, openLogStore } from "../../platform/level-log-store.js";
+import { openUnfinishedStore, requireUnlocked } from "../../platform/level-log-store.js";
 import { randomIdentity } from "../../platform/random-identity.js";
 import { readLogStore } from "../../platform/read-log-store.js";
+import { isUnfinished, markFinished, markUnfinished } from "../../platform/unfinished-recovery.js";
 import { UsageError } from "../config/flags.js";
 import { adoptJournal } from "./adopt-journal.js";
+
+/** What a recovery writes, and so all that its repetition may delete. */
+const writtenNames = ["raft", "store-id", "durable-mark", "journal"];
 
 /** The result, printed as one line of JSON. */
 export type RecoveredStore = {
@@ -29,24 +34,33 @@ export type RecoveredStore = {
 /**
  * @param from the data directory of the most advanced voter, whose process must have ended, or a
  * backup
- * @param to the data directory of the new cluster's first voter; must be empty or missing
+ * @param to the data directory of the new cluster's first voter; must be empty, missing, or left by
+ * an unfinished recovery
  * @throws {UsageError} when there is nothing to recover, or `to` is not empty
  */
 export async function recoverStore(from: string, to: string, id: NodeId): Promise<RecoveredStore> {
   if (!existsSync(from)) throw new UsageError(`there is no data directory or backup at ${from}`);
-  if (namesIn(to).length > 0) throw new UsageError(`${to} is not empty: name a new data directory`);
+  if (namesIn(to).length > 0 && !isUnfinished(to)) {
+    throw new UsageError(`${to} is not empty: name a new data directory`);
+  }
   const source = statSync(from);
   const isBackup = source.isFile() || source.isFIFO();
   const lost = isBackup
     ? { stored: decodeBackup(new Uint8Array(readFileSync(from))), storeId: undefined }
     : await readLogStore(from, existsSync(to) ? to : dirname(to));
-  const storeId = await formatStore(to);
-  const opened = await openLogStore(to);
+  // An unusable source must leave no mark.
+  if (replayStoredLog(lost.stored).state.clusterId === undefined) {
+    throw new CacheError("CORRUPT", `${from} contains no bootstrapped cluster`);
+  }
+  // Another recovery may still be running.
+  await requireUnlocked(to);
+  markUnfinished(to);
+  for (const name of writtenNames) rmSync(join(to, name), { recursive: true, force: true });
+  const opened = await openUnfinishedStore(to);
   try {
+    const { storeId } = opened;
     const next = { self: { id, storeId }, unique: randomIdentity.unique(), at: Date.now() };
     const { batch, state } = recoverCluster(lost.stored, next);
-    // Copy the journal first, so that an interrupted run leaves no cluster that would start without
-    // its data.
     const journalFiles =
       lost.storeId === undefined
         ? 0
@@ -54,7 +68,7 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
     await new Promise<void>((resolve, reject) => {
       opened.store.write(batch, (error) => (error ? reject(new Error(error.message)) : resolve()));
     });
-    await opened.close();
+    markFinished(to);
     return {
       clusterId: state.clusterId ?? "",
       index: state.appliedIndex,
@@ -63,15 +77,13 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
       nodes: [...state.nodes.keys()],
       journalFiles,
     };
-  } catch (error) {
+  } finally {
     await opened.close();
-    // The remains would make the next attempt fail, since it needs an empty directory.
-    for (const name of namesIn(to)) rmSync(join(to, name), { recursive: true });
-    throw error;
   }
 }
 
-/** Omits the entry that the root of every ext4 volume has. */
+/** Omits the entry that the root of every ext4 volume has, and the remains of `readLogStore`. */
 function namesIn(path: string): string[] {
-  return existsSync(path) ? readdirSync(path).filter((name) => name !== "lost+found") : [];
+  const names = existsSync(path) ? readdirSync(path) : [];
+  return names.filter((name) => name !== "lost+found" && !name.startsWith("holdfast-log-"));
 }
