@@ -138,13 +138,18 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
   let progress: ProgressBar | undefined;
   const onBegin = (total: number) => {
     const backgroundWork = "interrupted; keys imported so far remain, and the command can be rerun";
-    progress = context.progress({ what: "importing", total, backgroundWork });
-    return (done: number) => progress?.update(Math.min(done, total));
+    const update = (done: number): void => {
+      progress ??= context.progress({ what: "importing", total, backgroundWork });
+      progress.update(Math.min(done, total));
+    };
+    update(0);
+    return update;
   };
   const existing = replace ? "replace" : keepExisting ? "keep" : "check";
   const onWarning = (text: string): void => {
-    // Warnings come only before the first key and after the last.
+    // The next update starts a new bar below the warning.
     progress?.[Symbol.dispose]();
+    progress = undefined;
     context.note(`warning: ${text}`);
   };
   const parts = { ...cluster, existing, onBegin, onWarning } as const;

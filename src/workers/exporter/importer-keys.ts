@@ -2,7 +2,6 @@
 // or cutover request would interfere with a later migration.
 
 import { importsNamespace } from "../../model/relay.js";
-import { slotOf, tagOf } from "../../model/slot.js";
 import { textOf } from "../../redis/types/args.js";
 
 /**
@@ -19,20 +18,8 @@ const stateValues: ReadonlyMap<string, RegExp> = new Map([
   ["flush", /^""$/],
 ]);
 
-/** A one-time import builds a large collection under such a name, with a TTL. */
-const temporaryName = /^\{[^}]+\}import:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
-
 export function isImporterState(namespace: string, key: Uint8Array, value: Uint8Array): boolean {
   if (namespace !== importsNamespace) return false;
   const [, kind = ""] = /^(\w+):/.exec(textOf(key)) ?? [];
   return stateValues.get(kind)?.test(textOf(value)) === true;
-}
-
-/** Call this only for keys with a TTL. */
-export function isUnfinishedCopy(key: Uint8Array): boolean {
-  if (key[0] !== 0x7b) return false;
-  const name = textOf(key);
-  return (
-    temporaryName.test(name) && name.startsWith(`{${String.fromCharCode(...tagOf(slotOf(key)))}}`)
-  );
 }

@@ -23,12 +23,13 @@ import {
 } from "../../redis/rdb/rdb-layout.js";
 import { RdbOutput } from "../../redis/rdb/rdb-output.js";
 import type { Vendor } from "../../redis/rdb/rdb-values.js";
+import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
 import { type ValueWriter, valueWriterOf } from "../../redis/rdb/value-writers.js";
 import { kindOf } from "../../redis/types/collections.js";
 import { Items } from "../../redis/types/items.js";
 import { ExportFile, formats } from "./export-file.js";
 import { ExportStream } from "./export-stream.js";
-import { isImporterState, isUnfinishedCopy } from "./importer-keys.js";
+import { isImporterState } from "./importer-keys.js";
 
 /** The items of some slots at one point in time. */
 export type ShardImage = Position & {

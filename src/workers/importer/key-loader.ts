@@ -15,6 +15,7 @@ import { isTransient, type WriteOutcome, writeKey } from "./key-writer.js";
 import type { RdbFile } from "./rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
 import { hasDependentKeys, hasOrigin, type Omission } from "./restore-rules.js";
+import { leaseMs, RoomAwaitingWriter } from "./temporary-keys.js";
 
 /** The import results for one database. */
 export type DatabaseReport = {
@@ -47,6 +48,7 @@ export type SingleImportDeps = Cluster & {
 
 export type Target = {
   readonly server: RedisServer;
+  readonly writer: RoomAwaitingWriter;
   readonly config: NamespaceConfig;
   /** Whether its keys come from a Holdfast export. */
   readonly isRestore: boolean;
@@ -95,8 +97,13 @@ export class KeyLoader implements Disposable {
     const names = await ensureNamespaces(cache, databases, named, file?.namespaces);
     for (const [database, namespace] of names) {
       const { configVersion, config } = await cache.admin.namespace(namespace);
+      const server = clusterAsRedis(deps, { namespace, configVersion, term: 0 });
+      const wait = `waiting up to ${leaseMs / 1000} s for an interrupted import's keys to expire`;
       loader.targets.push({
-        server: clusterAsRedis(deps, { namespace, configVersion, term: 0 }),
+        server,
+        writer: new RoomAwaitingWriter(server, () =>
+          deps.onWarning(`${namespace} is full; ${wait}`),
+        ),
         config,
         isRestore: file?.namespaces.has(database) === true,
         checksConflicts: deps.existing === "check" && hasDependentKeys(config),
@@ -185,7 +192,7 @@ export class KeyLoader implements Disposable {
 
   async #write(source: SourceKey): Promise<WriteOutcome | "conflict"> {
     const { key, target } = source;
-    const { server, config, checksConflicts } = target;
+    const { writer, config, checksConflicts } = target;
     const content = await source.read();
     if (content === undefined || hasExpired(content)) return "empty";
     if (await this.#storeAsLoaded(source, content)) return "written";
@@ -194,8 +201,8 @@ export class KeyLoader implements Disposable {
     // Write policies reject transactions.
     const isPersistent = target.isRestore && hasDefaultTtl && config.writePolicy === "cache";
     return checksConflicts
-      ? writeUnlessDifferent(server, key, { isPersistent, ...content })
-      : writeKey(server, key, { isPersistent, ...content }, mode);
+      ? writeUnlessDifferent(target, key, { isPersistent, ...content })
+      : writeKey(writer, key, { isPersistent, ...content }, mode);
   }
 
   /**
@@ -253,7 +260,7 @@ async function checkKey(source: SourceKey): Promise<void> {
 }
 
 async function writeUnlessDifferent(
-  server: RedisServer,
+  { server, writer }: Target,
   key: Uint8Array,
   content: KeyContent,
 ): Promise<WriteOutcome | "conflict"> {
@@ -272,7 +279,7 @@ async function writeUnlessDifferent(
       yield part;
     }
   }
-  const outcome = await writeKey(server, key, { ...content, parts: parts() }, "if-absent");
+  const outcome = await writeKey(writer, key, { ...content, parts: parts() }, "if-absent");
   if (outcome !== "kept") return outcome;
   return (await storedDigest(server, key)) === digest.finish() ? "kept" : "conflict";
 }

@@ -1,8 +1,5 @@
 // Writes a key's content to a Redis server, in several transactions if it is large.
 
-import { randomUUID } from "node:crypto";
-import { concatBytes } from "../../base/bytes.js";
-import { slotOf, tagOf } from "../../model/slot.js";
 import { type ParsedReply, ServerError } from "../../protocol/resp/reply-parser.js";
 import {
   batchArgsMax,
@@ -14,6 +11,9 @@ import {
 } from "../../redis/rdb/key-content.js";
 import { type Command, Unreachable, unwrapReply } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
+import { leaseMs, renewalMs, tempKeyOf } from "./temporary-keys.js";
+
+type KeyTarget = Pick<RedisServer, "run">;
 
 /**
  * `in-place` is for a server without readers. The other modes build a collection under a temporary
@@ -24,8 +24,8 @@ export type WriteMode = "in-place" | "replace" | "if-absent";
 /** `empty`: the key has expired or has no elements. `kept`: an existing value was preserved. */
 export type WriteOutcome = "written" | "empty" | "kept";
 
-/** The TTL of an unfinished collection, in case its importer dies. */
-const tempTtlMs = 10 * 60_000;
+/** The TTL of a collection that is being written in place, in case its importer dies. */
+const inPlaceTtlMs = 10 * 60_000;
 
 /** Transient errors that are unrelated to the key. */
 const transientErrors = [
@@ -42,14 +42,14 @@ export function isTransient(error: unknown): boolean {
 
 /** @throws {NotCopyable} @throws {ServerError} @throws {Unreachable} */
 export async function writeKey(
-  server: RedisServer,
+  server: KeyTarget,
   key: Uint8Array,
   { expiresAt, parts, tags = [], isPersistent = false }: KeyContent,
   mode: WriteMode,
 ): Promise<WriteOutcome> {
   const remainingMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
   if ((remainingMs() ?? 1) <= 0) return "empty";
-  const temp = new TempCollection(server, key, mode);
+  using temp = new TempCollection(server, key, mode);
   try {
     for await (const part of parts) {
       // SET has no option for "no expiry", and an interruption could prevent a separate PERSIST.
@@ -60,7 +60,8 @@ export async function writeKey(
         break;
       }
       if (part[0] === "SET") {
-        const reply = await server.call(
+        const reply = await call(
+          server,
           key,
           ...setCommand(key, part, { ms: remainingMs(), mode, tags }),
         );
@@ -87,8 +88,8 @@ function setCommand(
 }
 
 /** A partially written collection. */
-class TempCollection {
-  readonly #server: RedisServer;
+class TempCollection implements Disposable {
+  readonly #server: KeyTarget;
   readonly #key: Uint8Array;
   readonly #mode: WriteMode;
   #name: Uint8Array | undefined;
@@ -96,8 +97,11 @@ class TempCollection {
   #argCount = 0;
   #bytes = 0;
   #isStarted = false;
+  /** Whether the key exists and is preserved, so that the remaining parts are ignored. */
+  #isKept = false;
+  #renewal: NodeJS.Timeout | undefined;
 
-  constructor(server: RedisServer, key: Uint8Array, mode: WriteMode) {
+  constructor(server: KeyTarget, key: Uint8Array, mode: WriteMode) {
     this.#server = server;
     this.#key = key;
     this.#mode = mode;
@@ -106,7 +110,8 @@ class TempCollection {
   async add([name, ...args]: KeyCommand): Promise<void> {
     const bytes = sizeOf(args);
     const isFull = this.#argCount >= batchArgsMax || this.#bytes + bytes > batchBytesMax;
-    if (isFull && this.#name !== undefined) await this.#send([["PEXPIRE", this.#name, tempTtlMs]]);
+    if (isFull && this.#name !== undefined && !this.#isKept) await this.#sendPart(this.#name);
+    if (this.#isKept) return;
     this.#name ??= this.#mode === "in-place" ? this.#key : tempKeyOf(this.#key);
     this.#commands.push([...name.split(" "), this.#name, ...args]);
     this.#argCount += args.length;
@@ -117,6 +122,9 @@ class TempCollection {
   async finish(remainingMs: number | undefined, isPersistent: boolean): Promise<WriteOutcome> {
     const name = this.#name;
     if (name === undefined) return "empty";
+    if (this.#isKept) return "kept";
+    // If the key has expired, the last part creates it again, and must not be renamed into place.
+    if (this.#isStarted && this.#mode !== "in-place") await this.#sendPart(name);
     const finalCommands: Command[] = [];
     if (remainingMs !== undefined) finalCommands.push(["PEXPIRE", name, Math.max(1, remainingMs)]);
     else if (this.#isStarted || isPersistent) finalCommands.push(["PERSIST", name]);
@@ -131,7 +139,28 @@ class TempCollection {
   async discard(): Promise<void> {
     const name = this.#name;
     if (name === undefined || !this.#isStarted) return;
-    await this.#server.call(name, "UNLINK", name).catch(() => undefined);
+    await call(this.#server, name, "UNLINK", name).catch(() => undefined);
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#renewal);
+  }
+
+  async #sendPart(name: Uint8Array): Promise<void> {
+    if (this.#mode === "in-place") {
+      await this.#send([["PEXPIRE", name, inPlaceTtlMs]]);
+      return;
+    }
+    // A repeated import must not need the memory for a second copy of each collection.
+    if (this.#mode === "if-absent" && !this.#isStarted) {
+      this.#isKept = (await call(this.#server, this.#key, "EXISTS", this.#key)) === 1;
+      if (this.#isKept) return;
+    }
+    const renew: Command = ["PEXPIRE", name, leaseMs];
+    await this.#send([renew]);
+    // The next part detects a lease that has run out.
+    const tryRenewal = (): unknown => this.#server.run(name, [renew]).catch(() => undefined);
+    this.#renewal ??= setInterval(tryRenewal, renewalMs).unref();
   }
 
   async #send(finalCommands: readonly Command[]): Promise<readonly ParsedReply[]> {
@@ -145,13 +174,12 @@ class TempCollection {
     const replies = (await this.#server.run(name, commands, { isAtomic: true })).map(unwrapReply);
     // If the temporary key is gone, the remaining parts would look like the whole collection.
     if (!isFirst && replies[0] === 0)
-      throw new NotCopyable("the key was evicted while it was being copied");
+      throw new NotCopyable("the key was evicted while it was being copied, or the import stalled");
     return replies;
   }
 }
 
-/** A temporary key name in the same slot. */
-function tempKeyOf(key: Uint8Array): Uint8Array {
-  const tag = Uint8Array.of(0x7b, ...tagOf(slotOf(key)), 0x7d);
-  return concatBytes([tag, Buffer.from(`import:${randomUUID()}`)]);
+async function call(server: KeyTarget, key: Uint8Array, ...command: Command): Promise<ParsedReply> {
+  const [reply = new Uint8Array()] = await server.run(key, [command]);
+  return unwrapReply(reply);
 }
