@@ -9,7 +9,7 @@ import { bytesText, countText, table } from "../output/table.js";
 import { argument, type Call, choiceOption, type RegisterVerb } from "../verb.js";
 
 type Options = {
-  readonly fromData?: string;
+  readonly fromData?: readonly string[];
   readonly dialect?: "redis" | "valkey";
   readonly legacyStreams?: boolean;
   readonly allowIncomplete?: boolean;
@@ -20,7 +20,11 @@ export function addExportRdb(parent: Command, register: RegisterVerb): void {
     .command("rdb")
     .description("write items to an RDB file; repeat --namespace to choose some (default: all)")
     .argument("<file>", "output file, or - for stdout")
-    .option("--from-data <dir>", "read a stopped node's directory, or a journal that was set aside")
+    .option(
+      "--from-data <dir>",
+      "read a stopped node's directory, or data that was set aside; repeat for each node",
+      (directory: string, earlier: readonly string[] = []) => [...earlier, directory],
+    )
     .option("--allow-incomplete", "with --from-data: export what is intact in damaged files")
     .option("--legacy-streams", "encode streams for servers such as Redis 7.2 and Valkey 9.0")
     .option(

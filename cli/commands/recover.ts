@@ -11,7 +11,12 @@ import { UsageError } from "../exit-code.js";
 import { propertyTable } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 
-type Options = { readonly fromSnapshot: string; readonly data: string; readonly id: string };
+type Options = {
+  readonly fromSnapshot: string;
+  readonly data: string;
+  readonly id: string;
+  readonly skipJournal?: boolean;
+};
 
 /** The output of `holdfast --recover-from`. */
 type RecoveryResult = {
@@ -23,16 +28,26 @@ type RecoveryResult = {
   readonly journalFiles: number;
 };
 
+const journalWarning =
+  "warning: this node's durable items may be outdated, and an import does not correct them. " +
+  "If other data directories survive, recover with --skip-journal instead, and import " +
+  "one `cachectl export rdb` that has a --from-data for each directory";
+
 export function addRecover(raft: Command, register: RegisterVerb): void {
   const recover = raft
     .command("recover")
     .description("rebuild a cluster with its settings after a permanent loss of quorum")
     .requiredOption("--from-snapshot <dir>", "the most up-to-date voter's data, or a backup file")
     .requiredOption("--data <dir>", "new data directory for the first node")
-    .requiredOption("--id <node>", "ID of the first node");
+    .requiredOption("--id <node>", "ID of the first node")
+    .option(
+      "--skip-journal",
+      "start without that voter's durable items, to import an export instead",
+    );
   register<Options>(recover, async (context, { options }) => {
     const { id, data } = options;
     const recovered = run(options);
+    if (recovered.journalFiles > 0 && recovered.nodes.length > 1) context.note(journalWarning);
     return context.emit(recovered, () => {
       const others = recovered.nodes.filter((node) => node !== id).join(", ") || "none";
       const contents =
@@ -54,10 +69,11 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
   });
 }
 
-function run({ fromSnapshot, data, id }: Options): RecoveryResult {
+function run({ fromSnapshot, data, id, skipJournal }: Options): RecoveryResult {
   const root = createRequire(import.meta.url).resolve("holdfast/package.json");
   const program = resolve(root, "../dist/src/server/main.js");
   const args = ["--recover-from", resolve(fromSnapshot), "--data", resolve(data), "--id", id];
+  if (skipJournal) args.push("--skip-journal");
   const { status, signal, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
     encoding: "utf8",
     // The backup may be /dev/stdin.

@@ -73,13 +73,19 @@ async function run(args: readonly string[]): Promise<void> {
     return;
   }
   const configured = readNodeConfig(flags, process.cwd());
+  const skipsJournal = flags.has("skip-journal");
+  if (skipsJournal && !flags.has("recover-from")) {
+    throw new UsageError("--skip-journal requires --recover-from");
+  }
   if (flags.has("format")) {
     process.stdout.write(`${await formatStore(configured.data)}\n`);
     return;
   }
   const recoverFrom = flags.get("recover-from");
   if (recoverFrom !== undefined) {
-    const recovered = await recoverStore(resolve(recoverFrom), configured.data, configured.id);
+    const recovered = await recoverStore(resolve(recoverFrom), configured.data, configured.id, {
+      skipsJournal,
+    });
     process.stdout.write(`${JSON.stringify(recovered)}\n`);
     return;
   }

@@ -16,8 +16,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../src/sdk/index.js";
-import { markRemoved } from "../../src/server/node/rejoin.js";
-import { type CapturedProcess, launch, programs } from "../built-programs.js";
+import { discardIfRemoved, markRemoved } from "../../src/server/node/rejoin.js";
+import { type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { codeBlocks, shellCommands } from "../docs/code-blocks.js";
 import { eventually } from "../eventually.js";
@@ -66,7 +66,9 @@ afterAll(async () => {
 
 it("backs up and restores a cluster as documented", async () => {
   const page = readFileSync(join(repoRoot, "docs/operations/backup-and-recovery.md"), "utf8");
-  for (const { line, output } of codeBlocks(page).flatMap(({ code }) => shellCommands(code))) {
+  // The later sections need several nodes: see procedures.test.ts.
+  const [sections = ""] = page.split("\n## Volume snapshots\n");
+  for (const { line, output } of codeBlocks(sections).flatMap(({ code }) => shellCommands(code))) {
     const [program, ...argv] = line.replace(" …", "").split(" ");
     if (program === "holdfast") {
       await start(...argv);
@@ -92,6 +94,34 @@ it("exports the journal of a crashed node, and the checkpoint of a stopped one",
   expect((await exportFrom("restored")).out).toMatch(/default +1\n1 +sessions +1\n/);
 });
 
+it("refuses to combine the directories of different clusters", async () => {
+  const { code, err } = await exportFrom("restored", "--from-data", join(folder, "first"));
+  expect([code, err]).toEqual([1, expect.stringContaining("belong to different clusters")]);
+});
+
+it("sets a removed node's checkpoint aside", async () => {
+  const data = join(folder, "restored");
+  markRemoved(data, "removed");
+  await discardIfRemoved(data);
+  const setAside = join("restored/set-aside", ...readdirSync(join(data, "set-aside")));
+  expect((await exportFrom(setAside)).out).toMatch(/default +1\n1 +sessions +1\n/);
+});
+
+it("starts no node from an unfinished recovery, and repeats only such a one", async () => {
+  const [source, data] = [join(folder, "first"), join(folder, "unfinished")];
+  const recover = ["raft", "recover", "--from-snapshot", source, "--data", data, "--id", "n1"];
+  // The copying fails at this entry, after the real files.
+  const obstacle = join(source, "journal/999999999999.journal");
+  mkdirSync(obstacle);
+  expect((await attempt(...recover)).code).not.toBe(0);
+  rmSync(obstacle, { recursive: true });
+  const refused = launch(programs.node, ["--id", "n1", "--data", data, "--listen", address]);
+  expect(await exitStatusOf(refused)).not.toBe(0);
+  expect(refused.errors()).toContain("has not finished");
+  expect(await run(...recover)).toContain("with the durable data");
+  expect((await attempt(...recover)).err).toContain("is not empty");
+});
+
 it("keeps the durable data of a surviving directory", async () => {
   const paths = ["--from-snapshot", join(folder, "first"), "--data", join(folder, "third")];
   // LevelDB replaces these files whenever it opens a database, which a snapshot would not allow.
@@ -113,8 +143,12 @@ it("sets a removed node's journal aside, and exports what is intact in it", asyn
   await expectOutput(/--from-data \S+set-aside.*rm -r/s, "status");
   await expectOutput(/^healthy/, "health");
   const setAside = join("third/set-aside", readdirSync(join(folder, "third/set-aside"))[0] ?? "");
-  expect((await exportFrom(setAside)).out).toMatch(/sessions +2\n/);
+  await eventually(async () => expect((await exportFrom(setAside)).out).toMatch(/sessions +2\n/));
+  // Other journals are set aside without a Raft log.
+  rmSync(join(folder, setAside, "raft"), { recursive: true });
+  expect((await exportFrom(setAside)).out).toMatch(/sessions +2\n.*may be outdated/s);
   for (const name of readdirSync(join(folder, setAside))) {
+    if (!name.endsWith(".journal")) continue;
     const path = join(folder, setAside, name);
     writeFileSync(path, readFileSync(path, "latin1").replace("to be", "it is"), "latin1");
   }

@@ -60,14 +60,15 @@ async function runExport(data: string, allowsDamage: boolean) {
     signal: new AbortController().signal,
     onProgress: () => undefined,
   });
-  await new DataExport(data, target, allowsDamage).run();
+  await new DataExport([data], target, allowsDamage).run();
   return { keys: target.keys, warnings: [...target.warnings] };
 }
 
 it("reads the checkpoint of an open shard", async () => {
   expect(await runExport(await stopAndCopyData(singleNode()), false)).toEqual({
     keys: 25,
-    warnings: [],
+    // The copy has a new store ID, so the export cannot tell whose replica it is.
+    warnings: [expect.stringContaining("may be outdated")],
   });
 });
 

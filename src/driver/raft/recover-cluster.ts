@@ -47,7 +47,11 @@ export function recoverCluster(
 }
 
 /** The state after all entries, committed or not. @throws {CacheError} CORRUPT */
-export function replayStoredLog(stored: StoredLog): { state: ControlState; term: number } {
+export function replayStoredLog(stored: StoredLog): {
+  state: ControlState;
+  term: number;
+  lastTerm: number;
+} {
   const recovery = recover(stored, { voters: [], learners: [] });
   if (!recovery.ok) throw new CacheError("CORRUPT", `the Raft log is damaged: ${recovery.detail}`);
   const { snapshot, entries, hardState } = recovery.stored;
@@ -57,5 +61,6 @@ export function replayStoredLog(stored: StoredLog): { state: ControlState; term:
   const from = snapshot?.meta.lastIndex ?? 0;
   if (snapshot !== undefined) machine.restore(snapshot.state, snapshot.meta.lastIndex);
   machine.apply(entries.filter(({ index }) => index > from));
-  return { state: machine.state, term: hardState.term };
+  const lastTerm = entries.at(-1)?.term ?? snapshot?.meta.lastTerm ?? 0;
+  return { state: machine.state, term: hardState.term, lastTerm };
 }

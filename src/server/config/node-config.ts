@@ -100,6 +100,7 @@ export const nodeFlags: FlagSpecs = {
     value: "DIR",
     help: "create a new cluster in --data from a backup or an old data directory, and exit",
   },
+  "skip-journal": { help: "with --recover-from: start without the durable items of DIR" },
   version: { help: "print the version and exit" },
   help: helpFlag,
 };

@@ -38,7 +38,12 @@ export type RecoveredStore = {
  * an unfinished recovery
  * @throws {UsageError} when there is nothing to recover, or `to` is not empty
  */
-export async function recoverStore(from: string, to: string, id: NodeId): Promise<RecoveredStore> {
+export async function recoverStore(
+  from: string,
+  to: string,
+  id: NodeId,
+  { skipsJournal = false }: { readonly skipsJournal?: boolean } = {},
+): Promise<RecoveredStore> {
   if (!existsSync(from)) throw new UsageError(`there is no data directory or backup at ${from}`);
   if (namesIn(to).length > 0 && !isUnfinished(to)) {
     throw new UsageError(`${to} is not empty: name a new data directory`);
@@ -62,7 +67,7 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
     const next = { self: { id, storeId }, unique: randomIdentity.unique(), at: Date.now() };
     const { batch, state } = recoverCluster(lost.stored, next);
     const journalFiles =
-      lost.storeId === undefined
+      lost.storeId === undefined || skipsJournal
         ? 0
         : await adoptJournal({ data: from, storeId: lost.storeId }, { data: to, storeId });
     await new Promise<void>((resolve, reject) => {

@@ -7,6 +7,7 @@ import { Random } from "../../base/random.js";
 import type { Position } from "../../driver/journal/segment-format.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isCoordinationValue } from "../../model/coordination/coordinate.js";
+import type { NamespaceId } from "../../model/ids.js";
 import { defaultNamespaceName, type NamespaceConfig } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
 import { namespaceTagOf, unaliasEmptyKey } from "../../model/one-slot.js";
@@ -144,11 +145,12 @@ export class RdbExport implements Disposable {
     throw new CacheError("UNKNOWN_NAMESPACE", `namespace "${missing}" was not found`);
   }
 
-  async add(image: ShardImage): Promise<void> {
+  /** @param only the namespace to take from this image; default: all */
+  async add(image: ShardImage, only?: NamespaceId): Promise<void> {
     this.#dataTime = Math.min(this.#dataTime ?? image.wall, image.wall);
     for (const namespace of image.store.namespaces()) {
       const target = this.#targets.get(namespace.name);
-      if (target === undefined) continue;
+      if (target === undefined || (only ?? namespace.id) !== namespace.id) continue;
       const source = { image, namespace, ...target };
       this.#addUnflushedDeletes(source);
       for (const keys of scanKeys(image, namespace)) {
@@ -205,7 +207,7 @@ export class RdbExport implements Disposable {
   #addUnflushedDeletes({ image: { store, slots }, namespace, report }: KeySource): void {
     const { output } = this.#file;
     for (const { key, isGone } of store.dirtyItems(namespace.id)) {
-      if (slotOf(key) < slots.lo) continue;
+      if (!isInSlots(key, slots)) continue;
       report.unflushed++;
       if (!isGone) continue;
       output.byte(opcodes.database).length(report.database);
@@ -283,6 +285,11 @@ export function inferOneSlot(image: ShardImage, namespace: ResolvedNamespace): b
   return hasKeys || undefined;
 }
 
+function isInSlots(key: Uint8Array, { lo, hi }: SlotRange): boolean {
+  const slot = slotOf(key);
+  return lo <= slot && slot <= hi;
+}
+
 function hasPrefix(key: Uint8Array, prefix: Uint8Array): boolean {
   return bytesEqual(key.subarray(0, prefix.length), prefix);
 }
@@ -293,8 +300,8 @@ function* scanKeys(
 ): Iterable<Uint8Array[]> {
   for (let from = 0; from < scanEnd; ) {
     const { entries, to } = store.keys(id, from, keyQuery, time);
-    // After a merge, the first slots may have been exported with another shard.
-    yield entries.map(({ key }) => key).filter((key) => slotOf(key) >= slots.lo);
+    // After a split or a merge, some of its slots may be exported from another replica.
+    yield entries.map(({ key }) => key).filter((key) => isInSlots(key, slots));
     from = to;
   }
 }
