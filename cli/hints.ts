@@ -97,7 +97,8 @@ export function nextStep({ code, outcome, message }: Failure): string | undefine
 /** What the state FENCED means, and how a node leaves it. */
 export function fencedAdvice(node: string): string {
   const remove = `run \`cachectl node remove ${node}\` if it will not return`;
-  return `the leader has lost contact with ${node}: restart it or check its network, or ${remove}`;
+  const advice = `restart it or check its network, or ${remove}`;
+  return `the leader has lost contact with ${node}: ${advice}, which abandons any last replicas`;
 }
 
 /**

@@ -127,7 +127,8 @@ function lostHomeText({ leader, nodes, shards, shardWaits }: ClusterStatus): str
   if (shards.serving < shards.total) {
     // The health line reports the wait for unevictable items, which can be longer.
     const until = shardWaits ? "" : " until the region_patience timeout";
-    return `its shards are unavailable${until}; run ${command} to fail over now`;
+    const risk = "which can lose unevictable items, unflushed changes and recent durable writes";
+    return `its shards are unavailable${until}; run ${command} to fail over now, ${risk}`;
   }
   const wait = shards.refusing
     ? `; in-sync writes wait for region_patience, or for ${command}`

@@ -21,7 +21,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     const name = argument(call, 0);
     const { state } = await findNode(context, name);
     if (state === "GONE") {
-      const hint = "to rejoin, start it with an empty data directory";
+      const hint = "to rejoin, start it with a new data directory";
       throw new CacheError("CONFLICT", `${name} was removed from the cluster; ${hint}`);
     }
     // In a quiet cluster, the log of a node that is down is not far behind either.

@@ -10,7 +10,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is down, or disconnected from its cluster"
-          runbook: Its shards have failed over. If the process is running, check its /readyz endpoint and its log. Otherwise restart it, or run `cachectl node remove` if it will not return.
+          runbook: Its shards have failed over. If the process is running, check its /readyz endpoint and its log. Otherwise restart it, or run `cachectl node remove` if it will not return. That abandons any last replicas, including durable data.
       - alert: HoldfastShardsDown
         expr: max by (holdfast_cluster) (holdfast_shards_without_primary) > 0
         for: 30s
@@ -24,7 +24,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} durable namespaces wait for recovery"
-          runbook: Start the nodes that `cachectl status` names. If they will not return, `cachectl namespace recover` ends the wait and may lose writes.
+          runbook: Start the nodes that `cachectl status` names. If they will not return, `cachectl namespace recover` ends the wait and may lose all durable items of those shards.
       - alert: HoldfastJournalFailing
         expr: increase(holdfast_journal_errors_total[5m]) > 0
         for: 1m
@@ -74,7 +74,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} Raft voters are missing"
-          runbook: Failover stops if the quorum is lost. Restart them, or run `cachectl node remove` if they will not return.
+          runbook: Failover stops if the quorum is lost. Restart them, or run `cachectl node remove` if they will not return. That abandons any last replicas, including durable data.
       - alert: HoldfastUnhealthy
         expr: max by (holdfast_cluster) (holdfast_healthy) == 0
         for: 15m

@@ -115,7 +115,7 @@ function recoveryProblem({ name, awaited, locksOnly, ...journals }: RecoveringNa
   if (awaited.length === 0) return severe(`namespace ${name} is being restored from a journal`);
   const problem = journalProblem(name, journals);
   if (problem !== undefined) return severe(problem);
-  const fix = `\`${command}\` ends the wait, and may lose writes`;
+  const fix = `\`${command}\` ends the wait, and may lose writes or all items of those shards`;
   return severe(
     `namespace ${name} is unavailable until it recovers its data from ${awaited.join(", ")}: ` +
       [fix, ...(journals.failures ?? []).slice(0, 1)].join("; "),
@@ -184,7 +184,8 @@ export function recoveryAdvice(
   const source = intact.length === 0 ? "a backup" : `the data directory of ${intact.join(" or ")}`;
   return (
     `no quorum is possible with the new data directories of ${lostVotes.join(", ")}: ` +
-    `put the original ones back, or run \`cachectl raft recover\` on ${source}`
+    `put the original ones back, or run \`cachectl raft recover\` on ${source}, ` +
+    "and keep all old directories, since most items need an export and an import"
   );
 }
 

@@ -56,7 +56,7 @@ it("requires force for a change that loses quorum, and says so", async () => {
 it("fails fast with advice when a node can never replicate the Raft log", async () => {
   cluster.removed.add("n3");
   const removed = await cachectl([...at, "raft", "add", "n3"]);
-  expect([removed.code, removed.err]).toEqual([1, expect.stringContaining("empty data directory")]);
+  expect([removed.code, removed.err]).toEqual([1, expect.stringContaining("new data directory")]);
   const unknownNode = await cachectl([...at, "raft", "add", "n9"]);
   expect([unknownNode.code, unknownNode.err]).toEqual([3, expect.stringContaining("n1, n2, n3")]);
 });

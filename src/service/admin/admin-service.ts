@@ -306,7 +306,7 @@ export class AdminService {
       else if (!response) this.change(command, options, respond);
       else {
         const text = `namespace ${name} has keys, which cannot move to other slots`;
-        const advice = `flush it first (cachectl namespace flush ${name}), or create another one`;
+        const advice = `create another one, or delete its keys (cachectl namespace flush ${name})`;
         respond(refusedChange("CONFLICT", `one_slot: ${text}; ${advice}`));
       }
     });

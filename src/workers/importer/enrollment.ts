@@ -237,7 +237,7 @@ export class Enrollment {
     if (phase === "switched" || (await isEmpty(cache, name))) return namespace;
     // The keys may come from another importer that started in the meantime.
     if (isInProgress(await cache.admin.namespace(name))) return undefined;
-    const fix = `run cachectl namespace flush ${name}, or choose another namespace`;
+    const fix = `choose another namespace, or delete its keys: cachectl namespace flush ${name}`;
     throw invalid(
       `namespace ${name} is not empty, and the import would replace its contents; ${fix}`,
     );

@@ -298,7 +298,7 @@ function requireNoConflicts(targets: readonly Target[], effect: string): void {
     "CONFLICT",
     `namespace ${namespace} already has ${keys} with different contents, and mixing two states ` +
       `of a queue loses jobs. ${effect}. Stop its producers and workers, then choose: ` +
-      `run \`cachectl namespace flush ${namespace}\` and import again; ` +
+      `delete all its jobs with \`cachectl namespace flush ${namespace}\` and import again; ` +
       `import into another namespace with --databases ${database} --namespace NAME; ` +
       "overwrite these keys with --replace; or keep them with --keep-existing",
   );
