@@ -88,7 +88,7 @@ const longFiles = {
 const nightlyFiles = {
   waiting: [
     // Launchers, runbooks and the manual's examples, which start many clusters.
-    "test/integration/{launcher,launchers,region-runbooks}.test.ts",
+    "test/integration/{launcher,launchers,procedures,region-runbooks}.test.ts",
     "test/server/local-cluster.test.ts",
     "test/server/config/documented-fields.test.ts",
     "test/docs/{examples,guides}.test.ts",

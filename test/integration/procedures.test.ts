@@ -1,0 +1,130 @@
+// Follows the manual's procedures for scaling, restoring and removing on real processes, and checks
+// their effect on durable, unevictable and write-behind data.
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { exitStatusOf } from "../built-programs.js";
+import { cachectl } from "../cli/run-cachectl.js";
+import { eventually } from "../eventually.js";
+import { keys, OperatedCluster } from "./operated-cluster.js";
+
+let cluster: OperatedCluster;
+beforeEach(async () => {
+  cluster = await OperatedCluster.create();
+});
+afterEach(() => cluster[Symbol.asyncDispose]());
+
+async function expectAllData(): Promise<void> {
+  for (const name of ["orders", "sessions"]) {
+    expect(await cluster.valuesOf(name)).toEqual({ old: keys.length });
+  }
+  expect(await cluster.run("export rdb all.rdb")).toContain("carts: includes 200 unflushed");
+}
+
+async function remove(id: string): Promise<string> {
+  const printed = await cluster.follow(["scaling", "Remove a node"], { n5: id });
+  await cluster.stop("SIGKILL", id);
+  return printed;
+}
+
+async function expectVoters(...ids: string[]): Promise<void> {
+  await using cache = await cluster.connect();
+  await eventually(async () => {
+    const { voters } = await cache.admin.raftStatus(cluster.addressOf("n1"));
+    expect(voters.toSorted()).toEqual(ids);
+  }, 200);
+}
+
+/** Makes these two nodes the only replicas of shard 0. */
+async function placeFirstShard(pair: readonly string[]): Promise<void> {
+  await cluster.run("cluster set auto_balance=off");
+  await using cache = await cluster.connect();
+  for (const to of pair) {
+    const holders = (await cache.admin.shards())[0]?.record.inSync.map(({ node }) => node) ?? [];
+    const from = holders.find((node) => !pair.includes(node));
+    if (holders.every((node) => node !== to)) await cluster.run(`shard move 0 --from ${from} --to ${to}`);
+  }
+}
+
+it("scales from five nodes to three, to one, and back to three", async () => {
+  await cluster.bootstrap("n1", "n2", "n3", "n4", "n5");
+  await cluster.run("raft transfer n5");
+  for (const id of ["n5", "n4"]) expect(await remove(id)).not.toContain("warning");
+  await expectVoters("n1", "n2", "n3");
+  await expectAllData();
+
+  await cluster.follow(["scaling", "Remove a node", 1]);
+  await remove("n3");
+  await expectVoters("n1", "n2");
+  await cluster.run("raft transfer n2");
+  expect(await remove("n2")).toContain("run `cachectl node remove n2` before you stop it");
+  await expectVoters("n1");
+  await expectAllData();
+
+  for (const id of ["n2", "n3"]) {
+    const join = { "10.0.0.1:7401": cluster.addressOf("n1"), "/var/lib/holdfast": `${id}-new` };
+    await cluster.follow(["scaling", "Add a node"], { n4: id, ...join });
+  }
+  await cluster.run("cluster set copies=2");
+  await expectVoters("n1", "n2", "n3");
+  await cluster.untilHealthy();
+  await cluster.stop("SIGKILL", "n1");
+  await expectAllData();
+});
+
+it.each(["SIGTERM", "SIGKILL"] as const)(
+  "restores the newest data after %s, although it recovers from the oldest volume",
+  async (signal) => {
+    await cluster.bootstrap("n1", "n2", "n3");
+    await cluster.run("cluster set return_wait=0");
+    await cluster.stop(signal, "n1");
+    await cluster.untilHealthy();
+    // The old volume now has other slot ranges than the new ones.
+    await cluster.run("shard split 0");
+    await cluster.run("shard merge 2 3");
+    await cluster.write("new");
+    for (const name of ["orders", "sessions"]) {
+      await cluster.run(`delete -n ${name} ${keys.slice(0, 50).join(" ")}`);
+    }
+    await cluster.stop(signal, "n2", "n3");
+    expect(await cluster.run("export rdb one.rdb --from-data n1")).toContain("may be outdated");
+    const adopted = await cluster.run("raft recover --from-snapshot n1 --data other --id n1");
+    expect(adopted).toContain("--skip-journal");
+
+    const printed = await cluster.follow(["backup-and-recovery", "Volume snapshots"]);
+    expect(printed).not.toContain("outdated");
+    expect(await cluster.valuesOf("orders")).toEqual({ new: 150 });
+    const isGraceful = signal === "SIGTERM";
+    expect(await cluster.valuesOf("sessions")).toEqual(isGraceful ? { new: 150 } : {});
+    expect(printed).toContain(isGraceful ? "includes 200 unflushed" : "only the durable");
+  },
+);
+
+it("keeps all data when one node of a healthy cluster gets a new data directory", async () => {
+  await cluster.bootstrap("n1", "n2", "n3");
+  await cluster.stop("SIGKILL", "n3");
+  cluster.start(`--id n3 --data n3-new --join ${cluster.addressOf("n1")}`);
+  await cluster.untilHealthy();
+  await expectAllData();
+});
+
+it("warns before it removes the last replicas, whose data stays exportable", async () => {
+  await cluster.bootstrap("n1", "n2", "n3", "n4", "n5");
+  await placeFirstShard(["n4", "n5"]);
+  await cluster.write("new");
+  await cluster.stop("SIGKILL", "n4", "n5");
+  const loss = /durable items of orders.*writes of carts.*unevictable items of sessions/;
+  await eventually(async () => expect(await cluster.run("status")).toMatch(loss), 500);
+  const ask = ["node", "remove", "n4", "--endpoints", cluster.addressOf("n1")];
+  const declined = await cachectl(ask, { confirms: false });
+  expect(declined).toMatchObject({ code: 2, err: expect.stringMatching(loss) });
+  expect(await cluster.run("node remove n4")).toMatch(loss);
+  await using cache = await cluster.connect();
+  expect((await cache.admin.setNodeState({ node: "n5", state: "GONE" })).warning).toMatch(loss);
+  await cluster.untilHealthy();
+  expect((await cluster.valuesOf("orders"))["new"]).toBeLessThan(keys.length);
+
+  for (const id of ["n4", "n5"]) {
+    expect(await exitStatusOf(cluster.start(`--id ${id} --data ${id}`))).toBe(1);
+  }
+  await cluster.follow(["troubleshooting", "Removing a node that is down"]);
+  expect(await cluster.valuesOf("orders")).toEqual({ new: keys.length });
+});
