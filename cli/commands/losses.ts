@@ -33,6 +33,15 @@ function namespacesOf(losses: readonly LossView[]): string[] {
   return [...new Set(losses.flatMap(({ staleNamespaces }) => staleNamespaces ?? []))];
 }
 
+const unflushedText =
+  "write-behind: changes that had not been flushed never reach the database. " +
+  "If a node had them in a checkpoint, `cachectl status` shows where it set that aside. " +
+  "Export it with `cachectl export rdb FILE --from-data DIR`, and compare the rows.";
+
+function unflushedIn(losses: readonly LossView[]): string {
+  return [...new Set(losses.flatMap((loss) => loss.unflushedNamespaces ?? []))].join(", ");
+}
+
 function totalOf(losses: readonly LossView[]): number {
   return losses.reduce((sum, { lostCount }) => sum + (lostCount === "unknown" ? 0 : lostCount), 0);
 }
@@ -57,7 +66,9 @@ function summaryText(losses: readonly LossView[]): string {
   const emptied = shardsWith(({ isEmptied }) => isEmptied);
   const unknown = shardsWith(({ isEmptied, lostCount }) => !isEmptied && lostCount === "unknown");
   const durable = shardsWith((loss) => loss.durable === "lossy" || loss.durable === "lost");
+  const unflushed = unflushedIn(losses);
   const parts = [
+    unflushed !== "" && `database writes of ${unflushed} may be lost`,
     durable > 0 && `${countText(durable, "shard")} did not fully recover durable data`,
     dropped > 0 &&
       `${countText(dropped, "item")} of ${namespacesOf(promotions).join(", ")} dropped`,
@@ -111,6 +122,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
         ]),
       );
       const notes = hasUnknown ? [unknownText] : [];
+      if (unflushedIn(losses) !== "") notes.push(unflushedText);
       const stale = namespacesOf(losses.filter(({ promotion }) => !promotion));
       if (stale.length > 0) notes.push(staleText(stale));
       if (losses.some(({ promotion }) => promotion)) notes.push(promotionText);

@@ -177,7 +177,7 @@ function setAsideTexts({ disks = [] }: ClusterStatus): string[] {
     setAside.map(({ path, bytes }) => {
       const quoted = /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
       return [
-        `Journal set aside on ${node} (${sizeText(bytes)}). On that machine:`,
+        `Data set aside on ${node} (${sizeText(bytes)}). On that machine:`,
         `  export   cachectl export rdb saved.rdb --from-data ${quoted}`,
         `  discard  rm -r ${quoted}`,
         "It may be the only copy of its data, so export it before you discard it.",

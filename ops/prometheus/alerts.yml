@@ -141,8 +141,14 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} keeps a journal that may have writes which the cluster lacks"
+          summary: "{{ $labels.instance }} keeps a journal or checkpoint that may have writes which the cluster lacks"
           runbook: Export or discard it with the commands that `cachectl status` shows.
+      - alert: HoldfastCheckpointDeleted
+        expr: holdfast_health_warnings{kind="checkpoint_deleted"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} deleted an old checkpoint that may have had the only copy of some data"
+          runbook: Check `cachectl losses`, export what `cachectl status` still lists, and free disk space.
       - alert: HoldfastNamespaceRejectsWrites
         expr: holdfast_health_warnings{kind="namespace_full"} > 0
         for: 2m

@@ -51,6 +51,10 @@ export class CheckpointWriter implements CheckpointContents {
     this.#sealed = sealed.toSorted((a, b) => rankOf(a) - rankOf(b));
   }
 
+  get essentialBytes(): number {
+    return this.#sealed.reduce((sum, one) => sum + one.unevictableBytes, 0);
+  }
+
   *parts(roomBytes: number): Generator<Uint8Array> {
     const sealed = this.#sealed;
     const neededBytes = sealed.reduce((sum, one) => sum + one.unevictableBytes + recordBytesMax, 0);

@@ -366,6 +366,11 @@ export class NodeDriver {
     return this.#leaderDriver.coldStartDeadlines;
   }
 
+  /** The free disk space that the journals need. */
+  get journalReserveBytes(): number {
+    return this.#process?.shards.journals.reservedBytes ?? 0;
+  }
+
   get bootId(): string {
     return this.#registration.bootId;
   }

@@ -5093,6 +5093,12 @@ export namespace cache {
             promotion: boolean;
 
             /**
+             * If the shard restarted empty: the current write-behind namespaces, whose unflushed database
+             * writes may be lost.
+             */
+            unflushedNamespaces: string[];
+
+            /**
              * Creates a new Loss instance using the specified properties.
              * @param [properties] Properties to set
              * @returns Loss instance
@@ -5162,6 +5168,12 @@ export namespace cache {
 
                 /** Whether the promotion of a read replica, not an outage, affected stale_namespaces. */
                 promotion?: (boolean|null)|undefined;
+
+                /**
+                 * If the shard restarted empty: the current write-behind namespaces, whose unflushed database
+                 * writes may be lost.
+                 */
+                unflushedNamespaces?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

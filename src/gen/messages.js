@@ -7748,6 +7748,7 @@ export const cache = $root.cache = (() => {
 
             const Loss = function (properties) {
                 this.staleNamespaces = [];
+                this.unflushedNamespaces = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -7766,6 +7767,7 @@ export const cache = $root.cache = (() => {
             Loss.prototype.durable = "";
             Loss.prototype.unconfirmed = false;
             Loss.prototype.promotion = false;
+            Loss.prototype.unflushedNamespaces = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -7817,6 +7819,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(88).bool(message.unconfirmed);
                 if (message.promotion != null && $Object.hasOwnProperty.call(message, "promotion") && message.promotion !== false)
                     writer.uint32(96).bool(message.promotion);
+                if (message.unflushedNamespaces != null && message.unflushedNamespaces.length)
+                    for (let i = 0; i < message.unflushedNamespaces.length; ++i)
+                        writer.uint32(106).string(message.unflushedNamespaces[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7948,6 +7953,14 @@ export const cache = $root.cache = (() => {
                                 message.promotion = value;
                             else
                                 delete message.promotion;
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.unflushedNamespaces && message.unflushedNamespaces.length))
+                                message.unflushedNamespaces = [];
+                            message.unflushedNamespaces.push(reader.stringVerify());
                             continue;
                         }
                     }

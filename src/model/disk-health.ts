@@ -5,7 +5,7 @@ export type DiskStatus = {
   readonly node: string;
   /** Why the disk is not accepting all writes: hung, failing or nearly full. Empty if healthy. */
   readonly problem: string;
-  /** Folders of journal files that may have acknowledged writes which the cluster lacks. */
+  /** Journals or checkpoints that may have acknowledged writes which the cluster lacks. */
   readonly setAside: readonly { readonly path: string; readonly bytes: number }[];
 };
 
@@ -27,7 +27,7 @@ export function diskProblems(disks: readonly DiskStatus[]): string[] {
 export function setAsideNotices(disks: readonly DiskStatus[]): string[] {
   return disks
     .filter(({ setAside }) => setAside.length > 0)
-    .map(({ node }) => `${node} has set aside a journal that may have lost writes`);
+    .map(({ node }) => `${node} has set aside a journal or checkpoint that may have lost writes`);
 }
 
 /** Undefined means neither damage nor a lack of memory blocks the recovery. */

@@ -158,6 +158,11 @@ export class JournalDirectory implements JournalFiles {
     this.#setAside.add(paths, name).then(() => done(undefined), done);
   }
 
+  /** Call this after adding anything but a journal. */
+  refreshSetAside(): void {
+    void this.#setAside.refresh();
+  }
+
   listSetAside(): readonly SetAsideJournal[] {
     return this.#setAside.journals;
   }

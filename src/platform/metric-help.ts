@@ -100,7 +100,8 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_health_warnings: "Warnings of this node in `cachectl health`, by kind.",
   holdfast_disk_healthy: "0 while the disk hangs, fails or is too full for durable data to grow.",
   holdfast_disk_unsynced_seconds: "Age of the oldest journal or Raft write that is not synced.",
-  holdfast_journal_set_aside_bytes: "Size of the journals that await an operator's decision.",
+  holdfast_journal_set_aside_bytes:
+    "Size of the journals and checkpoints that await an operator's decision.",
   holdfast_journal_sync_seconds: "Latency of syncing a journal file.",
   holdfast_journal_errors_total: "Failed writes and syncs of the journal (write-ahead log).",
   holdfast_voters_missing: "Raft voters that are unreachable or cannot vote.",

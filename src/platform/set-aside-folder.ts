@@ -1,5 +1,6 @@
 // The folder `set-aside` of a data directory: journal files that may be the only copy of some
-// writes. A node adds to it and reports it, but only an operator deletes from it.
+// writes. A node adds and reports them, but only an operator deletes them. The report includes the
+// checkpoints that were set aside.
 
 import { copyFile, link, mkdir, readdir, rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -16,7 +17,7 @@ export class SetAsideFolder {
 
   constructor(dataDirectory: string) {
     this.#root = join(dataDirectory, "set-aside");
-    void this.#refresh();
+    void this.refresh();
   }
 
   /** Skips missing files. Idempotent, so it can be repeated after a crash. */
@@ -25,10 +26,10 @@ export class SetAsideFolder {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     for (const path of paths) await linkOrCopy(path, join(folder, basename(path)));
     for (const path of [folder, this.#root, dirname(this.#root)]) await syncPath(path);
-    await this.#refresh();
+    await this.refresh();
   }
 
-  async #refresh(): Promise<void> {
+  async refresh(): Promise<void> {
     const journals: SetAsideJournal[] = [];
     for (const path of await listPaths(this.#root)) {
       const files = await listPaths(path);
@@ -38,7 +39,7 @@ export class SetAsideFolder {
     }
     this.journals = journals;
     clearTimeout(this.#timer);
-    if (journals.length > 0) this.#timer = setTimeout(() => this.#refresh(), refreshMs).unref();
+    if (journals.length > 0) this.#timer = setTimeout(() => this.refresh(), refreshMs).unref();
   }
 }
 

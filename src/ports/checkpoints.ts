@@ -7,6 +7,8 @@ import type { StoreError } from "./log-store.js";
 export type StepScheduler = (step: () => boolean) => void;
 
 export type CheckpointContents = {
+  /** The approximate size without evictable items. */
+  readonly essentialBytes?: number;
   /**
    * The parts, each valid only until the next one is requested.
    * @param roomBytes the free space, less what the Raft log needs

@@ -72,8 +72,10 @@ export class OperatedCluster implements AsyncDisposable {
     const endpoints = this.endpoints.join() || this.addressOf("n1");
     const args = [...line.split(" "), "--endpoints", endpoints, "--timeout", "120s"];
     const command = launch(programs.cachectl, args, this.folder);
-    expect(await exitStatusOf(command), `${line}: ${command.errors()}`).toBe(0);
-    return command.output() + command.errors();
+    const status = await exitStatusOf(command);
+    const printed = command.output() + command.errors();
+    expect(status, `${line}: ${printed}`).toBe(0);
+    return printed;
   }
 
   /**

@@ -1,6 +1,8 @@
 // Follows the manual's procedures for scaling, restoring and removing on real processes, and checks
 // their effect on durable, unevictable and write-behind data.
+import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { OldCheckpoints } from "../../src/server/node/set-aside/old-checkpoints.js";
 import { exitStatusOf } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
@@ -40,7 +42,8 @@ async function placeFirstShard(pair: readonly string[]): Promise<void> {
   for (const to of pair) {
     const holders = (await cache.admin.shards())[0]?.record.inSync.map(({ node }) => node) ?? [];
     const from = holders.find((node) => !pair.includes(node));
-    if (holders.every((node) => node !== to)) await cluster.run(`shard move 0 --from ${from} --to ${to}`);
+    if (holders.every((node) => node !== to))
+      await cluster.run(`shard move 0 --from ${from} --to ${to}`);
   }
 }
 
@@ -60,8 +63,8 @@ it("scales from five nodes to three, to one, and back to three", async () => {
   await expectAllData();
 
   for (const id of ["n2", "n3"]) {
-    const join = { "10.0.0.1:7401": cluster.addressOf("n1"), "/var/lib/holdfast": `${id}-new` };
-    await cluster.follow(["scaling", "Add a node"], { n4: id, ...join });
+    const names = { "10.0.0.1:7401": cluster.addressOf("n1"), "/var/lib/holdfast": `${id}-new` };
+    await cluster.follow(["scaling", "Add a node"], { n4: id, ...names });
   }
   await cluster.run("cluster set copies=2");
   await expectVoters("n1", "n2", "n3");
@@ -127,4 +130,35 @@ it("warns before it removes the last replicas, whose data stays exportable", asy
   }
   await cluster.follow(["troubleshooting", "Removing a node that is down"]);
   expect(await cluster.valuesOf("orders")).toEqual({ new: keys.length });
+});
+
+it("sets a checkpoint aside after a cold start, but not after an ordinary restart", async () => {
+  await cluster.bootstrap("n1", "n2", "n3");
+  await cluster.run("cluster set copies=3");
+  await cluster.untilHealthy();
+  await cluster.stop("SIGTERM", "n3");
+  cluster.start("--id n3 --data n3");
+  await cluster.untilHealthy();
+  const old = new OldCheckpoints(join(cluster.folder, "n3"));
+  await eventually(() => expect(old.folders()).toEqual([]), 200);
+
+  await cluster.stop("SIGTERM", "n3");
+  await cluster.write("new", ["sessions"]);
+  await cluster.stop("SIGKILL", "n1", "n2");
+  // The shards wait for n2, so n3 has to keep its file through a crash of its own.
+  for (const id of ["n1", "n3"]) cluster.start(`--id ${id} --data ${id}`);
+  await eventually(() => expect(old.folders("retired")).toHaveLength(1), 200);
+  await cluster.stop("SIGKILL", "n3");
+  for (const id of ["n2", "n3"]) cluster.start(`--id ${id} --data ${id}`);
+  await cluster.untilHealthy();
+  expect(await cluster.valuesOf("sessions")).toEqual({});
+  expect(await cluster.run("losses")).toMatch(
+    /^database writes of carts may be lost.*--from-data/s,
+  );
+  const command = await eventually(async () => {
+    return /export rdb .*checkpoint-\d+/.exec(await cluster.run("status")) ?? expect.unreachable();
+  }, 500);
+  expect(await cluster.run(command[0])).toMatch(/sessions +200\n.*carts: includes 200 unflushed/s);
+  await cluster.run("import saved.rdb --include-origins --replace");
+  await expectAllData();
 });

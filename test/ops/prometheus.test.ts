@@ -68,6 +68,7 @@ it.skipIf(isPrometheusMissing)("has an alert for each kind of health warning", (
   const alerts: Record<WarningKind, string> = {
     state_diverged: "HoldfastStateDiverged",
     namespace_full: "HoldfastNamespaceRejectsWrites",
+    checkpoint_deleted: "HoldfastCheckpointDeleted",
     token_expiring: "HoldfastTokenExpiring",
   };
   const series = Object.keys(alerts).map((kind) => ({

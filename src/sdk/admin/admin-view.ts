@@ -192,6 +192,8 @@ export type LossView = {
   readonly lostCount: number | "unknown";
   /** Whether the shard restarted empty and lost all its items. */
   readonly isEmptied: boolean;
+  /** The write-behind namespaces whose unflushed database writes may be lost; absent if none. */
+  readonly unflushedNamespaces?: readonly string[];
   /** Present if no failover happened, but an outage made items of these namespaces stale. */
   readonly staleNamespaces?: readonly string[];
   /** Set if the promotion of a read replica, not an outage, affected `staleNamespaces`. */
@@ -386,6 +388,7 @@ export function lossViewOf(loss: cache.v1.Loss.$Properties): LossView {
     ...(loss.durable ? { durable: loss.durable as NonNullable<LossView["durable"]> } : {}),
     ...(loss.promotion ? { promotion: true } : {}),
     ...(loss.staleNamespaces?.length ? { staleNamespaces: loss.staleNamespaces } : {}),
+    ...(loss.unflushedNamespaces?.length ? { unflushedNamespaces: loss.unflushedNamespaces } : {}),
     time: loss.time ?? null,
   };
 }

@@ -61,6 +61,8 @@ import { openRedisListeners, redisStatus } from "./open-redis-listeners.js";
 import { prepareStart } from "./prepare-start.js";
 import { notReadyReason, servesStale, unhealthyReason } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
+import { CheckpointRetention, makeRoomForStart } from "./set-aside/checkpoint-retention.js";
+import { OldCheckpoints } from "./set-aside/old-checkpoints.js";
 import { StartUp } from "./start-up.js";
 import { warnOfIgnoredFlags } from "./start-warnings.js";
 
@@ -101,6 +103,8 @@ export async function startNode(
   onFatal: NodeOptions["onFatal"],
   fields: () => ReadonlyMap<string, string> = () => new Map(),
 ): Promise<RunningNode> {
+  const deletions = await makeRoomForStart(given.data);
+  for (const line of deletions) given.print?.(line);
   const opened = await openLogStore(given.data);
   try {
     const prepared = await prepareStart(given, opened, (line) => given.print?.(line));
@@ -115,7 +119,7 @@ export async function startNode(
     await requireFreePorts(config);
     const reload = new Reload(fields, logger);
     const directory = { ...opened, start: prepared.start };
-    return await compose(config, directory, { logger, metrics, reload }, onFatal);
+    return await compose(config, directory, { logger, metrics, reload, deletions }, onFatal);
   } catch (error) {
     await opened.close();
     throw error;
@@ -142,13 +146,15 @@ type NodeParts = {
   readonly logger: PinoLogger;
   readonly metrics: PrometheusMetrics;
   readonly reload: Reload;
+  /** Reports of the old checkpoints that were deleted for this start. */
+  readonly deletions: readonly string[];
 };
 
 // tidy: wiring, one statement per part of the node
 async function compose(
   config: StartConfig,
   opened: OpenDirectory,
-  { logger, metrics, reload }: NodeParts,
+  { logger, metrics, reload, deletions }: NodeParts,
   onFatal: NodeOptions["onFatal"],
 ): Promise<RunningNode> {
   const { id: self, advertise: address } = config;
@@ -163,11 +169,11 @@ async function compose(
   const tls = await openTls(config, { logger, metrics });
   const transport = new TcpPeerTransport({ self, address, facts, logger, metrics, tls });
   const syncs = new Latencies();
-  const disk = await openDiskPorts(config, opened, syncs);
+  const { retention, ...disk } = await openDiskPorts(config, opened, syncs, () => node);
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };
   const steps = new StepEngine(config.memoryBytes);
   const options = nodeOptions(config, opened, { ports, steps }, onFatal);
-  const node = new NodeDriver({ ...options, process });
+  const node: NodeDriver = new NodeDriver({ ...options, process });
   const serviceOptions = { pid: ownPid, splitAbove: config.splitAbove };
   const services = createNodeServices<messages.v1.OriginWorker>(node, serviceOptions);
   const { shards: cache, origins, backend, meter, data } = services;
@@ -205,6 +211,7 @@ async function compose(
     grpc.health.set(notReadyReason(node, startUp) ? "NOT_SERVING" : "SERVING", servesStale(node)),
   );
   node.start();
+  retention.start(deletions);
   const unwatch = watchDescriptors(logger);
   const stopAdaptingLeases = adaptLeases(node, backend.admin, systemClock);
   logStart(config, logger);
@@ -290,10 +297,26 @@ function topologyOf(node: NodeDriver): ConstructorParameters<typeof GrpcServer>[
   return { self, state: () => node.state, onState: (listener) => machine.listen(listener) };
 }
 
-async function openDiskPorts({ data }: NodeConfig, { store }: OpenLogStore, syncs: Latencies) {
-  const checkpoints = await openCheckpoints(data);
+async function openDiskPorts(
+  { data }: NodeConfig,
+  { store }: OpenLogStore,
+  syncs: Latencies,
+  node: () => NodeDriver,
+) {
   const journalFiles = new JournalDirectory(data);
-  return { logStore: timedLogStore(store, systemClock, syncs), checkpoints, journalFiles };
+  const retention = new CheckpointRetention({
+    files: new OldCheckpoints(data),
+    current: await openCheckpoints(data),
+    node,
+    onSetAside: () => journalFiles.refreshSetAside(),
+  });
+  const { checkpoints } = retention;
+  return {
+    logStore: timedLogStore(store, systemClock, syncs),
+    checkpoints,
+    journalFiles,
+    retention,
+  };
 }
 
 function httpServer(

@@ -1,7 +1,11 @@
 // Describes the data that the removal of a node would abandon. Health reports, `cachectl node
 // remove`, the admin API and the Kubernetes controller all use these words.
 
-import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
+import type {
+  ControlState,
+  LossRecord,
+  NamespaceRecord,
+} from "../../core/control/state/control-state.js";
 import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
 import { isEligible } from "../../core/control/state/registry.js";
 import { rangesText } from "../../model/id-ranges.js";
@@ -14,10 +18,17 @@ const listedMax = 5;
 /** The data that cannot be loaded again. Decided by configuration, since its nodes may be down. */
 const irreplaceable: Readonly<Record<string, (namespace: NamespaceRecord) => boolean>> = {
   "durable items": ({ config }) => config.durable,
-  "unflushed database writes": ({ config, mayHaveBacklog }) =>
-    config.writePolicy === "write_behind" || mayHaveBacklog === true,
+  "unflushed database writes": mayHaveUnflushed,
   "unevictable items": ({ config }) => isUnevictable(config) && !config.durable,
 };
+
+export function mayHaveUnflushed({ config, mayHaveBacklog }: NamespaceRecord): boolean {
+  return config.writePolicy === "write_behind" || mayHaveBacklog === true;
+}
+
+export function isColdStart({ clean, keptThrough, staleIn }: LossRecord): boolean {
+  return !clean && keptThrough === 0 && staleIn === undefined;
+}
 
 /** A clause such as ", including the durable items of orders"; empty for a pure cache. */
 export function irreplaceableText(state: ControlState, shards: readonly Shard[]): string {

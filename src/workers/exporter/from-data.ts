@@ -119,7 +119,10 @@ export class DataExport {
     const target = this.#target;
     for (const namespace of image.store.namespaces()) {
       const { name, id } = namespace;
-      const oneSlot = target.names.includes(name) ? undefined : inferOneSlot(image, namespace);
+      if (target.names.includes(name)) continue;
+      // Unflushed deletes have no keys.
+      const oneSlot =
+        inferOneSlot(image, namespace) ?? (image.store.dirtyCount(id) > 0 ? false : undefined);
       if (oneSlot === undefined) continue;
       const durable = image.store.durable.includes(id);
       const config = { ...newNamespaceConfig, ...namespace.config, oneSlot, durable };

@@ -25,7 +25,11 @@ import type { StatusReport } from "../../../service/admin/admin-service.js";
 import type { VersionStatus } from "../../../service/admin/cluster-admin.js";
 import type { StateAge } from "../../../service/admin/control-reader.js";
 import { healthFacts } from "../../../service/admin/health-facts.js";
-import { removalWarnings } from "../../../service/admin/removal-loss.js";
+import {
+  isColdStart,
+  mayHaveUnflushed,
+  removalWarnings,
+} from "../../../service/admin/removal-loss.js";
 import { nodeStateNumber, shardRecordMessage } from "../topology-messages.js";
 
 const { RaftRole } = cache.v1.NodeStatus;
@@ -165,9 +169,18 @@ export function historyMessage(row: HistoryRow): cache.v1.HistoryRow.$Properties
 }
 
 /** All losses, each with the time of its failover if the history still has it. */
-export function lossMessages({ losses, history }: ControlState): cache.v1.Loss.$Properties[] {
+export function lossMessages({
+  losses,
+  history,
+  namespaces,
+}: ControlState): cache.v1.Loss.$Properties[] {
   const times = new Map<number, number>(history.map(({ index, time }) => [index, time]));
-  return losses.map((loss) => ({ ...lossMessage(loss), time: times.get(loss.toEpoch) ?? null }));
+  const writeBehind = [...namespaces.values()].filter(mayHaveUnflushed).map(({ name }) => name);
+  return losses.map((loss) => ({
+    ...lossMessage(loss),
+    time: times.get(loss.toEpoch) ?? null,
+    unflushedNamespaces: isColdStart(loss) ? writeBehind : [],
+  }));
 }
 
 function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {

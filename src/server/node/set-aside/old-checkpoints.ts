@@ -1,0 +1,134 @@
+// The checkpoint files that no process will load any more. Each has a folder, first below `retired`
+// and, if the cluster has lost its data, below `set-aside`. Their number and space are limited.
+
+import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { freeBytesIn } from "../../../platform/journal-directory.js";
+import { renameDurably, syncPathBlocking } from "../../../platform/sync-path.js";
+import { type Inventory, readInventory } from "./inventory.js";
+
+type Stage = "retired" | "set-aside";
+type Disk = {
+  readonly freeBytes: typeof freeBytesIn;
+  readonly readInventory: typeof readInventory;
+};
+
+/** The free bytes that are needed. Unflushed changes yield only to `essential`. */
+export type SpaceNeed = { readonly essential: number; readonly wanted: number };
+
+const fileName = "copies";
+const stages: readonly Stage[] = ["retired", "set-aside"];
+/** For each stage, so that an ordinary restart displaces nothing that was set aside. */
+const filesMax = 2;
+const ranks = { evictable: 0, unevictable: 1, unflushed: 2 };
+
+export class OldCheckpoints {
+  readonly #data: string;
+  readonly #disk: Disk;
+  /** By folder name, which is the same in both stages. */
+  readonly #inventories = new Map<string, Inventory | undefined>();
+
+  constructor(data: string, disk: Disk = { freeBytes: freeBytesIn, readInventory }) {
+    this.#data = data;
+    this.#disk = disk;
+  }
+
+  /** Includes the folders of `--rejoin`. */
+  folders(stage?: Stage): string[] {
+    if (stage === undefined) return stages.flatMap((one) => this.folders(one));
+    const root = join(this.#data, stage);
+    const folders = existsSync(root) ? readdirSync(root).map((name) => join(root, name)) : [];
+    return folders.filter((folder) => existsSync(join(folder, fileName)));
+  }
+
+  /** Moves the data directory's checkpoint out of the way of the next one. */
+  retire(): void {
+    const path = join(this.#data, fileName);
+    if (!existsSync(path)) return;
+    const folder = join(this.#data, "retired", `checkpoint-${Math.floor(writtenAt(this.#data))}`);
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    renameDurably(path, join(folder, fileName));
+    for (const parent of [dirname(folder), this.#data]) syncPathBlocking(parent);
+  }
+
+  /** Returns the new path of a retired folder. */
+  setAside(folder: string): string {
+    const target = join(this.#data, "set-aside", basename(folder));
+    mkdirSync(target, { recursive: true, mode: 0o700 });
+    renameDurably(join(folder, fileName), join(target, fileName));
+    for (const parent of [dirname(target), this.#data]) syncPathBlocking(parent);
+    rmdirSync(folder);
+    return target;
+  }
+
+  async delete(folder: string): Promise<void> {
+    await rm(join(folder, fileName), { force: true });
+    // The folder of a removed node also has its journal, which only an operator deletes.
+    if (basename(folder).startsWith("checkpoint-"))
+      rmSync(folder, { recursive: true, force: true });
+  }
+
+  async inventoryOf(folder: string): Promise<Inventory | undefined> {
+    const name = basename(folder);
+    if (!this.#inventories.has(name)) {
+      this.#inventories.set(name, await this.#disk.readInventory(folder));
+    }
+    return this.#inventories.get(name);
+  }
+
+  /** Deletes the least valuable files above the limit, and returns a report for each. */
+  async trim(): Promise<string[]> {
+    const reports: string[] = [];
+    for (const stage of stages) {
+      const folders = this.folders(stage);
+      if (folders.length <= filesMax) continue;
+      for (const folder of folders) await this.inventoryOf(folder);
+      for (const folder of this.#leastValuableFirst(folders).slice(0, -filesMax)) {
+        reports.push(await this.#sacrifice(folder, `at most ${filesMax} are kept`));
+      }
+    }
+    return reports;
+  }
+
+  /** Deletes files until there is room, and returns a report for each. Reads none of them. */
+  async makeRoom({ essential, wanted }: SpaceNeed): Promise<string[]> {
+    const reports: string[] = [];
+    // The cluster is not known to lack the data of a retired file.
+    for (const folder of stages.flatMap((one) => this.#leastValuableFirst(this.folders(one)))) {
+      const needed = this.#rankOf(folder) === ranks.unflushed ? essential : wanted;
+      if (this.#disk.freeBytes(this.#data) >= needed) continue;
+      reports.push(await this.#sacrifice(folder, "the node needs its disk space"));
+    }
+    return reports;
+  }
+
+  async #sacrifice(folder: string, reason: string): Promise<string> {
+    const mayBeUnflushed = this.#rankOf(folder) === ranks.unflushed;
+    const what = mayBeUnflushed ? "unflushed database writes" : "some items";
+    await this.delete(folder);
+    const loss = `it may have had the only copy of ${what}`;
+    return `deleted the old checkpoint in ${folder}, since ${reason}: ${loss}`;
+  }
+
+  #leastValuableFirst(folders: readonly string[]): string[] {
+    return folders.toSorted(
+      (a, b) => this.#rankOf(a) - this.#rankOf(b) || writtenAt(a) - writtenAt(b),
+    );
+  }
+
+  #rankOf(folder: string): number {
+    const inventory = this.#inventories.get(basename(folder));
+    if (inventory === undefined) {
+      return basename(dirname(folder)) === "retired" ? ranks.unevictable : ranks.unflushed;
+    }
+    const replicas = [...inventory.values()];
+    if (replicas.some(({ hasUnflushed }) => hasUnflushed)) return ranks.unflushed;
+    const hasItems = replicas.some(({ namespaces }) => namespaces.size > 0);
+    return hasItems ? ranks.unevictable : ranks.evictable;
+  }
+}
+
+function writtenAt(folder: string): number {
+  return statSync(join(folder, fileName), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}

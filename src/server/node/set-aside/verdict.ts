@@ -1,0 +1,70 @@
+// Decides whether a used-up checkpoint has data that the cluster has lost, or may yet lose. Pure.
+
+import type { SealedReplicas } from "../../../core/control/commands/command.js";
+import type { ControlState, NamespaceRecord } from "../../../core/control/state/control-state.js";
+import { isEligible } from "../../../core/control/state/registry.js";
+import { overlapOf } from "../../../driver/journal/slot-ranges.js";
+import { isUnevictable } from "../../../model/namespace-config.js";
+import { hasMember, type Member, type Shard, type SlotRange } from "../../../model/shard-map.js";
+import { isColdStart, mayHaveUnflushed } from "../../../service/admin/removal-loss.js";
+import type { Inventory } from "./inventory.js";
+
+/** Whether any namespace has data that neither an origin nor a journal can supply. */
+export function dependsOnCheckpoints(state: ControlState): boolean {
+  return [...state.namespaces.values()].some(
+    (namespace) => mayHaveUnflushed(namespace) || isUnjournaled(namespace, state),
+  );
+}
+
+/** A necessary condition for {@link hasLostData}, which spares most restarts reading the file. */
+export function mayHaveLostData({ incarnation }: SealedReplicas, state: ControlState): boolean {
+  return state.losses.some(({ toEpoch }) => toEpoch > incarnation);
+}
+
+export function hasLostData(
+  { copies, incarnation }: SealedReplicas,
+  inventory: Inventory | undefined,
+  state: ControlState,
+): boolean {
+  const unjournaled = [...state.namespaces.values()].filter((one) => isUnjournaled(one, state));
+  return copies.some((copy) => {
+    const replica = inventory?.get(copy.shard);
+    const isValuable =
+      replica === undefined ||
+      replica.hasUnflushed ||
+      unjournaled.some(({ id }) => replica.namespaces.has(id));
+    const epoch = replica?.epoch ?? incarnation;
+    return isValuable && shardsOf(copy, state).some((shard) => wasReset(shard, epoch, state));
+  });
+}
+
+/** Who has the current data of all these replicas. */
+export function holderOf(
+  { copies }: SealedReplicas,
+  state: ControlState,
+  self: Member,
+): "self" | "primaries" | "unknown" {
+  const others = copies
+    .flatMap((copy) => shardsOf(copy, state))
+    .filter(({ inSync }) => !hasMember(inSync, self));
+  if (others.length === 0) return "self";
+  const areServed = others.every(({ primary }) => primary && isEligible(state.nodes, primary));
+  return areServed ? "primaries" : "unknown";
+}
+
+/** Whether the shard has started empty, or from a read replica, after this epoch. */
+function wasReset(shard: Shard, epoch: number, { losses }: ControlState): boolean {
+  if ((shard.staleEpoch ?? 0) > epoch) return true;
+  if (shard.coldEpoch <= epoch) return false;
+  if (shard.coldEpoch !== shard.merge?.epoch) return true;
+  // A merge overwrites both epochs and renumbers shards, so any shard's reset counts.
+  return losses.some((loss) => loss.toEpoch > epoch && (loss.isPromotion || isColdStart(loss)));
+}
+
+function isUnjournaled({ config }: NamespaceRecord, { settings }: ControlState): boolean {
+  return isUnevictable(config) && (!config.durable || settings.journal === "off");
+}
+
+function shardsOf(range: SlotRange, { shards }: ControlState): Shard[] {
+  return shards.filter(({ slots }) => overlapOf(slots, range) !== undefined);
+}

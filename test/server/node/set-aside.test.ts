@@ -1,0 +1,85 @@
+// Which old checkpoints a node sets aside, and which of them it gives up first.
+import { existsSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import type { SealedReplicas } from "../../../src/core/control/commands/command.js";
+import { type NamespaceId, namespaceId, shardId } from "../../../src/model/ids.js";
+import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
+import type { Member } from "../../../src/model/shard-map.js";
+import type { Inventory } from "../../../src/server/node/set-aside/inventory.js";
+import { OldCheckpoints } from "../../../src/server/node/set-aside/old-checkpoints.js";
+import { hasLostData, holderOf } from "../../../src/server/node/set-aside/verdict.js";
+import { World } from "../../core/control/leader/coordinator-world.js";
+
+function inventory(hasUnflushed: boolean, ids: readonly NamespaceId[], epoch = 0): Inventory {
+  return new Map([[shardId(0), { epoch, hasUnflushed, namespaces: new Set(ids) }]]);
+}
+
+/** Folders from oldest to newest, each of which takes one byte of an otherwise full disk. */
+async function onFullDisk(...folders: string[]) {
+  const data = mkdtempSync(join(tmpdir(), "holdfast-set-aside-"));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const files: OldCheckpoints = new OldCheckpoints(data, {
+    freeBytes: () => folders.length - files.folders().length,
+    readInventory: async (folder) => inventory(folder.endsWith("unflushed"), [namespaceId(1)]),
+  });
+  for (const [at, folder] of folders.entries()) {
+    mkdirSync(join(data, folder), { recursive: true });
+    writeFileSync(join(data, folder, "copies"), "");
+    utimesSync(join(data, folder, "copies"), at, at);
+    await files.inventoryOf(join(data, folder));
+  }
+  return { data, files, left: () => files.folders().map((folder) => basename(folder)) };
+}
+
+it("keeps two, preferring unflushed changes and then the newest", async () => {
+  const names = ["set-aside/a-unflushed", "set-aside/b", "set-aside/c", "retired/d"];
+  const { files, left } = await onFullDisk(...names);
+  expect(await files.trim()).toEqual([expect.stringContaining("at most 2")]);
+  expect(left()).toEqual(["d", "a-unflushed", "c"]);
+});
+
+it("yields space, but no unflushed changes to evictable items, and no journal", async () => {
+  const { data, files, left } = await onFullDisk("set-aside/a-unflushed", "set-aside/store-b");
+  const journal = join(data, "set-aside/store-b/1.journal");
+  writeFileSync(journal, "");
+  expect(await files.makeRoom({ essential: 0, wanted: 0 })).toEqual([]);
+  expect(await files.makeRoom({ essential: 1, wanted: 9 })).toHaveLength(1);
+  expect(left()).toEqual(["a-unflushed"]);
+  expect((await files.makeRoom({ essential: 2, wanted: 9 })).join()).toContain("database writes");
+  expect([left(), existsSync(journal)]).toEqual([[], true]);
+});
+
+it("sets aside only irreplaceable data from before a cold start", () => {
+  const settings = { recoveryTimeoutMs: 10_000 };
+  const world = World.serving({ regions: ["eu", "eu", "eu", "eu", "eu"], shards: 1, settings });
+  const [sessions = [], orders = []] = [false, true].map((durable) => {
+    const changes = { eviction: "none", writeConcern: "insync", durable } as const;
+    const name = `durable-${durable}`;
+    world.commit({
+      kind: "create-namespace",
+      name,
+      config: { ...defaultNamespaceConfig, ...changes },
+    });
+    return [world.state.namespaces.get(name)?.id ?? expect.unreachable()];
+  });
+  const { epoch, slots, inSync } = world.shard(0);
+  const sealed = { incarnation: 1, copies: [{ shard: 0, ...slots }] } as unknown as SealedReplicas;
+  const outsider = { node: "n9", incarnation: 1 } as Member;
+  const isLost = (found: Inventory | undefined) => hasLostData(sealed, found, world.state);
+  expect(holderOf(sealed, world.state, inSync[0] as Member)).toBe("self");
+  expect(holderOf(sealed, world.state, outsider)).toBe("primaries");
+
+  for (const { node } of inSync) world.node(node).alive = false;
+  world.run(5000);
+  expect(holderOf(sealed, world.state, outsider)).toBe("unknown");
+  expect(isLost(inventory(true, sessions, epoch))).toBe(false);
+
+  world.run(20_000);
+  expect(isLost(inventory(true, [], epoch))).toBe(true);
+  expect(isLost(inventory(false, sessions, epoch))).toBe(true);
+  expect(isLost(undefined)).toBe(true);
+  expect(isLost(inventory(false, orders, epoch))).toBe(false);
+  expect(isLost(inventory(true, sessions, world.shard(0).epoch))).toBe(false);
+});
