@@ -1,15 +1,7 @@
 // Mutation tests for replica moves (PROTOCOL §7): the rules that retain a joining replica, complete
 // a move, and keep it from waiting forever.
 
-import {
-  alwaysFalse,
-  alwaysTrue,
-  dropped,
-  replaced,
-  valued,
-  whenFalseOnly,
-  without,
-} from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, valued, whenFalseOnly, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const moveMutants: readonly Mutant[] = [
@@ -54,18 +46,10 @@ export const moveMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
-    name: "lost-chunk-counts-as-sent",
-    rule: "§7 items sent ahead of the scan are resent when a replica reports its position",
-    at: "sent-ahead-may-be-lost",
-    change: dropped,
-    scenarios: ["move-chunk-is-lost"],
-    seedsMax: 5,
-  },
-  {
     name: "skipped-items-unchecked",
     rule: "§7 a replica checks that it has every item that the scan skips",
     at: "skipped-items-are-checked",
-    change: replaced("kept.length === 0", "retained === undefined"),
+    change: dropped,
     test: "test/core/replication/slow-catch-up.test.ts",
   },
   {

@@ -160,8 +160,6 @@ export const introducedIn = {
   deletedUsers: 8,
   /** During a live migration, links forward the clients' changes instead of the importer's. */
   linkedImports: 8,
-  /** A replica checks that it has the items that were sent ahead of the scan. */
-  checkedScans: 8,
 
   // Release 1.0.0-rc.2
   /** A change of the eviction policy neither revives nor removes a flushed lock. */

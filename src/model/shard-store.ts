@@ -227,9 +227,6 @@ export type RetainedItem = {
   readonly expiresAt: ShardTime;
 };
 
-/** The items for the first `taken` requested hashes. Hash collisions are rare. */
-export type PickedItems = { readonly items: ItemRun; readonly taken: number };
-
 /** A part of a scan over all items, in the order of their hashes. */
 export type ScanChunk = {
   readonly items: ItemRun;
@@ -433,13 +430,6 @@ export type StoreExport = {
    */
   exportTables(only?: NamespaceSelector, versionMax?: ClusterVersion): Uint8Array;
   /**
-   * The hashes of about `max` items that would be evicted last, hottest first, since another
-   * replica needs these most. Some may be gone.
-   */
-  hottest(max: number): readonly number[];
-  /** The items at these hashes, until about `maxBytes` are reached. `buffer` as in {@link walk}. */
-  itemsAtHashes(hashes: readonly number[], maxBytes: number, buffer?: Uint8Array): PickedItems;
-  /**
    * The items from hash `from` on, without splitting a hash, until about `maxBytes` are reached.
    * Items that another replica has are only listed by hash.
    * @param buffer a buffer for the items, used while it suffices; by default they are allocated
@@ -451,8 +441,6 @@ export type StoreExport = {
   copyOf(name: NamespacedKey): TransferredItem | undefined;
   /** Whether all nodes compare items in a full catch-up. */
   readonly comparesItems: boolean;
-  /** Whether replicas can confirm that they received an item ahead of the scan. */
-  readonly checksSkippedItems: boolean;
   /** Whether all replicas in the cluster acknowledge each part of the tables that they receive. */
   readonly acknowledgesTableParts: boolean;
   /** See {@link CacheEngine.hasDeferred}. A scan would store all of them without yielding. */

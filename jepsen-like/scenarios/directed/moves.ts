@@ -153,7 +153,7 @@ const carriesAll: Directed = {
 
 const chunkIsLost: Directed = {
   name: "move-chunk-is-lost",
-  rule: "§7 items that were sent ahead of the walk are sent again when they are lost",
+  rule: "§7 a lost chunk of the scan is sent again",
   knobs,
   script(stage) {
     const cast = setUp(stage);

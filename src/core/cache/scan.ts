@@ -9,13 +9,12 @@ import type {
   HeldRange,
   KeyPage,
   KeyQuery,
-  PickedItems,
   RetainedItem,
   ScanChunk,
   TransferredItem,
 } from "../../model/shard-store.js";
 import { scanEnd } from "../../model/shard-store.js";
-import { type Handle, none } from "./eviction/item-access.js";
+import type { Handle } from "./eviction/item-access.js";
 import { writeContents, writeRareFields } from "./item/item-transfer.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
@@ -133,29 +132,6 @@ export function scanMatching(
   return { items: run.finish(), skipped: [], to, done: to >= scanEnd };
 }
 
-/** The live items at these hashes, until about `maxBytes` are reached. */
-export function pickItems(
-  state: ShardState,
-  hashes: readonly number[],
-  maxBytes: number,
-  buffer?: Uint8Array,
-): PickedItems {
-  const run = new RunWriter(state, maxBytes, buffer);
-  const range: Handle[] = [];
-  let taken = 0;
-  for (const hash of hashes) {
-    state.range(hash, range, 1);
-    for (const item of range) {
-      if (state.items.computeHash(item) !== hash) continue;
-      const namespace = state.ownerOf(item);
-      if (!state.isDead(namespace, item)) run.add(namespace, item);
-    }
-    taken++;
-    if (run.isFull) break;
-  }
-  return { items: run.finish(), taken };
-}
-
 /** Lists the hash, version and expiry of the items from a hash on, omitting hash collisions. */
 export function scanSummaries(
   state: ShardState,
@@ -245,27 +221,4 @@ export function copyItem(state: ShardState, item: Handle): TransferredItem {
     frequency: frequencyOf(state, namespace, item),
     ...items.rareFields(item),
   };
-}
-
-/**
- * Hashes of about `max` items, the hottest of each namespace, in proportion to its items. Some may
- * be dead or removed.
- */
-export function hottestHashes(state: ShardState, max: number): number[] {
-  const hashes = new Set<number>();
-  for (const namespace of state.namespaces.values()) {
-    const share = Math.ceil((max * namespace.items) / Math.max(1, state.index.size));
-    if (share === 0 || namespace.droppedAt !== 0) continue;
-    const end = hashes.size + share;
-    for (const hash of namespace.order.mostUsed()) {
-      if (hashes.size === end) break;
-      if (state.index.seek(hash) !== none) hashes.add(hash | 0);
-    }
-    let visits = share;
-    namespace.order.visitHottest((item) => {
-      if (hashes.size < end) hashes.add(state.items.computeHash(item) | 0);
-      return --visits > 0 && hashes.size < end;
-    });
-  }
-  return Array.from(hashes, (hash) => hash >>> 0);
 }

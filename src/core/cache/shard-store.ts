@@ -32,7 +32,6 @@ import {
   type MutationRequest,
   type NamespacedKey,
   type NamespaceSelector,
-  type PickedItems,
   type ReadResult,
   type ResolvedNamespace,
   type RetainedItem,
@@ -71,15 +70,7 @@ import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
 import type { RetiredCounters } from "./retired-counters.js";
 import { sampleItems } from "./sample-items.js";
-import {
-  copyItem,
-  hottestHashes,
-  pickItems,
-  scanItems,
-  scanKeys,
-  scanSummaries,
-  trimRange,
-} from "./scan.js";
+import { copyItem, scanItems, scanKeys, scanSummaries, trimRange } from "./scan.js";
 import { itemsAt } from "./shard-queries.js";
 import { ShardState, type StateOptions } from "./shard-state.js";
 import { inheritState } from "./split-state.js";
@@ -341,15 +332,6 @@ export class CacheShardStore implements ShardStore {
     return hashOf(name.namespace, name.key);
   }
 
-  hottest(max: number): readonly number[] {
-    return hottestHashes(this.#state, max);
-  }
-
-  itemsAtHashes(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems {
-    this.#state.deferred?.finish();
-    return pickItems(this.#state, hashes, maxBytes, room);
-  }
-
   walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): ScanChunk {
     return scanItems(this.#state, from, maxBytes, other, room);
   }
@@ -387,10 +369,6 @@ export class CacheShardStore implements ShardStore {
     return this.#state.rules.clusterVersion > 1;
   }
 
-  get checksSkippedItems(): boolean {
-    return this.#state.rules.clusterVersion >= introducedIn.checkedScans;
-  }
-
   setAside(): boolean {
     if (!this.comparesItems) return false;
     const previous = this.#detachState();
@@ -416,6 +394,7 @@ export class CacheShardStore implements ShardStore {
     itemsAt(aside ?? this.#state, hash, handles);
     const [item] = handles;
     if (item === undefined) return false;
+    // A primary of release 1.0.0-rc.1 also skips the items that it has sent ahead of the scan.
     if (aside === undefined) return true;
     // Only a namespace that is used here can own items.
     if (this.#state.namespace(aside.ownerOf(item).id) === undefined) return false;

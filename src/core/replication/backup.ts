@@ -381,6 +381,7 @@ export class Backup {
     }, now);
     if (!isInstalled) return;
     // An expected item is missing, so the scan repeats this range.
+    // ⚑ skipped-items-are-checked
     if (!isComplete) {
       this.#onGap(now);
       return;

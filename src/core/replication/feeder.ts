@@ -193,7 +193,6 @@ export class Feeder {
     progress.recordRequested(now);
     const isCompared = hasItems && this.#data.store.comparesItems;
     progress.retained = isCompared ? new RetainedItems(now) : undefined;
-    progress.hottest = isCompared ? [] : undefined;
     const context = this.contextOf(progress, now);
     progress.tables = new OutgoingTables(progress.member, context, true);
     // The first part responds to the resume, so it does not wait for the pacer.

@@ -56,13 +56,6 @@ export class ReplicaProgress {
   directUntil: Instant = distantPast;
   /** The scan cursor sent so far. */
   scanSent = scanEnd;
-  /** Hashes of items to send ahead of the scan, hottest first; undefined until they are listed. */
-  hottest: readonly number[] | undefined = [];
-  /**
-   * Hashes sent ahead since the replica last reported its position. They are stored signed, since
-   * larger numbers would be boxed.
-   */
-  readonly sentAhead = new Set<number>();
   /** The items that the replica kept from before the scan; undefined means that it began empty. */
   retained: RetainedItems | undefined;
   /** Items of the current scan that were sent, and their bytes. */
@@ -114,16 +107,13 @@ export class ReplicaProgress {
   /** Starts sending the scan at a cursor. */
   startScan(cursor: number): void {
     this.cursor = cursor;
-    // The replica would drop a second scan's chunks as duplicates, and need their items again.
+    // The replica would drop a second scan's chunks as duplicates.
     if (this.#scanRound === this.round) return;
     this.#scanRound = this.round;
     this.scanSent = cursor;
     this.retained = undefined;
     this.#chunks.clear();
     this.chunkBytesInFlight = 0;
-    // Some of the items sent ahead may have been lost.
-    // ⚑ sent-ahead-may-be-lost
-    this.sentAhead.clear();
     if (cursor > 0) return;
     this.itemsScanned = 0;
     this.bytesScanned = 0;
@@ -173,8 +163,6 @@ export class ReplicaProgress {
     if (ack.sequence > this.resumesFrom) this.resumesFrom = ack.sequence;
     if (received > this.received) this.received = received;
     if (ack.cursor > this.cursor) this.cursor = ack.cursor;
-    // The scan is complete, so free the set, which may be large.
-    if (this.cursor === scanEnd && this.sentAhead.size > 0) this.sentAhead.clear();
     while (this.#chunks.length > 0 && this.#chunks.at(0) <= this.cursor) {
       this.remoteWindow?.recordAck(this.#chunks.at(1), now - this.#chunks.at(2), now);
       this.chunkBytesInFlight -= this.#chunks.at(1);

@@ -100,19 +100,19 @@ describe("a joining replica", () => {
     expect(count(world, "caught-up")).toBe(1);
   });
 
-  it("makes its primary list the hottest items once, and only in a turn of background work", () => {
+  it("makes its primary scan only in a turn of background work", () => {
     const world = populatedPrimary();
     const { pacer, store } = world.primary;
-    using hottest = vi.spyOn(Object.getPrototypeOf(store), "hottest");
+    using walk = vi.spyOn(Object.getPrototypeOf(store), "walk");
     pacer.takeTurn = () => false;
     world.start("n2");
     world.join("n2");
     world.run(100);
     expect(count(world, "snapshot-begun")).toBe(1);
-    expect(hottest).not.toHaveBeenCalled();
+    expect(walk).not.toHaveBeenCalled();
     pacer.takeTurn = () => true;
     world.run(500);
-    expect(hottest).toHaveBeenCalledOnce();
+    expect(walk).toHaveBeenCalled();
     expectEqual(world, "n2");
   });
 

@@ -1,17 +1,11 @@
 // Catch-ups over slow links. Beyond 200 ms for a round trip, a replica repeats its report, and gets
 // a second response in the same round.
 import { expect, it } from "vitest";
-import { introducedIn } from "../../../src/model/feature-versions.js";
 import { ItemRun } from "../../../src/model/item-run.js";
 import { noFaults, World } from "./world.js";
 
-function joinOver(
-  world: World,
-  faults: World["faults"],
-  items: number,
-  version: number = introducedIn.checkedScans,
-): void {
-  world.clusterVersion = version;
+function joinOver(world: World, faults: World["faults"], items: number): void {
+  world.clusterVersion = 8;
   world.withReplicas("n1");
   for (let i = 0; i < items; i++) {
     world.primary.set(`k${i}`, "x".repeat(i % 7 === 0 ? 400 : 20), world.instant);
@@ -45,9 +39,10 @@ it.each(
 it.each([150, 300])("copies every item if the log ends between two reports: %i ms", (delayMs) => {
   const world = new World(1, { logRecordsMax: 50, inSyncTimeoutMs: 5000 });
   let hasResumed = false;
+  let chunks = 0;
   world.onSend = (_from, _to, message) => {
     hasResumed ||= message.kind === "resume" && message.cursor > 0;
-    return hasResumed || message.kind !== "chunk" || message.from !== 4;
+    return hasResumed || message.kind !== "chunk" || chunks++ !== 4;
   };
   joinOver(world, { ...noFaults, delay: [delayMs, delayMs] }, 1000);
   for (let step = 0; step < 1000 && !hasResumed; step++) world.step();
@@ -61,30 +56,26 @@ it.each([150, 300])("copies every item if the log ends between two reports: %i m
   expectConvergence(world);
 });
 
-it.each([1, 7, 8].flatMap((version) => [0, 1, 5].map((emptied) => ({ version, emptied }))))(
-  "copies every item although the replica missed some of the hottest: %o",
-  ({ version, emptied }) => {
-    const world = new World(1, { chunkBytes: 512 });
-    let chunks = 0;
-    // The replica sees the same when it has accepted this part of another scan.
-    world.onSend = (_from, _to, message) => {
-      if (message.kind === "chunk" && chunks++ === emptied) {
-        Object.assign(message, { items: new ItemRun(0, new Uint8Array()) });
-      }
-      return true;
-    };
-    joinOver(world, noFaults, 300, version);
-    expectConvergence(world);
-    expect(chunks).toBeGreaterThan(emptied);
-  },
-);
+// Release 1.0.0-rc.1 sends some items ahead of the scan, and later lists only their hashes.
+it.each([true, false])("checks the items that an older primary skips (sent: %s)", (isSent) => {
+  const world = new World(1, { chunkBytes: 512 });
+  let hasResumed = false;
+  world.onSend = (_from, _to, message) => {
+    hasResumed ||= message.kind === "resume" && message.cursor > 0;
+    if (message.kind !== "chunk" || hasResumed) return true;
+    const { store } = world.primary;
+    if (message.from > 0) {
+      const kept = Array.from(message.items, (item) => store.hashOf(item));
+      Object.assign(message, { kind: "changes", items: ItemRun.of([]), kept });
+    } else if (isSent) Object.assign(message, { items: store.walk(0, 1e9).items });
+    return true;
+  };
+  joinOver(world, noFaults, 300);
+  expectConvergence(world);
+  expect(hasResumed).toBe(!isSent);
+});
 
-// A repeated report lists the hottest items again, so the two chunks in flight are sent twice.
-it.each([
-  [0, 0],
-  [120, 12],
-  [300, 12],
-])("with a delay of %i ms, sends %i items twice", (delayMs, repeated) => {
+it.each([0, 120, 300])("sends each item once with a delay of %i ms", (delayMs) => {
   const world = new World(1, { chunkBytes: 512, inSyncTimeoutMs: 5000 });
   let items = 0;
   world.onSend = (_from, _to, message) => {
@@ -94,5 +85,5 @@ it.each([
   joinOver(world, { ...noFaults, delay: [delayMs, delayMs] }, 300);
   world.run(2000);
   expectConvergence(world);
-  expect(items).toBe(300 + repeated);
+  expect(items).toBe(300);
 });

@@ -96,9 +96,6 @@ export class Replicas {
     if (joining === undefined) {
       const store = this.#spare.engine.open(this.#shard);
       store.importTables(new Uint8Array(this.primary.exportTables()));
-      const hottest = this.primary.hottest(this.#random.between(0, 50));
-      const { items } = this.primary.itemsAtHashes(hottest, Number.POSITIVE_INFINITY);
-      this.#spare.applyWithRetry(() => store.seed(items));
       this.#joining = { node: this.#spare, store, hash: 0 };
     } else if (joining.hash < scanEnd) {
       this.#sendChunk(joining);

@@ -92,11 +92,6 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#selectOrder();
   }
 
-  /** Counts a use of an item outside this order towards {@link mostUsed}. */
-  trackUse(hash: number): void {
-    if (this.#order instanceof SegmentedOrder) this.#order.trackUse(hash);
-  }
-
   uses(item: Handle): number {
     return this.#order.uses(item);
   }
@@ -133,10 +128,6 @@ export class AdaptiveOrder implements PolicyOrder {
 
   visitHottest(visit: Visit): void {
     this.#order.visitHottest(visit);
-  }
-
-  mostUsed(): readonly number[] {
-    return this.#order.mostUsed();
   }
 
   frequency(item: Handle): number {

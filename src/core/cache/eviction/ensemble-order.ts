@@ -128,10 +128,6 @@ export class EnsembleOrder implements EvictionOrder {
     this.#visitSets(true, (_, list) => list.visitHottest(visit));
   }
 
-  mostUsed(): readonly number[] {
-    return [];
-  }
-
   uses(item: Handle): number {
     return Math.floor(this.#items.mark(item) / usesUnit);
   }

@@ -46,11 +46,6 @@ export interface EvictionOrder {
   hottest(): Handle;
   /** Visits all items in approximately the reverse order, while `visit` returns true. */
   visitHottest(visit: (item: Handle) => boolean): void;
-  /**
-   * Hashes of the recently most used keys, most used first. Some may have been removed. Empty when
-   * there are few items, or `visitHottest` gives the same result.
-   */
-  mostUsed(): readonly number[];
   /** The approximate number of recent requests for the item, including its write: 1 to 15. */
   frequency(item: Handle): number;
   /** @throws {AssertionError} when its links or counts are wrong */

@@ -66,7 +66,7 @@ export class FreshOrder implements PolicyOrder {
   }
 
   hit(item: Handle): void {
-    if (this.#isQueued(item)) this.#countUse(item, this.#items.keyHash(item));
+    if (this.#isQueued(item)) this.#countUse(item);
     else this.#rest.hit(item);
   }
 
@@ -74,7 +74,7 @@ export class FreshOrder implements PolicyOrder {
     const { items, hashes, count } = accesses;
     accesses.count = 0;
     for (let i = 0; i < count; i++) {
-      if (this.#isQueued(items[i]!)) this.#countUse(items[i]!, hashes[i]!);
+      if (this.#isQueued(items[i]!)) this.#countUse(items[i]!);
       else accesses.record(items[i]!, hashes[i]!);
     }
     this.#rest.hitAll(accesses);
@@ -142,10 +142,6 @@ export class FreshOrder implements PolicyOrder {
     if (shouldContinue) this.#queue.visitHottest(visit);
   }
 
-  mostUsed(): readonly number[] {
-    return this.#rest.mostUsed();
-  }
-
   uses(item: Handle): number {
     return this.#isQueued(item) ? this.#items.mark(item) & usesMask : this.#rest.uses(item);
   }
@@ -189,10 +185,9 @@ export class FreshOrder implements PolicyOrder {
     for (let use = 0; use < uses; use++) this.#rest.hit(item);
   }
 
-  #countUse(item: Handle, hash: number): void {
+  #countUse(item: Handle): void {
     const mark = this.#items.mark(item);
     if ((mark & usesMask) < usesMask) this.#items.setMark(item, mark + 1);
-    this.#rest.trackUse(hash);
   }
 
   #enqueue(item: Handle, state: number): void {

@@ -120,10 +120,6 @@ export class LfuOrder implements PolicyOrder {
     }
   }
 
-  mostUsed(): readonly number[] {
-    return [];
-  }
-
   uses(item: Handle): number {
     return this.#frequency(item) - 1;
   }

@@ -249,11 +249,6 @@ export class LiveOrder implements EvictionOrder {
     if (!isDone) this.#old?.visitHottest(visitUntilDone);
   }
 
-  mostUsed(): readonly number[] {
-    this.#flushAccesses();
-    return [...(this.#instance?.mostUsed() ?? []), ...(this.#old?.mostUsed() ?? [])];
-  }
-
   frequency(item: Handle): number {
     this.#flushAccesses();
     return this.#orderOf(item).frequency(item);

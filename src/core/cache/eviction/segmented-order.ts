@@ -7,7 +7,6 @@ import type { PolicyOrder } from "./eviction-order.js";
 import { FrequencySketch } from "./frequency-sketch.js";
 import { GhostTable } from "./ghost-table.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import { RecentUses } from "./recent-uses.js";
 import { OrderSegments, usesMax, young } from "./segments.js";
 
 /** The data structures of an algorithm. Tables are maintained only if it needs them. */
@@ -25,8 +24,6 @@ export type RequiredTables = {
 
 /** With more items, only the table that the current algorithm needs is kept. */
 const largeItems = 32_768;
-/** With at least this many items, the most used are recorded, to be sent to a new replica first. */
-const trackedItemsMin = 4096;
 
 function usesOf(frequency: number): number {
   return Math.min(usesMax, Math.max(0, frequency - 1));
@@ -39,8 +36,6 @@ export class SegmentedOrder implements PolicyOrder {
   /** The current algorithm, which may change at any time. */
   algorithm: EvictionAlgorithm;
   #isLarge = false;
-  /** Created when there are many items. */
-  #recent: RecentUses | undefined;
 
   constructor(
     items: ItemAccess,
@@ -79,7 +74,7 @@ export class SegmentedOrder implements PolicyOrder {
 
   get tableBytes(): number {
     const { ghosts, sketch } = this.context;
-    return ghosts.tableBytes + sketch.tableBytes + (this.#recent?.tableBytes ?? 0);
+    return ghosts.tableBytes + sketch.tableBytes;
   }
 
   insert(item: Handle): void {
@@ -100,14 +95,9 @@ export class SegmentedOrder implements PolicyOrder {
     for (let use = usesOf(frequency); use > 0; use--) this.#segments.recordUse(item);
   }
 
-  trackUse(hash: number): void {
-    this.#recent?.record(hash);
-  }
-
   hit(item: Handle): void {
     this.algorithm.recordRequest?.(true);
     if (this.#hasSketch()) this.context.sketch.add(this.#segments.items.keyHash(item));
-    this.#recent?.record(this.#segments.items.keyHash(item));
     this.algorithm.hit(item);
   }
 
@@ -115,7 +105,6 @@ export class SegmentedOrder implements PolicyOrder {
     if (this.#hasSketch()) this.context.sketch.addAll(hashes, count);
     for (let i = 0; i < count; i++) {
       this.algorithm.recordRequest?.(true);
-      this.#recent?.record(hashes[i]!);
       this.algorithm.hit(items[i]!);
     }
   }
@@ -164,10 +153,6 @@ export class SegmentedOrder implements PolicyOrder {
     [first, ...rest].every((list) => list.visitHottest(visit));
   }
 
-  mostUsed(): readonly number[] {
-    return this.#recent?.mostUsed() ?? [];
-  }
-
   uses(item: Handle): number {
     return this.#segments.uses(item);
   }
@@ -192,7 +177,6 @@ export class SegmentedOrder implements PolicyOrder {
   #prepare(item: Handle, requests: number): void {
     const { ghosts, sketch, segments } = this.context;
     const isLarge = segments.size >= largeItems;
-    if (segments.size >= trackedItemsMin) this.#recent ??= new RecentUses();
     if (isLarge !== this.#isLarge) {
       this.#isLarge = isLarge;
       if (!this.#hasGhosts()) ghosts.clear();

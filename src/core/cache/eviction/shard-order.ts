@@ -257,23 +257,6 @@ export class ShardOrder {
       this.node.order.visitAll(this.#filtered(visitEach, Number.POSITIVE_INFINITY));
   }
 
-  /** Visits the items that would be evicted last, within a bounded search. */
-  visitHottest(visit: Visit): void {
-    let shouldContinue = true;
-    const visitUntilDone: Visit = (item) => {
-      shouldContinue = visit(item);
-      return shouldContinue;
-    };
-    if (this.sharedCount > 0)
-      this.node.order.visitHottest(this.#filtered(visitUntilDone, listingMax));
-    if (shouldContinue) this.#own.visitHottest(visit);
-  }
-
-  /** Hashes of the most used keys. Some may have been removed, or belong to other shards. */
-  mostUsed(): readonly number[] {
-    return [...(this.sharedCount > 0 ? this.node.order.mostUsed() : []), ...this.#own.mostUsed()];
-  }
-
   /** @throws {AssertionError} when links or counts are wrong; `items` are those of the index */
   checkInvariants(items: readonly Handle[]): void {
     this.#own.checkInvariants();

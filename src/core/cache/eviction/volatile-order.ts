@@ -91,10 +91,6 @@ export class VolatileOrder implements PolicyOrder {
     if (this.#persistent.visitHottest(visit)) this.#expiring.visitHottest(visit);
   }
 
-  mostUsed(): readonly number[] {
-    return this.#expiring.mostUsed();
-  }
-
   uses(item: Handle): number {
     return this.frequency(item) - 1;
   }

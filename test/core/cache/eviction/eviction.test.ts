@@ -297,56 +297,26 @@ describe("a configuration change", () => {
 });
 
 describe("a replica filled by a catch-up scan", () => {
-  const itemsAt = (store: SingleShard["store"], hashes: readonly number[]) => {
-    const { items, taken } = store.itemsAtHashes(hashes, 1e9);
-    expect(taken).toBe(hashes.length);
-    return items;
-  };
-  const copyInto = (from: SingleShard, eviction: EvictionPolicy, hottest = 1000) => {
+  const copyInto = (original: SingleShard, eviction: EvictionPolicy) => {
     const replica = newShard(eviction, 100);
-    replica.store.importTables(from.store.exportTables());
-    replica.last = from.last;
-    replica.now = from.now;
-    replica.store.seed(itemsAt(from.store, from.store.hottest(hottest)));
-    replica.store.seed(from.store.walk(0, 1e9).items);
+    replica.store.importTables(original.store.exportTables());
+    replica.last = original.last;
+    replica.now = original.now;
+    replica.store.seed(original.store.walk(0, 1e9).items);
     checkStore(replica.store);
     return replica;
   };
 
-  it("evicts by the source's access order, then its own", () => {
-    const original = newShard("lru", 10);
-    put(original, ..."cabdjgfhie");
-    original.read("b");
-    const replica = copyInto(original, "lru");
-    expect(replica.read("a")?.value).toBe("v");
-    put(replica, ..."klmnopqrst".repeat(10));
-    expect(evicted(replica).slice(0, 10)).toBe("cdjgfhieba");
-  });
-
-  it("first evicts items that were not in the hot set", () => {
-    const original = newShard("lru", 10);
-    put(original, ..."cabdjgfhie");
-    const replica = copyInto(original, "lru", 4);
-    replica.configure({ version: 11, config: { eviction: "lru", maxItems: 4 } });
-    for (const record of replica.store.dueEvictions(100)) replica.log(record);
-    expect(replica.storedKeys([..."cabdjgfhie"])).toEqual([..."fhie"]);
-  });
-
   it.each(["adaptive", "lru", "tinylfu", "s3fifo", "lfu"] as const)(
-    "receives the hottest of many items first (%s)",
+    "first evicts the items that were not read at the source (%s)",
     (eviction) => {
-      const original = newShard(eviction, 50_000);
-      for (let i = 0; i < 20_000; i++) {
-        const evaluation = original.evaluate(setRequest(`k${i}`, "v"));
-        if (evaluation.kind !== "apply") throw new Error("there is room");
-        for (const record of evaluation.records) {
-          original.store.apply(sequence(++original.last), record, shardTime(original.now));
-        }
-      }
-      const used = Array.from({ length: 500 }, (_, i) => `k${i * 37}`);
-      for (let round = 0; round < 5; round++) for (const key of used) original.read(key);
-      const first = [...itemsAt(original.store, original.store.hottest(500))];
-      expect(first.map(({ key }) => fromUtf8(key)).sort()).toEqual(used.sort());
+      const original = newShard(eviction, 10);
+      put(original, ..."cabdjgfhie");
+      for (const key of "cdgi".repeat(3)) original.read(key);
+      const replica = copyInto(original, eviction);
+      replica.configure({ version: 11, config: { eviction, maxItems: 4 } });
+      for (const record of replica.store.dueEvictions(100)) replica.log(record);
+      expect(replica.storedKeys([..."cabdjgfhie"])).toEqual([..."cdgi"]);
     },
   );
 
