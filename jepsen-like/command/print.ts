@@ -45,6 +45,7 @@ export function summaryObject(totals: Totals, more: Readonly<Record<string, unkn
     faults: totals.faults,
     checks: totals.checks,
     coverage: totals.coverage ?? {},
+    overlaps: totals.overlaps,
     availability: availabilityObject(totals),
     missing: totals.missing(),
     seconds: Math.round(totals.seconds * 10) / 10,
@@ -142,6 +143,7 @@ function counterLines(totals: Totals): string[] {
     "",
     "Coverage counters:",
     ...wrapped(Object.entries(totals.coverage ?? {}).map(([name, count]) => `${name} ${count}`)),
+    ...wrapped(Object.entries(totals.overlaps).map(([name, count]) => `${name} ${count}`)),
     "Longest outage per fault, in ms:",
     ...wrapped(gaps.map(([name, ms]) => `${name} ${Math.round(ms)}`)),
     `${steps} steps, ${availability.redirects} redirects, ${seedsPerMinute} seeds/min; ` +

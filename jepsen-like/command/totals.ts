@@ -11,6 +11,7 @@ import { addCoverage, type Coverage } from "../scenarios/coverage.js";
 import { faultNames } from "../scenarios/faults.js";
 import { faultGaps } from "../scenarios/scenarios.js";
 import { addCounts, type RunOutcome, sumOf } from "../verdict.js";
+import { possibleOverlaps } from "../world/sim/overlaps.js";
 
 export type Failure = {
   readonly seed: number;
@@ -22,6 +23,8 @@ export type Failure = {
 
 /** In a swarm of at least this many seeds, every coverage event must occur at least once. */
 const gateSeeds = 150;
+/** The same for overlaps in the scenario `catch-up`, which then tries each about ten times. */
+const overlapGateSeeds = 400;
 
 /** The sums over all seeds of a run. */
 export class Totals {
@@ -29,6 +32,7 @@ export class Totals {
   readonly failures: Failure[] = [];
   readonly faults: Record<string, number> = {};
   readonly checks: Record<string, number> = {};
+  readonly overlaps: Record<string, number> = {};
   seeds = 0;
   coverage: Coverage | undefined;
   availability: SeedAvailability = noAvailability;
@@ -77,6 +81,7 @@ export class Totals {
       this.failures.push({ seed, invariant, message, replay: this.#replay(seed) });
     }
     addCounts(this.faults, report.faults);
+    addCounts(this.overlaps, report.overlaps ?? {});
     addCounts(this.checks, report.checks ?? {});
     this.coverage = this.coverage === undefined ? coverage : addCoverage(this.coverage, coverage);
     this.availability = addAvailability(this.availability, report.availability);
@@ -87,10 +92,13 @@ export class Totals {
   }
 
   /**
-   * Coverage keys and faults that a run of the swarm must reach but did not. Empty for fewer than
-   * 150 seeds or a narrower scenario.
+   * The events, faults and overlaps that the run must reach but did not. Empty for a short run or a
+   * narrow scenario.
    */
   missing(): readonly string[] {
+    if (this.scenario === "catch-up" && this.seeds >= overlapGateSeeds) {
+      return possibleOverlaps.map(({ name }) => name).filter((name) => !this.overlaps[name]);
+    }
     if (this.scenario !== "swarm" || this.seeds < gateSeeds) return [];
     const keys = Object.entries(this.coverage ?? {}).filter(([, count]) => count === 0);
     const faults = faultNames.filter((name) => (this.faults[name] ?? 0) === 0);

@@ -6,7 +6,9 @@ import { defaultRaftConfig, type RaftConfig } from "../../src/core/raft/config.j
 import { settingsForLease } from "../../src/model/settings.js";
 import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
 import { firstRelease } from "../world/sim/sim-network.js";
+import { drawTuning } from "../world/sim/tuning.js";
 import { drawAge } from "./age-workload.js";
+import { drawNamespaces, durable as durableData } from "./data/namespaces.js";
 import type { DurablePlan } from "./durable-workload.js";
 import { type FaultName, faultNames, journalFaultNames, mistakeNames } from "./faults.js";
 import { fullNodeBytes } from "./memory-workload.js";
@@ -48,6 +50,8 @@ export type Plan = {
   readonly returnWaitMs?: number;
   /** Clients of a durable namespace, in clusters that begin with this release; none when absent. */
   readonly durable?: DurablePlan;
+  /** The namespaces that are preloaded with data of every kind; none when absent. */
+  readonly data?: readonly string[];
 };
 
 /** Values that replace the seed's choice. */
@@ -143,11 +147,25 @@ export function withDurable(plan: Plan): Plan {
   return { ...plan, knobs: current, durable, faults };
 }
 
+/** The plan with drawn sizes and timers, and with data of every kind. Apply this last. */
+export function withData(plan: Plan): Plan {
+  const random = new Random(plan.seed ^ 0xda7a);
+  const { release, nodeBytes } = plan.knobs;
+  const knobs = { ...plan.knobs, tuning: drawTuning(random, release === undefined) };
+  // The first release has no collections, and small nodes are full of other data.
+  if (release !== undefined || nodeBytes !== undefined) return { ...plan, knobs };
+  // Only a durable plan has the settings with which a recovery ends.
+  const others = drawNamespaces(random).filter((name) => name !== durableData);
+  if (plan.durable !== undefined) return { ...plan, knobs, data: [...others, durableData] };
+  return { ...plan, knobs, data: others.length > 0 ? others : ["data-cache"] };
+}
+
 /** The plan with small nodes, which the memory workload keeps full. */
 export function withFullNodes(plan: Plan): Plan {
   const lastNodeBytes = new Random(plan.seed ^ 0xf012).pick(fullNodeBytes.last);
   const { release: _, ...knobs } = plan.knobs;
-  return { ...plan, knobs: { ...knobs, nodeBytes: fullNodeBytes.usual, lastNodeBytes } };
+  const memory = { nodeBytes: fullNodeBytes.usual, lastNodeBytes, hasRealReserve: true };
+  return { ...plan, knobs: { ...knobs, ...memory } };
 }
 
 const mergeFaults: readonly FaultName[] = ["merge-shards", "merge-storm"];

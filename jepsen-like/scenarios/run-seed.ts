@@ -6,6 +6,7 @@ import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
 import type { HandOverRecord, Operations } from "../../src/core/control/state/operation.js";
 import type { SettingsChange } from "../../src/model/cluster-settings.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import { introducedIn } from "../../src/model/feature-versions.js";
 import { slotOf } from "../../src/model/slot.js";
 import { operationText } from "../history.js";
@@ -23,6 +24,7 @@ import { SimTracker } from "../world/sim/sim-tracker.js";
 import { UnackedLoad } from "./age-workload.js";
 import { availabilityOf, type FaultSpan } from "./availability.js";
 import { coverageOf } from "./coverage.js";
+import { DataLoad } from "./data/data-load.js";
 import { DurableLoad, durableNamespace, isHazardous } from "./durable-workload.js";
 import { faults } from "./faults.js";
 import { Load } from "./load.js";
@@ -76,6 +78,7 @@ class Run {
   readonly #durable: DurableLoad;
   readonly #memory: MemoryLoad | undefined;
   readonly #unacked: UnackedLoad | undefined;
+  readonly #data: DataLoad | undefined;
   readonly #counts: Record<string, number> = {};
   readonly #spans: FaultSpan[] = [];
   readonly #undo = new Set<() => void>();
@@ -106,6 +109,7 @@ class Run {
     this.#memory = isFull ? new MemoryLoad(this.#cluster, new Random(seed ^ 0xf011)) : undefined;
     this.#unacked = knobs.age && new UnackedLoad(this.#cluster, new Random(seed ^ 0xa6ef));
     this.#durable = new DurableLoad(this.#cluster, new Random(seed ^ 0xd07b));
+    this.#data = plan.data && new DataLoad(this.#cluster, new Random(seed ^ 0xda7b), plan.data);
     const isNested = (plan.nestedWriters ?? 0) > 0 && knobs.release === undefined;
     this.#nested = isNested ? new NestedLoad(this.#cluster, new Random(seed ^ 0x2e58)) : undefined;
     const hasRedis = (plan.redisClients ?? 0) > 0 && knobs.release === undefined;
@@ -117,12 +121,15 @@ class Run {
     cluster.bootAll();
     this.#until("boot", bootMsMax, () => missingForLiveness(cluster));
     if (this.#memory !== undefined) this.#awaitVersion(introducedIn.grants);
+    if (this.#data !== undefined) this.#awaitVersion(supportedVersions.newest);
     this.#createNamespaces();
     this.#setHome();
     const { returnWaitMs } = this.#plan;
     if (returnWaitMs !== undefined) this.#changeSettings({ returnWaitMs }, 3);
     if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
     this.#startDurable();
+    this.#data?.start();
+    this.#data?.keepChanging();
     this.#load.start();
     this.#nested?.start(this.#plan.nestedWriters ?? 0);
     const [first] = cluster.nodes.values();
@@ -138,6 +145,7 @@ class Run {
     // A process that paused learns only now that its disk was full, and stops.
     cluster.bootAll();
     this.#load.stop();
+    this.#data?.stop();
     this.#nested?.stop();
     this.#memory?.stop();
     this.#unacked?.stop();
@@ -150,6 +158,8 @@ class Run {
     this.#until("heal", limitMs, () => missingForLiveness(cluster));
     if (tracker !== undefined) this.#until("tracking", limitMs, () => tracker.describeUntracked());
     tracker?.stop();
+    if (this.#data !== undefined)
+      this.#until("flush", limitMs, () => this.#data?.describeUnflushed());
     this.#memory?.check();
     this.#unacked?.check();
     if (this.#nested !== undefined)
@@ -191,6 +201,7 @@ class Run {
       operations: cluster.history.operations.length,
       faults: this.#counts,
       coverage: coverageOf(cluster),
+      overlaps: cluster.overlaps.counts,
       availability: availabilityOf(cluster, this.#spans),
       lastEvents: failure === undefined ? [] : this.#lastEvents(),
     };
@@ -219,6 +230,7 @@ class Run {
       namespaces.push(durableNamespace(this.#plan.durable));
     }
     if (this.#memory !== undefined) namespaces.push(...memoryNamespaces);
+    namespaces.push(...(this.#data?.namespaces ?? []));
     for (const { name, config } of namespaces) {
       let created = false;
       const running = [...cluster.nodes.values()][0]?.running;

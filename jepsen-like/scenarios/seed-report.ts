@@ -15,6 +15,8 @@ export type SeedReport = {
   readonly operations: number;
   readonly faults: Readonly<Record<string, number>>;
   readonly coverage: Coverage;
+  /** How often each event happened during each long activity; see world/sim/overlaps.ts. */
+  readonly overlaps?: Readonly<Record<string, number>>;
   readonly availability: SeedAvailability;
   /** The last events, and the last log lines of each node, as text. */
   readonly lastEvents: readonly string[];

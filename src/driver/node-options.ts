@@ -3,6 +3,7 @@
 
 import type { RaftConfig } from "../core/raft/config.js";
 import type { SimulatedAge } from "../core/replication/primary.js";
+import type { ReplicationTuning } from "../core/replication/settings.js";
 import type { NodeId, StoreId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";
 import type { CacheEngine } from "../model/shard-store.js";
@@ -70,7 +71,9 @@ export type NodeOptions = {
   /** When to compact the log. Default: {@link defaultCompaction}. */
   readonly compaction?: CompactionPolicy;
   /** For simulations, whose journals are tiny. */
-  readonly journalPace?: JournalTuning;
+  readonly journalPace?: JournalTuning | undefined;
+  /** For simulations, whose shards are tiny. */
+  readonly replicationTuning?: ReplicationTuning | undefined;
   /** For simulations of an old cluster. */
   readonly simulatedAge?: SimulatedAge | undefined;
   /** For simulations, which store few outcomes. Default: `limits.dedupeBytesMax`. */

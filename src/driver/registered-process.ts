@@ -91,6 +91,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     stepRunner: options.ports.stepRunner,
     memoryBytes: options.memoryBytes,
     trustsOutages,
+    replicationTuning: options.replicationTuning,
     simulatedAge: options.simulatedAge,
     hotKeys,
     openRounds: node.openRounds,

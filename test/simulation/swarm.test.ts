@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { addCoverage, noCoverage } from "../../jepsen-like/scenarios/coverage.js";
-import { type Plan, planOf } from "../../jepsen-like/scenarios/plan.js";
+import { type Plan, planOf, withData } from "../../jepsen-like/scenarios/plan.js";
 import { runPlan } from "../../jepsen-like/scenarios/run-seed.js";
 import { repetitions } from "../support/repetitions.js";
 import { firstFailure } from "./seeds.js";
@@ -23,7 +23,9 @@ function dividePlans(): { readonly essential: Plan[]; readonly further: Plan[] }
   const further: Plan[] = [];
   const planned = new Set<string>();
   for (let seed = 1; seed <= seeds; seed++) {
-    const plan = planOf(seed, { faultsMs });
+    const drawn = planOf(seed, { faultsMs });
+    // Data makes a run slower, so only some of these plans have it.
+    const plan = seed % 4 === 2 ? withData(drawn) : drawn;
     const hasNewFault = plan.faults.some(({ name }) => !planned.has(name));
     for (const { name } of plan.faults) planned.add(name);
     (hasNewFault || rareSeeds.includes(seed) ? essential : further).push(plan);

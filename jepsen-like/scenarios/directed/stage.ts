@@ -477,6 +477,7 @@ export class Stage {
       operations: cluster.history.operations.length,
       faults: this.#faults,
       coverage: coverageOf(cluster),
+      overlaps: cluster.overlaps.counts,
       availability: availabilityOf(cluster, []),
       lastEvents:
         failure === undefined

@@ -23,6 +23,9 @@ export type ReplicationSettings = {
   readonly wholeRecordBytesMax?: number;
 };
 
+/** The sizes and timers that simulations vary. */
+export type ReplicationTuning = Omit<ReplicationSettings, "inSyncTimeoutMs">;
+
 export type ResolvedSettings = Required<ReplicationSettings>;
 
 export function resolveSettings(settings: ReplicationSettings): ResolvedSettings {

@@ -97,7 +97,7 @@ export class ShardDriver {
       shard: options.shard,
       self: options.self,
       store: options.store,
-      settings: { inSyncTimeoutMs: options.settings.inSyncTimeoutMs },
+      settings: { inSyncTimeoutMs: options.settings.inSyncTimeoutMs, ...options.replicationTuning },
       send: options.send,
       rounds: options.rounds,
       pacer: options.pacer,
@@ -273,7 +273,8 @@ export class ShardDriver {
     this.#requirements.changeSettings(settings);
     this.fastPath.invalidate();
     this.journal.changeMode(settings.journal);
-    this.replica.changeSettings({ inSyncTimeoutMs: settings.inSyncTimeoutMs });
+    const { inSyncTimeoutMs } = settings;
+    this.replica.changeSettings({ inSyncTimeoutMs, ...this.#options.replicationTuning });
   }
 
   /**

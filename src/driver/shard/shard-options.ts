@@ -12,6 +12,7 @@ import type { SimulatedAge } from "../../core/replication/primary.js";
 import type { Send } from "../../core/replication/ready.js";
 import type { MergedReplica } from "../../core/replication/replica.js";
 import type { RestoredReplica } from "../../core/replication/sealed-replica.js";
+import type { ReplicationTuning } from "../../core/replication/settings.js";
 import type { Epoch, MapVersion, ShardId } from "../../model/ids.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
@@ -52,6 +53,7 @@ export type ShardOptions<Driver> = {
   readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;
   /** Whether restored items stay valid after an outage of any length. */
   readonly trustsOutages: boolean;
+  readonly replicationTuning?: ReplicationTuning | undefined;
   readonly simulatedAge?: SimulatedAge | undefined;
   readonly send: Send;
   readonly rounds?: RoundCounter;

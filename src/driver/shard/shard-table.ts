@@ -64,6 +64,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   /** The node's memory for items. Its replication logs may use an additional fraction of it. */
   readonly memoryBytes: number;
   readonly trustsOutages: boolean;
+  readonly replicationTuning?: ShardDriverOptions["replicationTuning"];
   readonly simulatedAge?: ShardDriverOptions["simulatedAge"];
   readonly hotKeys: HotKeys;
   readonly openRounds: OpenRounds;
@@ -523,6 +524,7 @@ export class ShardTable {
       store,
       ...from,
       trustsOutages,
+      replicationTuning: this.#options.replicationTuning,
       simulatedAge: this.#options.simulatedAge,
       settings: state.settings,
       metrics,
