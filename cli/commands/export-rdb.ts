@@ -25,7 +25,7 @@ export function addExportRdb(parent: Command, register: RegisterVerb): void {
       "read a stopped node's directory, or data that was set aside; repeat for each node",
       (directory: string, earlier: readonly string[] = []) => [...earlier, directory],
     )
-    .option("--allow-incomplete", "with --from-data: export what is intact in damaged files")
+    .option("--allow-incomplete", "accept damaged collections and files, and export what is intact")
     .option("--legacy-streams", "encode streams for servers such as Redis 7.2 and Valkey 9.0")
     .option(
       "--dialect <server>",
@@ -39,9 +39,6 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
   const { options } = call;
   const file = argument(call, 0);
   if (file === "") throw new UsageError("the export needs the path of a file");
-  if (options.allowIncomplete && options.fromData === undefined) {
-    throw new UsageError("--allow-incomplete requires --from-data");
-  }
   const stream = file === "-" ? context.binaryOutput() : undefined;
   // The other commands should not have to load the cache engine.
   const exporter = await import("../../src/workers/exporter/rdb-export.js");
@@ -68,7 +65,12 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
     return exitCodes.failed;
   }
   const name = stream ? "to standard output" : file;
-  return context.emit({ file, ...report }, () => reportText(name, report));
+  const code = context.emit({ file, ...report }, () => reportText(name, report));
+  if (options.allowIncomplete || report.namespaces.every(({ damaged }) => damaged === 0))
+    return code;
+  const remedy = "delete or overwrite them, or pass --allow-incomplete";
+  context.note(`cachectl: the export lacks damaged collections; ${remedy}`);
+  return exitCodes.failed;
 }
 
 async function exportItems(context: Context, target: RdbExport, options: Options): Promise<void> {
@@ -84,10 +86,10 @@ function reportText(file: string, { namespaces, bytes, warnings }: ExportReport)
   const rows = namespaces
     .toSorted((a, b) => a.database - b.database)
     .map(({ database, name, keys }) => [database, name, keys]);
-  const notices = namespaces.flatMap(({ name, locks, damaged, unflushed }) => [
+  const notices = namespaces.flatMap(({ name, locks, damagedKeys, unflushed }) => [
     ...(unflushed > 0 ? [`${name}: includes ${countText(unflushed, "unflushed change")}`] : []),
     ...(locks > 0 ? [`${name}: left out ${locks} locks and rate limits`] : []),
-    ...(damaged > 0 ? [`${name}: left out ${damaged} damaged collections`] : []),
+    ...damagedKeys.map((key) => `${name}: left out the damaged collection ${key}`),
   ]);
   return [
     `wrote ${file} (${bytesText(bytes)})`,

@@ -235,8 +235,8 @@ export const errorTable = {
     grpcStatus: dataLoss,
     redisPrefix: "ERR",
     meaning:
-      "Stored data failed checksum verification. The store cannot be opened and must be " +
-      "replaced.",
+      "Stored data is damaged. A store that fails checksum verification must be replaced. A " +
+      "collection that lacks a page must be deleted or overwritten.",
   },
   INTERNAL: {
     outcome: "indeterminate",

@@ -81,8 +81,8 @@ export type StepWait = {
 export type StepPages = {
   /** Returns a page that must not be modified or retained, or undefined if absent. */
   get(page: number): Uint8Array | undefined;
-  /** The length of a page that exists. Unlike `get`, it never copies an edited one. */
-  length(page: number): number;
+  /** The length of a page, if it exists. Unlike `get`, it never copies an edited one. */
+  length(page: number): number | undefined;
   /** Writes a whole page, which may be new. The caller must not modify the bytes afterwards. */
   write(page: number, bytes: Uint8Array): void;
   /** Replaces a byte range of a page. Only the edit is replicated. */

@@ -1,10 +1,11 @@
 // Scenarios for replicas that catch up with collections and write-behind items (PROTOCOL §6.5, §7).
 
 import { scanEnd } from "../../../src/model/shard-store.js";
+import { removePages } from "../../world/sim/page-damage.js";
 import { redisRequest, repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { awaitHealthy, createDurable, jobs } from "./durable-parts.js";
+import { awaitHealthy, crashAll, createDurable, jobs, knobsWith } from "./durable-parts.js";
 import { namespace, OriginFixture } from "./origin-fixture.js";
 import {
   call,
@@ -23,6 +24,9 @@ import type { Stage } from "./stage.js";
 
 /** Without the periodic comparison of replicas, a client sees the damage first. */
 const knobs = { defersChecks: true };
+
+/** A list of several pages. */
+const elements = Array<string>(20).fill("x".repeat(1000)).join(" ");
 
 function redis(stage: Stage, at: SimNode, name: string, line: string): string {
   const answer = call(stage, at, redisRequest(name, [line]));
@@ -45,7 +49,6 @@ const splitDuringScan: Directed = {
     stage.split(shard);
     stage.until("a split", () => stage.cluster.shardCount === 4);
     const keys = Array.from({ length: 40 }, (_, at) => stage.keyIn(shard, `queue${at}`));
-    const elements = Array<string>(20).fill("x".repeat(1000)).join(" ");
     for (const key of keys) redis(stage, primary, jobs, `RPUSH ${key} ${elements}`);
     // Slow acknowledgements make the scan last as long as that of a larger shard.
     stage.cluster.network.degrade(backup.id, primary.id, { delayMs: 60, dropChance: 0 });
@@ -102,7 +105,6 @@ const rewindAfterRestart: Directed = {
     const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const [key, other] = [stage.keyIn(shard, "queue"), stage.keyIn(shard, "other")];
-    const elements = Array<string>(20).fill("x".repeat(1000)).join(" ");
     redis(stage, primary, jobs, `RPUSH ${key} ${elements}`);
     // The namespace is a tenth full, but this shard has more than its even share.
     redis(stage, primary, jobs, `SET ${stage.keyIn(shard, "large")} ${"x".repeat(80_000)}`);
@@ -144,9 +146,43 @@ const lostFlush: Directed = {
   },
 };
 
+const damageStopsNothing: Directed = {
+  name: "damaged-collection-stops-nothing",
+  rule: "§18 a collection that lacks pages stops no move, split, checkpoint or recovery",
+  knobs: knobsWith(2),
+  script(stage) {
+    createDurable(stage);
+    const run = (line: string): string => redis(stage, stage.leader(), jobs, line);
+    for (const key of ["broken", "intact"]) run(`RPUSH ${key} ${elements}`);
+    const replicasOn = (node: SimNode) => [...stage.running(node).driver.copies()];
+    for (const { store } of stage.others().flatMap(replicasOn)) removePages(store, "broken");
+    const [target = stage.node(1)] = stage.others().filter((node) => !isInSync(stage, 0, node));
+    stage.move(0, target);
+    stage.eventually("the move", () => stage.serves(target, 0));
+    stage.split(0);
+    stage.eventually("the split", () => stage.cluster.shardCount === 2);
+    awaitHealthy(stage);
+    for (const node of stage.others()) node.close();
+    stage.eventually("all exits", () => stage.others().every(({ running }) => !running));
+    stage.cluster.bootAll();
+    awaitHealthy(stage);
+    const isWarm = stage.cluster.control.newest.history.every(({ kind }) => kind !== "cold-start");
+    stage.demand(isWarm, "I22", "the checkpoints were not restored");
+    crashAll(stage);
+    awaitHealthy(stage);
+    stage.assume(run("LRANGE broken 0 -1") !== elements, "the list is still damaged");
+    run("DEL broken");
+    run(`RPUSH broken ${elements}`);
+    for (const key of ["broken", "intact"]) {
+      stage.demand(run(`LRANGE ${key} 0 -1`) === elements, "I44", `${key} is damaged`);
+    }
+  },
+};
+
 export const catchUpScenarios: readonly Directed[] = [
   splitDuringScan,
   dirtyWithoutItem,
   rewindAfterRestart,
   lostFlush,
+  damageStopsNothing,
 ];

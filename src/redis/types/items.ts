@@ -314,7 +314,7 @@ export class Items {
     // The caller may change them without storing them.
     this.#stored = undefined;
     if (stored?.value === value && stored.trees.pages === pages) return stored.trees;
-    return new Trees(pages, this.work, decodeOrThrow(decodePaged, value));
+    return new Trees(pages, this.work, decodeOrThrow(decodePaged, value), key);
   }
 
   #newTrees(): Trees {

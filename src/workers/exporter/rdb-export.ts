@@ -3,6 +3,7 @@
 import { dirname } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
+import { displayKey } from "../../base/display-key.js";
 import { Random } from "../../base/random.js";
 import type { Position } from "../../driver/journal/segment-format.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -63,6 +64,8 @@ type NamespaceReport = {
   /** Items that were left out: locks and rate limits, and incomplete collections. */
   locks: number;
   damaged: number;
+  /** The keys of those collections, quoted for display. */
+  readonly damagedKeys: string[];
   /** Write-behind sets and deletes that have not reached the origin. */
   unflushed: number;
 };
@@ -126,7 +129,15 @@ export class RdbExport implements Disposable {
       if (this.options.namespaces?.includes(name) === false) continue;
       while (taken.has(free)) free++;
       const database = name === defaultNamespaceName ? 0 : config.redisDb || free++;
-      const report = { name, database, keys: 0, locks: 0, damaged: 0, unflushed: 0 };
+      const report = {
+        name,
+        database,
+        keys: 0,
+        locks: 0,
+        damaged: 0,
+        damagedKeys: [],
+        unflushed: 0,
+      };
       const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
       this.#targets.set(name, { report, isOneSlot: config.oneSlot, hasOrigin });
       const settings = configTexts({ ...config, import: "none" });
@@ -216,25 +227,33 @@ export class RdbExport implements Disposable {
   }
 
   #addKey(source: KeySource, key: Uint8Array): void {
-    try {
-      if (source.image.isSalvaged)
-        withItemView(source, key, (view) => this.#write(this.#nullOutput, source, view));
-    } catch {
-      source.report.damaged++;
-      return;
-    }
     withItemView(source, key, (view) => {
       const item = view.get(key);
       const name = visibleKey(source, key);
       if (item === undefined || isImporterState(source.report.name, name, item.value)) return;
       if (item.expiresAt !== 0 && isUnfinishedCopy(name)) return;
       if (item.expiresAt !== 0 && isCoordinationValue(item.value)) source.report.locks++;
-      else {
+      else if (view.pages(key) !== undefined && !this.#isIntact(source, view)) {
+        source.report.damaged++;
+        source.report.damagedKeys.push(displayKey(name));
+      } else {
         this.#write(this.#file.output, source, view);
         source.report.keys++;
         this.keys++;
       }
     });
+  }
+
+  /** Reads a whole collection, since a partly written value cannot be taken back. */
+  #isIntact(source: KeySource, view: StepItems): boolean {
+    try {
+      this.#write(this.#nullOutput, source, view);
+      return true;
+    } catch (error) {
+      const isDamage = error instanceof CacheError && error.code === "CORRUPT";
+      if (isDamage || source.image.isSalvaged) return false;
+      throw error;
+    }
   }
 
   #write(output: RdbOutput, source: KeySource, view: StepItems): void {

@@ -169,12 +169,6 @@ export function textOf(reply: ParsedReply | undefined): string {
   return Buffer.from(buffer, byteOffset, length).toString("latin1");
 }
 
-/** Formats a key for display, on one line and without terminal control characters. */
-export function displayKey(key: Uint8Array): string {
-  const text = Buffer.from(key.subarray(0, 200)).toString();
-  return JSON.stringify(text).replace(/[\x7f-\x9f]/g, "?");
-}
-
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -3,11 +3,12 @@
 // up for missed change notifications.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { displayKey } from "../../base/display-key.js";
 import { limits } from "../../model/limits.js";
 import { ServerError } from "../../protocol/resp/reply-parser.js";
 import { type KeyCommand, type KeyContent, NotCopyable } from "../../redis/rdb/key-content.js";
 import { ChangeWatch } from "./change-watch.js";
-import { displayKey, messageOf, textOf } from "./connection.js";
+import { messageOf, textOf } from "./connection.js";
 import { readKey } from "./key-reader.js";
 import { isTransient, writeKey } from "./key-writer.js";
 import { MemberCopies, membersOf } from "./member-copies.js";

@@ -3,12 +3,13 @@
 // cutover and rollback.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { displayKey } from "../../base/display-key.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ImportPhase } from "../../model/namespace-config.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import { type Cluster, clusterAsRedis, syncAllNodes } from "./cluster-side.js";
 import { compareKey } from "./comparison.js";
-import { bytesOf, displayKey, messageOf, textOf } from "./connection.js";
+import { bytesOf, messageOf, textOf } from "./connection.js";
 import { Copier } from "./copier.js";
 import { EventForwarder } from "./event-forwarder.js";
 import type { ImportStateStore, ImportStatus, PhaseRequest } from "./import-state-store.js";

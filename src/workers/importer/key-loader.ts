@@ -2,13 +2,14 @@
 // detects conflicts with existing keys, and counts the results.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { displayKey } from "../../base/display-key.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { KeyCommand, KeyContent } from "../../redis/rdb/key-content.js";
 import { type Cluster, clusterAsRedis } from "./cluster-side.js";
 import { ContentDigest } from "./comparison.js";
-import { displayKey, messageOf } from "./connection.js";
+import { messageOf } from "./connection.js";
 import { ensureNamespaces, evictionsOf } from "./databases.js";
 import { readKey } from "./key-reader.js";
 import { isTransient, type WriteOutcome, writeKey } from "./key-writer.js";

@@ -1,5 +1,6 @@
 // Reads the keys of an RDB snapshot file written by Redis up to 8.8 or Valkey up to 9.
 
+import { displayKey } from "../../base/display-key.js";
 import { invalid } from "../../model/cache-error.js";
 import { type KeyCommand, type KeyContent, NotCopyable } from "../../redis/rdb/key-content.js";
 import { DamagedFile, RdbInput, type RdbSource } from "../../redis/rdb/rdb-input.js";
@@ -11,7 +12,7 @@ import {
   opcodes,
 } from "../../redis/rdb/rdb-layout.js";
 import { skipModuleData, type Vendor, valueReaderOf } from "../../redis/rdb/rdb-values.js";
-import { displayKey, messageOf } from "./connection.js";
+import { messageOf } from "./connection.js";
 import { fileSource } from "./rdb-source.js";
 
 /** The parts are streamed from the file, so consume or skip them before reading the next key. */

@@ -3,9 +3,10 @@
 // SWAPDB, and a target can lose keys.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { displayKey } from "../../base/display-key.js";
 import { ServerError } from "../../protocol/resp/reply-parser.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
-import { displayKey, textOf } from "./connection.js";
+import { textOf } from "./connection.js";
 import type { Copier } from "./copier.js";
 import { evictionsOf } from "./databases.js";
 import type { RedisServer, ServerPair } from "./redis-server.js";

@@ -93,8 +93,9 @@ export class DraftPages implements StepPages {
     return this.#contents(this.#page(number));
   }
 
-  length(number: number): number {
-    return this.#existing(number).length;
+  length(number: number): number | undefined {
+    const page = this.#page(number);
+    return page.bytes === undefined ? undefined : page.length;
   }
 
   write(number: number, bytes: Uint8Array): void {

@@ -3,7 +3,6 @@
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
-import { CacheError } from "../../../model/cache-error.js";
 import type { StepPages } from "../../../model/step.js";
 import type { Entry, EntryTree, TreePosition } from "./entry-tree.js";
 import {
@@ -50,6 +49,8 @@ export type TreeHost = {
   newPage(): number;
   /** Called with the size of each entry before it is returned. */
   onRead(bytes: number): void;
+  /** Called if the tree refers to a page that does not exist. */
+  onMissing(page: number): never;
 };
 
 /**
@@ -127,7 +128,7 @@ export class PageTree implements EntryTree<LeafPosition> {
       page = u32At(bytes, at);
     }
     // Adding at either end does not read the leaf, which would copy it after each edit.
-    let at = isFound ? 0 : this.#pages.length(page);
+    let at = isFound ? 0 : this.#length(page);
     if (isFound && rest > 0) {
       const bytes = this.#bytes(page);
       for (; rest > 0 && at < bytes.length; rest--) at = entryEnd(bytes, at);
@@ -164,7 +165,7 @@ export class PageTree implements EntryTree<LeafPosition> {
       state.root = this.#host.newPage();
       state.height = 0;
       this.#pages.write(state.root, entry);
-    } else if (this.#pages.length(position.page) + entry.length <= pageMax) {
+    } else if (this.#length(position.page) + entry.length <= pageMax) {
       this.#pages.edit(position.page, position.at, 0, entry);
       this.#adjustCounts(position.parent, 1);
     } else this.#split(position, entry);
@@ -333,9 +334,11 @@ export class PageTree implements EntryTree<LeafPosition> {
   }
 
   #bytes(page: number): Uint8Array {
-    const bytes = this.#pages.get(page);
-    if (bytes !== undefined) return bytes;
-    throw new CacheError("INTERNAL", `page ${page} of a collection is missing`);
+    return this.#pages.get(page) ?? this.#host.onMissing(page);
+  }
+
+  #length(page: number): number {
+    return this.#pages.length(page) ?? this.#host.onMissing(page);
   }
 
   /** Adjusts the entry counts along the path to the root. */
@@ -359,7 +362,7 @@ export class PageTree implements EntryTree<LeafPosition> {
     const next = rowEnd(this.#bytes(page), at);
     this.#pages.edit(page, at + 4, 4, u32(left.entries));
     this.#pages.edit(page, next, 0, encodeRow(right));
-    const bytes = this.#pages.length(page) > pageMax ? this.#bytes(page) : emptyBytes;
+    const bytes = this.#length(page) > pageMax ? this.#bytes(page) : emptyBytes;
     const starts: number[] = [];
     for (let start = 0; start < bytes.length; start = rowEnd(bytes, start)) starts.push(start);
     if (starts.length < 2 * rowsMin) {
@@ -406,7 +409,7 @@ export class PageTree implements EntryTree<LeafPosition> {
     const second = rowEnd(rows, first);
     if (second >= rows.length) return;
     const [left, right] = [u32At(rows, first), u32At(rows, second)];
-    if (this.#pages.length(left) + this.#pages.length(right) > mergedMax) return;
+    if (this.#length(left) + this.#length(right) > mergedMax) return;
     const entries = u32At(rows, first + 4) + u32At(rows, second + 4);
     const end = rowEnd(rows, second);
     this.#pages.edit(right, 0, 0, pooledCopy(this.#bytes(left)));

@@ -1,6 +1,9 @@
 // The B+ trees of one collection, and the allocation of the pages that they share.
 
+import { emptyBytes } from "../../../base/bytes.js";
+import { displayKey } from "../../../base/display-key.js";
 import type { Random } from "../../../base/random.js";
+import { CacheError } from "../../../model/cache-error.js";
 import type { StepPages } from "../../../model/step.js";
 import type { WorkMeter } from "../work.js";
 import { PageTree, type TreeHost, type TreeState } from "./page-tree.js";
@@ -33,9 +36,19 @@ export class Trees implements TreeHost {
   readonly state: { nextPage: number; readonly trees: TreeState[] };
   readonly #trees: PageTree[];
   readonly #work: WorkMeter;
+  readonly #key: Uint8Array;
 
-  /** Takes ownership of the trees' states, and updates them. */
-  constructor(pages: StepPages, work: WorkMeter, { nextPage, trees }: PagedState) {
+  /**
+   * Takes ownership of the trees' states, and updates them.
+   * @param key that of a stored collection, for error messages
+   */
+  constructor(
+    pages: StepPages,
+    work: WorkMeter,
+    { nextPage, trees }: PagedState,
+    key: Uint8Array = emptyBytes,
+  ) {
+    this.#key = key;
     this.pages = pages;
     this.#work = work;
     this.state = { nextPage, trees };
@@ -59,6 +72,11 @@ export class Trees implements TreeHost {
 
   onRead(bytes: number): void {
     this.#work.spendBytes(bytes);
+  }
+
+  onMissing(page: number): never {
+    const problem = `collection ${displayKey(this.#key)} is damaged: page ${page} is missing`;
+    throw new CacheError("CORRUPT", `${problem}; delete or overwrite the key`);
   }
 
   get count(): number {

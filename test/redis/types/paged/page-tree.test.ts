@@ -51,7 +51,7 @@ function createTree(pages: PagesInMemory): PageTree {
   return new PageTree(
     pages,
     { root: 0, height: 0, size: 0 },
-    { newPage: () => next++, onRead: () => undefined },
+    { newPage: () => next++, onRead: () => undefined, onMissing: () => expect.unreachable() },
   );
 }
 
