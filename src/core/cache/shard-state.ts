@@ -460,10 +460,13 @@ export class ShardState {
     this.accounts = noAccounts;
     to.accounts = noAccounts;
     this.#unlink(from, item);
+    const gainsTtl = this.items.expiresAt(item) === 0 && (retimed?.expiresAt ?? 0) !== 0;
     if (retimed !== undefined) this.items.setExpiresAt(item, retimed.expiresAt);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
     to.#link(namespace, item, hash, true, removedAt);
     if (!isPage) namespace.recordArrival(item, hash);
+    // A merge turns a stale mark into an expiry, which volatile orders see only with a use.
+    if (gainsTtl) namespace.recordUse(item, hash, false);
     this.accounts = accounts;
     to.accounts = targetAccounts;
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));

@@ -250,3 +250,15 @@ it("yields identical replicas regardless of which has freed or moved its items",
   });
   fc.assert(property, { numRuns: 50 });
 });
+
+it("lets a volatile policy evict a stale item, to which the merge gives an expiry", () => {
+  const config = { eviction: "volatile-lru" } as const;
+  const shards = new AdjacentShards({ config });
+  shards.send(setRequest(lower, "stale"));
+  shards.send({ ...invalidateRequest([]), soft: true });
+  shards.send(setRequest(upper, "fresh"));
+  const { store } = shards.merge().stateOf(lower);
+  store.movePendingItems(100);
+  shards.logAll(configRecord({ version: 11, config: { ...config, maxItems: 1 } }));
+  expect(store.dueEvictions(10)).toMatchObject([{ key: utf8(lower) }]);
+});
