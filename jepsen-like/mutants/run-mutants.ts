@@ -1,6 +1,7 @@
 // Runs the mutation tests: each mutant's scenarios or unit tests run until one fails. The kill
 // counts only if the unmodified program passes the same run.
 
+import { restartScenario } from "../scenarios/restarts/plan.js";
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
@@ -190,7 +191,8 @@ function trialsOf({ scenarios, seedsMax }: ScenarioMutant): Trial[] {
   const trials: Trial[] = [];
   for (const scenario of scenarios) {
     const left = seedsMax - trials.length;
-    trials.push(...seedsOf(scenario, scenario === swarm ? left : Math.min(directedSeeds, left)));
+    const isRandom = scenario === swarm || scenario === restartScenario.name;
+    trials.push(...seedsOf(scenario, isRandom ? left : Math.min(directedSeeds, left)));
   }
   return trials;
 }

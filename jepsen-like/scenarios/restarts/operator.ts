@@ -19,6 +19,7 @@ type Absence = {
 
 const gapsMs = [0, 3, 30, 300, 1500, 4000, 12_000];
 const watchMs = 100;
+const cancelMs = 15_000;
 /** What a late start may take: the rest of a stop, an election and the registration. */
 const startMsMax = 12_000;
 /** The product tolerates this many interrupted starts in a row, however long they take. */
@@ -67,6 +68,17 @@ export class Operator {
     this.#awaitExits();
     for (const node of this.#stage.others()) this.#start(node);
     this.#undoDrain?.();
+    if (this.#plan.knobs.nodeBytes !== undefined) this.#cancelOperations();
+  }
+
+  /** A move that does not fit into its target's memory waits until it is cancelled. */
+  #cancelOperations(): void {
+    const { cluster } = this.#stage;
+    cluster.scheduler.after(cancelMs, () => {
+      const ids = cluster.leader() ? cluster.control.newest.inProgress.keys() : [];
+      for (const id of [...ids]) this.#stage.cancel(id);
+      this.#cancelOperations();
+    });
   }
 
   #actions(): Record<string, () => void> {
