@@ -120,12 +120,17 @@ const olderVersion: Directed = {
     startLoading(stage, node);
     stop(stage, node);
     const putBack = node.disk.copyCheckpoint();
+    node.release = thisRelease;
+    node.disk.partMsMax = 5000;
+    startLoading(stage, node);
+    stage.until("version 9", () => stage.cluster.control.newest.clusterVersion >= 9);
+    stage.assume(stage.running(node).driver.isLoading, "the version rises during the load");
+    node.disk.partMsMax = 3;
     startAll(stage);
     stage.demand(stage.get("key") === value, "I57", "a stop during the load lost the item");
     stage.set("key");
     stage.kill(node);
     putBack();
-    node.release = thisRelease;
     startAll(stage);
     stage.demand(stage.get("key") === undefined, "I57", "an old value is back");
   },
