@@ -137,7 +137,8 @@ export class Replica {
    * there is nothing usable to checkpoint.
    */
   seal(now: Instant): SealedParts | undefined {
-    const isComplete = this.#role !== "none" && this.#data.complete && !this.position().staged;
+    // A rewinding replica has its old state until the switch, and may be promoted with it.
+    const isComplete = this.#role !== "none" && this.#data.complete;
     this.#role = "none";
     this.#primary = undefined;
     this.#backup = undefined;

@@ -3,6 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../src/base/bytes.js";
+import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
+import { CheckpointReader } from "../../../src/core/replication/checkpoint-reader.js";
 import type { ReplicationMessage } from "../../../src/core/replication/message.js";
 import type { ReplicaEvent } from "../../../src/core/replication/ready.js";
 import { shardTime } from "../../../src/model/ids.js";
@@ -60,6 +62,23 @@ describe("after an isolated primary with 10,000 un-replicated keys returns", () 
     expectEqualReplicas(world);
     expect(world.shard.inSync).toHaveLength(2);
   });
+});
+
+it("checkpoints a rewinding replica in its old state", () => {
+  const world = new World(1).withReplicas("n1", "n2");
+  const deposed = splitBrain(world, (one) => one.set("a", "lost", world.instant));
+  const before = { last: deposed.replica.last(), digest: deposed.digest() };
+  world.onSend = (_from, _to, message) => message.kind !== "rewind-answer";
+  world.heal();
+  world.run(300);
+  expect(deposed.replica.position().staged).toBe(true);
+  const restored: object[] = [];
+  const reader = new CheckpointReader(
+    (shard) => createCacheEngine().open(shard),
+    (store, { last }) => restored.push({ last, digest: digestOf(store, shardTime(0)) }),
+  );
+  for (const part of deposed.replica.seal(world.instant)?.whole ?? []) reader.addPart(part);
+  expect(restored).toEqual([before]);
 });
 
 describe("a replica that does not yet know that it must rewind", () => {
