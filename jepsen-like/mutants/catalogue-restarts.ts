@@ -310,8 +310,8 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 return_wait counts only while a cold start is possible",
     at: "wait-starts-with-a-target",
     change: valued("orphanedSince"),
-    scenarios: ["restarts"],
-    seedsMax: 150,
+    scenarios: ["restart-beside-witnesses"],
+    seedsMax: 5,
   },
   {
     name: "checkpoint-is-all-or-nothing",

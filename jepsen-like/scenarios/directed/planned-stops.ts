@@ -224,6 +224,31 @@ const stoppedOrCrashed: Directed = {
   },
 };
 
+const witnessQuorum: Directed = {
+  name: "restart-beside-witnesses",
+  rule: "§12 return_wait does not pass while only witnesses run",
+  knobs: {
+    nodes: 5,
+    voters: 5,
+    ...withCopies(2),
+    regions: {
+      of: ["w", "w", "w", "eu", "eu"],
+      witness: "w",
+      distanceMs: {},
+      settings: { returnWaitMs },
+    },
+  },
+  script(stage) {
+    const value = stage.set("key");
+    for (const node of stage.region("eu")) stop(stage, node);
+    stage.runFor(1.2 * returnWaitMs);
+    stage.node(4).boot();
+    stage.runFor(0.5 * returnWaitMs);
+    startAll(stage);
+    stage.demand(stage.get("key") === value, "I57", "the last node was not awaited");
+  },
+};
+
 export const plannedStopScenarios: readonly Directed[] = [
   crashLoop,
   slowLoad,
@@ -233,4 +258,5 @@ export const plannedStopScenarios: readonly Directed[] = [
   fullDisk,
   lastNodeKilled,
   stoppedOrCrashed,
+  witnessQuorum,
 ];

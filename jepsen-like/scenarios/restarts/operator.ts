@@ -147,7 +147,7 @@ export class Operator {
   #stopOnSmallDisks(): void {
     const nodes = this.#stage.others();
     const isTooSmall = this.#plan.isRough && this.#random.chance(0.5);
-    const roomBytes = isTooSmall ? 20_000 : 1.05 * this.#plan.ballastBytes + 30 * pageBytes;
+    const roomBytes = isTooSmall ? 20_000 : 1.05 * this.#plan.ballastBytes + 20 * pageBytes;
     this.#model.excused.add("pages");
     if (isTooSmall) this.#excuseAll();
     const isQuota = isTooSmall && this.#random.chance(0.5);
