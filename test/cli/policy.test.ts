@@ -6,6 +6,7 @@ import { PolicyAdmin } from "../../src/sdk/admin/policy-admin.js";
 import { eventually } from "../eventually.js";
 import { type SecureNode, startSecureNode } from "../security/secure-node.js";
 import { startOneNode } from "../server/one-node.js";
+import { startTwoNodes } from "../support/two-nodes.js";
 import { cachectl, type Run } from "./run-cachectl.js";
 
 const guide = readFileSync(new URL("../../docs/operations/policies.md", import.meta.url), "utf8");
@@ -148,6 +149,19 @@ it("changes a risky setting that the file names, and resets harmless ones", asyn
   const { out, err } = await run("apply -f -", "namespaces: { risky: { eviction: lru } }");
   expect(out).toMatch(/risky\n +eviction: none → lru\n +ttl_max: 1h → none\n$/);
   expect(err).toContain("keeping max_bytes_pct=100");
+});
+
+it("prunes unflushed changes only if forced, also after write-behind has ended", async () => {
+  await using cluster = await startTwoNodes();
+  const prune = (force: boolean) =>
+    cluster.cache.admin.policy.apply({ namespaces: [] }, { prune: true, force });
+  const behind = "origin=read_through write_policy=write_behind";
+  await cluster.run(`namespace create carts ${behind} max_bytes=4mb --wait`);
+  await eventually(() => cluster.cache.namespace("carts").delete("k"));
+  await expect(prune(false)).rejects.toThrow("unflushed database writes");
+  await cluster.run("namespace set carts write_policy=cache --wait");
+  await expect(prune(false)).rejects.toThrow("unflushed database writes");
+  await prune(true);
 });
 
 it("never prunes the caller", async () => {

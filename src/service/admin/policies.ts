@@ -5,8 +5,12 @@
 import type { Instant } from "../../base/time.js";
 import { type ApplyPolicy, firstVersionOf } from "../../core/control/commands/command.js";
 import { linksAfterPolicy } from "../../core/control/commands/links.js";
-import { differingSettings, discardedNamespaces } from "../../core/control/commands/policy.js";
-import type { ControlState } from "../../core/control/state/control-state.js";
+import {
+  differingSettings,
+  discardedNamespaces,
+  prunedNamespaces,
+} from "../../core/control/commands/policy.js";
+import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import { policyChanges, policyOf } from "../../core/control/state/policy-view.js";
 import type { ControlMachine } from "../../driver/raft/control-machine.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -25,7 +29,9 @@ import {
 } from "./admin-service.js";
 import type { ChangePropagation } from "./change-propagation.js";
 import type { ClusterAdmin } from "./cluster-admin.js";
+import type { NamespaceStatistics } from "./namespace-statistics.js";
 import { keepAccess, keepRiskySettings, ownershipWarnings } from "./policy-safeguards.js";
+import { mayHaveUnflushed } from "./removal-loss.js";
 
 export type PolicyRequest = {
   readonly policy: Policy;
@@ -57,6 +63,7 @@ type Parts = {
   readonly cluster: Pick<ClusterAdmin, "prepare">;
   readonly users: Pick<ChangePropagation, "change">;
   readonly machine: Pick<ControlMachine, "policyChangesAt">;
+  readonly statistics: Pick<NamespaceStatistics, "query">;
   readonly hasKeys: NonNullable<AdminServiceOptions["hasKeys"]>;
 };
 
@@ -126,17 +133,48 @@ export class Policies {
       respond(plan);
       return;
     }
-    this.#requireEmpty(
-      emptinessChecks(plan.command, state, request.force),
-      options.deadline,
-      (error) => {
-        if (error !== undefined) respond(error);
-        else
-          this.#parts.cluster.prepare(plan.settings, options, (refusal) =>
-            respond(refusal ?? plan),
-          );
-      },
-    );
+    const { deadline } = options;
+    const prepareSettings: Respond<undefined> = (error) => {
+      if (error !== undefined) respond(error);
+      else
+        this.#parts.cluster.prepare(plan.settings, options, (refusal) => respond(refusal ?? plan));
+    };
+    const pruned = request.force ? [] : prunedNamespaces(plan.command, state.namespaces);
+    this.#requireFlushed(pruned.filter(mayHaveUnflushed), deadline, (error) => {
+      if (error !== undefined) respond(error);
+      else
+        this.#requireEmpty(
+          emptinessChecks(plan.command, state, request.force),
+          deadline,
+          prepareSettings,
+        );
+    });
+  }
+
+  /** A check for keys would miss unflushed deletes. */
+  #requireFlushed(
+    namespaces: readonly NamespaceRecord[],
+    deadline: Instant,
+    done: Respond<undefined>,
+  ): void {
+    if (namespaces.length === 0) {
+      done(undefined);
+      return;
+    }
+    this.#parts.statistics.query({ namespace: "", byShard: false }, deadline, (stats) => {
+      if (stats instanceof CacheError) {
+        done(stats);
+        return;
+      }
+      const pending = namespaces.find(
+        ({ name, mayHaveBacklog }) =>
+          (mayHaveBacklog && stats.silent.length > 0) ||
+          stats.rows.some(({ namespace, unflushed = 0 }) => namespace === name && unflushed > 0),
+      );
+      const advice = "let its origin worker flush them, or use --force to discard them";
+      const text = `namespace ${pending?.name} may have unflushed database writes; ${advice}`;
+      done(pending && new CacheError("CONFLICT", text));
+    });
   }
 
   #requireEmpty(checks: readonly EmptyCheck[], deadline: Instant, done: Respond<undefined>): void {

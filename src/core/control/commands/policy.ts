@@ -71,7 +71,7 @@ export function differingSettings(change: SettingsChange, settings: Settings): S
   return { ...noChange, ...Object.fromEntries(differing) };
 }
 
-function prunedNamespaces(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
+export function prunedNamespaces(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
   if (!command.prunesNamespaces) return [];
   const retained = new Set([...builtInNames, ...command.namespaces.map(({ name }) => name)]);
   return [...namespaces.values()].filter(
