@@ -36,15 +36,13 @@ it("includes items whose invalidation may still be rolled back", () => {
 it("restores nothing from a skipped checkpoint", () => {
   const { driver, send } = primary();
   send(setRequest("plain", "v", { namespace: "loose", identity: identityOf("c", 1) }));
-  const store = createCacheEngine().open(shardId(0));
   const restored: ShardStore[] = [];
   const reader = new CheckpointReader(
-    () => store,
+    () => undefined,
     (loaded) => restored.push(loaded),
-    () => false,
   );
   for (const part of driver.seal(instant(20))?.whole ?? []) reader.addPart(part);
-  expect([restored, store.walkAll(0, 10_000).items.length]).toEqual([[], 0]);
+  expect(restored).toEqual([]);
 });
 
 it("rewinds to its last invalidation of a tag, and no further", () => {
