@@ -8,7 +8,7 @@ import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
 import { firstRelease } from "../world/sim/sim-network.js";
 import { drawTuning } from "../world/sim/tuning.js";
 import { drawAge } from "./age-workload.js";
-import { drawNamespaces, durable as durableData } from "./data/namespaces.js";
+import { drawNamespaces, durable as durableData, locks } from "./data/namespaces.js";
 import type { DurablePlan } from "./durable-workload.js";
 import { type FaultName, faultNames, journalFaultNames, mistakeNames } from "./faults.js";
 import { fullNodeBytes } from "./memory-workload.js";
@@ -154,8 +154,9 @@ export function withData(plan: Plan): Plan {
   const knobs = { ...plan.knobs, tuning: drawTuning(random, release === undefined) };
   // The first release has no collections, and small nodes are full of other data.
   if (release !== undefined || nodeBytes !== undefined) return { ...plan, knobs };
-  // Only a durable plan has the settings with which a recovery ends.
-  const others = drawNamespaces(random).filter((name) => name !== durableData);
+  // Only a durable plan has the settings with which a recovery ends, and locks need a backup.
+  const excluded = knobs.settings.copies < 2 ? [durableData, locks] : [durableData];
+  const others = drawNamespaces(random).filter((name) => !excluded.includes(name));
   if (plan.durable !== undefined) return { ...plan, knobs, data: [...others, durableData] };
   return { ...plan, knobs, data: others.length > 0 ? others : ["data-cache"] };
 }
