@@ -8,7 +8,7 @@ import { unevictableNamespacesIn } from "../../core/control/state/unevictable-wa
 import { rangesText } from "../../model/id-ranges.js";
 import type { NodeId } from "../../model/ids.js";
 import type { NodeReport } from "./node-report.js";
-import { irreplaceableText, listText } from "./removal-loss.js";
+import { irreplaceableText, listText, mayHaveUnflushed } from "./removal-loss.js";
 
 /**
  * Describes the waits for stopped nodes, unevictable items and checkpoints.
@@ -36,12 +36,13 @@ function subjectOf(ids: readonly number[]): string {
 }
 
 function absenceWaits(state: ControlState, coldStarts: NodeReport["coldStarts"]): string[] {
+  const hasUnflushed = [...state.namespaces.values()].some(mayHaveUnflushed);
   const waits = state.shards.flatMap((shard) => {
     if (shard.inSync.some((member) => isEligible(state.nodes, member))) return [];
     const nodes = shard.inSync.filter((one) => isCurrent(state.nodes, one)).map(({ node }) => node);
     const namespaces = nodes.length === 0 ? [] : unevictableNamespacesIn(state, shard);
-    const isWaiting = namespaces.length > 0 || awaitsCheckpoint(state.nodes, shard);
-    return isWaiting ? { id: shard.id, nodes, namespaces } : [];
+    const isWaiting = namespaces.length > 0 || hasUnflushed || awaitsCheckpoint(state.nodes, shard);
+    return isWaiting && nodes.length > 0 ? { id: shard.id, nodes, namespaces } : [];
   });
   if (waits.length === 0) return [];
   const ids = waits.map(({ id }) => id);
@@ -52,7 +53,7 @@ function absenceWaits(state: ControlState, coldStarts: NodeReport["coldStarts"])
   const subject = subjectOf(ids);
   const time = Number.isNaN(seconds) ? "" : ` up to ${seconds} s more`;
   const owners = `namespace${namespaces.length === 1 ? "" : "s"} ${listText(namespaces)}`;
-  const items = namespaces.length === 0 ? "saved items" : `unevictable items of ${owners}`;
+  const items = namespaces.length === 0 ? "items" : `unevictable items of ${owners}`;
   const removal =
     nodes.length === 1 ? `\`cachectl node remove ${nodes[0]}\`` : "`cachectl node remove` for each";
   const failover = coldStarts === undefined ? undefined : failoverCommand(state, nodes);

@@ -45,3 +45,8 @@ it("still warns after a cold start, while the journals are awaited", () => {
   expect(state.shards[0]?.recovery).toBeDefined();
   expect([...removalWarnings(state).keys()]).toEqual(failed);
 });
+
+it("reports a shard that waits only for its unflushed changes", () => {
+  const { state } = afterFailures(2, ["carts"]);
+  expect(shardWaits(state, []).join()).toMatch(/shard 0 waits for .*writes of carts/);
+});
