@@ -13,6 +13,7 @@ import { configFromMessage, configToMessage } from "../../../../src/model/namesp
 it("dates a loss by its failover while that is in the history", () => {
   const loss = { fromEpoch: 7, clean: false, keptThrough: 0, lostCount: "unknown" };
   const state = {
+    namespaces: new Map(),
     losses: [
       { ...loss, shard: 1, toEpoch: 20 },
       { ...loss, shard: 2, toEpoch: 31 },
