@@ -1,7 +1,6 @@
 // Runs the mutation tests: each mutant's scenarios or unit tests run until one fails. The kill
 // counts only if the unmodified program passes the same run.
 
-import { restartScenario } from "../scenarios/restarts/plan.js";
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
@@ -9,6 +8,7 @@ import { join } from "node:path";
 import { importTypeScript } from "../../test/support/node-options.js";
 import { engineOptions } from "../pool/seed-pool.js";
 import { outputFor } from "../pool/worker-program.js";
+import { restartScenario } from "../scenarios/restarts/plan.js";
 import type { Trial, Verdict } from "./judge.js";
 import { MarkedSource, type MutatedFile, root } from "./marked-source.js";
 import { directedSeeds, type Mutant, type ScenarioMutant, swarm } from "./mutant.js";
