@@ -73,7 +73,7 @@ function summaryText(losses: readonly LossView[]): string {
     dropped > 0 &&
       `${countText(dropped, "item")} of ${namespacesOf(promotions).join(", ")} dropped`,
     lost > 0 && `${countText(lost, "write")} lost`,
-    emptied > 0 && `${countText(emptied, "shard")} lost all cached items`,
+    emptied > 0 && `${countText(emptied, "shard")} lost all items in memory`,
     unknown > 0 && `${countText(unknown, "shard")} may have lost recent writes`,
   ];
   return parts.filter(Boolean).join("; ") || "no writes were lost in these events";

@@ -227,7 +227,7 @@ export class WarmRestart {
       restore.load = this.#startLoad(needed);
     } else if (restore.phase !== "blocked") {
       restore.phase = "blocked";
-      this.#options.ports.logger.error("cannot load the last replica of some shards; waiting", {
+      this.#options.ports.logger.error("cannot load replicas that no other node serves; waiting", {
         shards: rangesText(missing.map(({ id }) => id)),
         reason: obstacleOf(load),
         remedy: "fix the cause and restart the node, or it starts without these replicas",

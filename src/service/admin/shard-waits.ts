@@ -27,7 +27,8 @@ function loadWaits({ shards, nodes }: ControlState): string[] {
   const loading = listText(distinct(waits.flatMap(({ live }) => live)));
   return [
     `${subjectOf(waits.map(({ id }) => id))} for ${loading} to load a checkpoint: ` +
-      "if this lasts, see the log there, since --memory may be too small",
+      "if /readyz there reports too little --memory, restart with more within return_wait, " +
+      "or the items that do not fit are lost",
   ];
 }
 
