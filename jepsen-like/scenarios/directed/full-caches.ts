@@ -432,7 +432,7 @@ const stalledSessions: Directed = {
     stage.pause(holder);
     stage.runFor(5000);
     const summary = healthAt(stage, stage.others(holder, stage.leader())[0] ?? stage.leader());
-    const wait = `up to [45] s more for ${holder.id} .* namespace sessions: .* discards them`;
+    const wait = `up to [45] s more for ${holder.id} .* namespace sessions: .* discards all`;
     stage.demand(new RegExp(wait).test(summary), "health", `the wait is unexplained: ${summary}`);
     stage.resume(holder);
     stage.eventually("a healthy cluster", () => stage.isHealthy());
