@@ -93,7 +93,8 @@ describe("the launcher", () => {
     const pids = ["n1", "n2", "n3"].map((id) => cluster.pidOf(id));
     cluster.signal("n2", "SIGSTOP");
     cluster.starter.child.kill("SIGTERM");
-    expect(await exitStatusOf(cluster.starter)).toBe(0);
+    // The paused node is killed without a checkpoint.
+    expect(await exitStatusOf(cluster.starter)).toBe(1);
     for (const pid of pids) expect(() => process.kill(pid, 0)).toThrow(/ESRCH/);
   });
 });
