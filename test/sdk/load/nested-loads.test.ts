@@ -74,7 +74,7 @@ afterEach(() => void vi.restoreAllMocks());
 describe("with a stale input", () => {
   onVirtualTime();
   // Loaders are tracked per process, so none may outlive its test.
-  afterEach(async () => void (await vi.runAllTimersAsync()));
+  afterEach(async () => void (await vi.advanceTimersByTimeAsync(600_000)));
 
   describe.each(pairs)("$name", ({ outer, inner }) => {
     it("refreshes every level", async () => {

@@ -49,7 +49,7 @@ it.each<[Record<string, string>, number]>([
   queue.add(["a"]);
   await vi.advanceTimersByTimeAsync(100);
   queue.add(["b", "a"]);
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(3_600_000);
   expect(requests.slice(1)).toEqual([{ second, tags: ["a", "b"] }]);
 });
 
@@ -61,7 +61,7 @@ it("repeats each purge once, counted from its success", async () => {
   await vi.advanceTimersByTimeAsync(14_010);
   expect(queue.pending()).toEqual([purgeAllKey]);
   queue.add(["a"]);
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(3_600_000);
   expect(requests.map((one) => `${one.second} ${one.tags}`)).toEqual([
     "0 all",
     "9 all",
@@ -76,7 +76,7 @@ it("confirms after the last batch of the keys added before, despite later ones",
   queue.add(tags(3000));
   const confirmed = queue.flushed().then(() => requests.length);
   queue.add(tags(4000));
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(3_600_000);
   expect(await confirmed).toBe(31);
   // A burst of 25, then 16 requests at one per 10 s.
   expect(requests.at(-1)?.second).toBe(160);
@@ -86,7 +86,7 @@ it("confirms after the last batch of the keys added before, despite later ones",
 it("replaces an overlong queue with a full purge", async () => {
   const { queue, requests } = queueOf(zone, 0);
   queue.add(tags(50_001));
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(3_600_000);
   expect(requests).toEqual([{ second: 0, tags: "all" }]);
 });
 
@@ -99,7 +99,7 @@ it.each([
   queue.add([purgeAllKey]);
   await vi.advanceTimersByTimeAsync(1000);
   queue.add(["a"]);
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(3_600_000);
   expect(requests.map((one) => `${one.second} ${one.tags}`)).toEqual(expected);
 });
 

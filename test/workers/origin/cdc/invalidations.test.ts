@@ -136,7 +136,7 @@ it.each([
     const targets = new Targets();
     targets.addKey(namespace, key);
     const sent = invalidations.send(targets, { ...options, onFailure });
-    await vi.runAllTimersAsync();
+    await vi.advanceTimersByTimeAsync(600_000);
     await sent;
   }
   expect(onFailure).toHaveBeenCalledTimes(times);
