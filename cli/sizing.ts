@@ -1,6 +1,6 @@
 // The capacity planning model behind `cachectl size` (docs/operations/sizing.md): node count,
-// memory and CPU for a workload. Memory is computed from the engine's item footprints; `npm run
-// bench:size` checks both estimates against real clusters. No I/O.
+// memory and CPU for a workload. Memory is computed from the engine's item footprints;
+// `npm run bench -- size` checks both estimates against real clusters. No I/O.
 
 import { footprintOf } from "../src/core/cache/footprint.js";
 import { defaultShardCount } from "../src/model/first-shards.js";
@@ -64,8 +64,8 @@ export const memoryPerBudget = 1.12 / 0.9;
 const utilizationMax = 0.6;
 
 /**
- * CPU microseconds per request, per message and per KiB. They are fitted to `bench:size` on a slow
- * machine, which measures a write together with its replica.
+ * CPU microseconds per request, per message and per KiB. They are fitted to `npm run bench -- size`
+ * on a slow machine, which measures a write together with its replica.
  */
 const costsUs = {
   read: { request: 17, message: 100, kib: 5.5 },
@@ -73,7 +73,7 @@ const costsUs = {
   copy: { request: 7, message: 145, kib: 6.5 },
 };
 
-/** CPU microseconds on the node that coordinates tag invalidations, also fitted to `bench:size`. */
+/** CPU microseconds on the node that coordinates tag invalidations, fitted in the same way. */
 const coordinatorUs = {
   perRound: { fixed: 200, node: 300, shard: 7 },
   perTag: { fixed: 40, node: 10, localShard: 2.6 },

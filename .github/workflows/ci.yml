@@ -64,7 +64,7 @@ jobs:
         with:
           node-version: 22
       - run: npm ci --no-audit --no-fund
-      - run: npm run check:platforms -- ${{ matrix.platforms }}
+      - run: npm run acceptance -- platforms ${{ matrix.platforms }}
       - run: npm run pack:client
 
   summary:

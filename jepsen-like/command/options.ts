@@ -10,7 +10,7 @@ import { defaultBasePort, portsOfRuns } from "../world/live/reserved-ports.js";
 export const redisClientSeeds: number = 2 * faultNames.length;
 
 /** Printed for `--help` and after a wrong option. */
-export const usage = `usage: npm run chaos -- [options]      (npm run -s hides npm's banner)
+export const usage = `usage: npm run chaos -- [options]      (npm's -s hides its banner)
 Without options: 100 simulated seeds of swarm and ${redisClientSeeds} of redis-clients,
 then ${seedsPerCycle} seeds of the live scenario protocols.
   --world sim|live    simulated on a virtual clock, or real processes (default sim)

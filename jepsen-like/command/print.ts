@@ -130,7 +130,8 @@ function availabilityLines({ availability }: Totals): string[] {
     ...row("failover, one crash, 1 s lease", crashFailoverMs),
     ...row("failover, any faults", failoverMs),
     ...row("planned failover, any faults", handOverMs),
-    "  The published failover time (npm run bench:failover) is for one crash in a healthy cluster.",
+    "  The published failover time (npm run bench -- failover) is for one crash " +
+      "in a healthy cluster.",
     "  Here faults overlap, leases last up to 2.5 s, and a shard that has lost the Raft quorum or",
     "  all its replicas waits for the faults to end, so the p99 mostly measures their duration.",
   ];

@@ -1,5 +1,5 @@
 // Counts the bytes that pass through a process. They leave dead buffers behind, so a node uses the
-// count to decide when to look for garbage. Hot path: bench:mix.
+// count to decide when to look for garbage. Hot path: `npm run bench -- mix`.
 
 const intervalBytes = 512 * 1024;
 

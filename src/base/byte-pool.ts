@@ -1,7 +1,7 @@
 // Allocates short-lived byte arrays as views of shared slabs. An array with a buffer of its own
 // costs V8 about a microsecond, more than most commands do. A slab is never reused, so a view stays
 // valid; but it keeps its whole slab alive, so copy it with `slice` before storing it for long.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 const slabBytes = 16 * 1024;
 const pooledBytesMax = slabBytes / 4;

@@ -1,5 +1,5 @@
 // Compares and copies byte ranges in place, four bytes at a time. For a short range, creating a
-// subarray costs more than the copy. Hot path: bench:mix.
+// subarray costs more than the copy. Hot path: `npm run bench -- mix`.
 
 /** Up to this many bytes, a loop copies faster than a native call. */
 const shortMax = 320;

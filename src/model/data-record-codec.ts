@@ -1,5 +1,5 @@
 // The binary encoding of replication records. Most records are sets, so these are encoded by hand;
-// a test compares them with their schema in data-record.ts. Hot path: bench:sdk.
+// a test compares them with their schema in data-record.ts. Hot path: `npm run bench -- sdk`.
 
 import type { Reader, Writer } from "../base/binary.js";
 import {

@@ -1,6 +1,6 @@
 // A batch of encoded items for a replica or a checkpoint. They stay encoded between stores, since
 // an object per item would cost more than the copy. The encoding equals a list of
-// `transferredItem`; a test compares them. Hot path: bench:reshard.
+// `transferredItem`; a test compares them. Hot path: `npm run bench -- reshard`.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { viewOf } from "../base/byte-ranges.js";

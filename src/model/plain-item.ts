@@ -1,6 +1,6 @@
 // The fast path's representation of a get, or of a set without conditions or other rare
 // fields. Key and value stay in the frame's buffer, and one reused object serves as request and
-// record, so nothing is allocated. Hot path: bench:mix.
+// record, so nothing is allocated. Hot path: `npm run bench -- mix`.
 
 import { bytesIn, emptyView } from "../base/byte-ranges.js";
 import type { Dedupe, MutationOutcome, SetRecord } from "./data-record.js";

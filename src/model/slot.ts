@@ -1,5 +1,5 @@
 // The slot of a key: CRC16 (XMODEM) of the key or of its hash tag, modulo 16,384, exactly as in
-// Redis Cluster. Hot path: bench:mix.
+// Redis Cluster. Hot path: `npm run bench -- mix`.
 
 import { bytesIn } from "../base/byte-ranges.js";
 import { utf8 } from "../base/bytes.js";

@@ -1,5 +1,5 @@
 // Executes atomic operations (steps) on a shard's primary: commands, pipelines, transactions and
-// scripts. Hot path: bench:mix.
+// scripts. Hot path: `npm run bench -- mix`.
 
 import { emptyBytes } from "../base/bytes.js";
 import type { Random } from "../base/random.js";

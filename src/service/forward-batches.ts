@@ -1,7 +1,7 @@
 // Sends the requests forwarded to the same node in one turn as one call (PROTOCOL §C1). They stay
 // independent: each has its own epoch, identity and response, and one that has to wait at its
 // primary does not delay the others, since the response is sent in several parts.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";

@@ -1,4 +1,4 @@
-// `npm run bench:curve -- FILE…`: the hit ratios that a node estimates for other sizes, compared
+// `npm run bench -- curve FILE…`: the hit ratios that a node estimates for other sizes, compared
 // with those of real stores of these sizes, on request traces (one key a line, plain or gzip).
 
 import { parseArgs } from "node:util";
@@ -9,7 +9,7 @@ import { compare, replay, type Setting } from "../support/traces/compare-curve.j
 import { ownPolicies } from "../support/traces/simulate.js";
 import { readTrace, type Trace } from "../support/traces/trace.js";
 
-const usage = `usage: npm run bench:curve -- FILE… [options]
+const usage = `usage: npm run bench -- curve FILE… [options]
   --percent 1,5,10   present sizes, as a share of the distinct keys (the default)
   --policy NAME,…    some of: ${ownPolicies.join(" ")}; default: adaptive
   --shards N         that the node leads; default: 1

@@ -1,4 +1,4 @@
-// `npm run bench:durable`: what the journal costs a job queue, compared with Redis with an
+// `npm run bench -- durable`: what the journal costs a job queue, compared with Redis with an
 // append-only file: CPU per operation, the time to recover after kill -9, and disk use under churn.
 
 import { readdirSync, statSync } from "node:fs";
@@ -163,4 +163,4 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   return { versions: { holdfast: holdfastVersion(), redis: redisVersion() ?? "" }, text, record };
 }
 
-runBench("bench:durable", bench, Object.keys(parts));
+runBench("bench durable", bench, Object.keys(parts));

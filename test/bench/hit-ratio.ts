@@ -1,4 +1,4 @@
-// `npm run bench:hit-ratio -- FILE…`: the hit ratio of every policy on request traces (one key a
+// `npm run bench -- hit-ratio FILE…`: the hit ratio of every policy on request traces (one key a
 // line, plain or gzip) compared with ARC, S3-FIFO and W-TinyLFU as published, and with Belady's
 // optimum.
 
@@ -18,7 +18,7 @@ import {
 } from "../support/traces/simulate.js";
 import { readTrace, type Trace } from "../support/traces/trace.js";
 
-const usage = `usage: npm run bench:hit-ratio -- FILE… [options]
+const usage = `usage: npm run bench -- hit-ratio FILE… [options]
   --families           made traces too, one for each way in which requests differ
   --family NAME,…      some of them: ${familyNames.join(" ")}
   --scale N            families with N times the keys and requests
@@ -213,7 +213,7 @@ async function run(options: Options): Promise<void> {
   for (const seed of options.mixes) rows.push(...measure(mixTrace(seed), options));
   const { policies, shards, mixed } = options;
   const what = shards === 1 ? "one cache" : `${shards} shards`;
-  process.stdout.write(`bench:hit-ratio: holdfast ${holdfastVersion()}; ${what}\n\nHit ratio\n`);
+  process.stdout.write(`bench hit-ratio: holdfast ${holdfastVersion()}; ${what}\n\nHit ratio\n`);
   process.stdout.write(`${tableOf(rows, policies, false)}\n`);
   if (mixed) process.stdout.write(`\nByte hit ratio\n${tableOf(rows, policies, true)}\n`);
   if (options.json) {
@@ -225,7 +225,7 @@ async function run(options: Options): Promise<void> {
 try {
   await run(optionsOf(process.argv.slice(2)));
 } catch (error) {
-  process.stderr.write(`bench:hit-ratio: ${error instanceof Error ? error.message : error}\n`);
+  process.stderr.write(`bench hit-ratio: ${error instanceof Error ? error.message : error}\n`);
   process.stderr.write(`${usage}\n`);
   process.exitCode = 2;
 }

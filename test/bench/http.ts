@@ -1,4 +1,4 @@
-// `npm run bench:http`: a node's CPU time for a command over HTTP, compared with a bare Node.js
+// `npm run bench -- http`: a node's CPU time for a command over HTTP, compared with a bare Node.js
 // HTTP server. The two are measured alternately.
 
 import { spawn } from "node:child_process";
@@ -90,4 +90,4 @@ async function sendRequests(port: number, [path, command]: Case, times: number):
   throw new Error("the connection has ended");
 }
 
-runBench("bench:http", bench);
+runBench("bench http", bench);

@@ -1,4 +1,4 @@
-// `npm run bench:invalidation`: what an invalidation by tag costs over 64 shards with up to a
+// `npm run bench -- invalidation`: what an invalidation by tag costs over 64 shards with up to a
 // million tagged items, and when every near cache has received it. Nothing is scanned, so the time
 // should not depend on the item count.
 
@@ -244,4 +244,4 @@ function ratioTable(ratios: Record<keyof typeof targets, number | null>): string
   );
 }
 
-runBench("bench:invalidation", bench);
+runBench("bench invalidation", bench);

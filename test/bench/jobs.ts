@@ -1,6 +1,6 @@
-// `npm run bench:jobs`: the CPU time of three nodes for one job (LPUSH and BRPOP), by payload size,
-// beside the last release. BASELINE may name the folder of another build. The workers' node has no
-// replica of the queue, so every pop is forwarded, and its reply is stored for retries.
+// `npm run bench -- jobs`: the CPU time of three nodes for one job (LPUSH and BRPOP), by payload
+// size, beside the last release. BASELINE may name the folder of another build. The workers' node
+// has no replica of the queue, so every pop is forwarded, and its reply is stored for retries.
 
 import { table } from "../../cli/output/table.js";
 import { releases } from "../compat/releases.js";
@@ -80,4 +80,4 @@ async function bench({ basePort, quick: isQuick }: BenchOptions): Promise<BenchR
   return { versions: { holdfast: holdfastVersion() }, text, record: { rows } };
 }
 
-runBench("bench:jobs", bench);
+runBench("bench jobs", bench);

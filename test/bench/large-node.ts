@@ -1,6 +1,6 @@
-// `npm run bench:large`: one node with 50 million small items, sized as `cachectl size` recommends.
-// It is filled, evicts, restarts, and fills a new replica. Needs 11 GB; `--quick` uses 3 million
-// items.
+// `npm run bench -- large`: one node with 50 million small items, sized as `cachectl size`
+// recommends. It is filled, evicts, restarts, and fills a new replica. Needs 11 GB; `--quick` uses
+// 3 million items.
 
 import { once } from "node:events";
 import { createConnection, type Socket } from "node:net";
@@ -126,4 +126,4 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   return { versions: { holdfast: holdfastVersion() }, text, record };
 }
 
-runBench("bench:large", bench);
+runBench("bench large", bench);

@@ -1,4 +1,4 @@
-// `npm run bench:origin`: 10,000 callers hit a cold cache in front of a database that allows 30
+// `npm run bench -- origin`: 10,000 callers hit a cold cache in front of a database that allows 30
 // concurrent loads. Also while a node is killed, and after the database has failed for a while.
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -68,4 +68,4 @@ async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
   };
 }
 
-runBench("bench:origin", bench);
+runBench("bench origin", bench);

@@ -1,5 +1,5 @@
-// `npm run bench:overload`: what one of three nodes still completes in time when requests arrive at
-// a multiple of its capacity, and what a pause of one node costs a full cache.
+// `npm run bench -- overload`: what one of three nodes still completes in time when requests arrive
+// at a multiple of its capacity, and what a pause of one node costs a full cache.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
@@ -288,4 +288,4 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   return { versions: { holdfast: holdfastVersion() }, text, record: { ...worst, runs: each } };
 }
 
-runBench("bench:overload", bench, Object.keys(parts));
+runBench("bench overload", bench, Object.keys(parts));

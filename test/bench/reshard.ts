@@ -1,6 +1,6 @@
-// `npm run bench:reshard`: the same items move from one node to another and back, in Holdfast and
-// in a Redis Cluster, alternately, while an application reads and writes. Measures the duration and
-// the impact on the application.
+// `npm run bench -- reshard`: the same items move from one node to another and back, in Holdfast
+// and in a Redis Cluster, alternately, while an application reads and writes. Measures the duration
+// and the impact on the application.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
@@ -252,4 +252,4 @@ function resultOf(
   };
 }
 
-runBench("bench:reshard", bench);
+runBench("bench reshard", bench);

@@ -1,4 +1,4 @@
-// `npm run bench:restart`: measures the restart of a node with many items, with and without a
+// `npm run bench -- restart`: measures the restart of a node with many items, with and without a
 // checkpoint, against a Redis save and load; the resynchronization traffic after missed writes; and
 // the impact of a rolling restart on an application.
 
@@ -180,4 +180,4 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   };
 }
 
-runBench("bench:restart", bench);
+runBench("bench restart", bench);

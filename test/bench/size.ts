@@ -1,4 +1,4 @@
-// `npm run bench:size`: compares the predictions of `cachectl size` with clusters sized
+// `npm run bench -- size`: compares the predictions of `cachectl size` with clusters sized
 // accordingly. They must keep all items, stay within their containers, and use about the predicted
 // CPU time.
 
@@ -125,4 +125,4 @@ async function measureTags(
   return rows;
 }
 
-runBench("bench:size", bench, ["items", "tags"]);
+runBench("bench size", bench, ["items", "tags"]);

@@ -1,5 +1,5 @@
-// `npm run bench:stall`: how long a large request delays a node's other clients. The delay is the
-// CPU time of the node's main thread between a PING on another connection and its reply.
+// `npm run bench -- stall`: how long a large request delays a node's other clients. The delay is
+// the CPU time of the node's main thread between a PING on another connection and its reply.
 
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
@@ -138,4 +138,4 @@ async function bench({ basePort, quick, only }: BenchOptions): Promise<BenchResu
   return { versions: { holdfast: holdfastVersion() }, text, record };
 }
 
-runBench("bench:stall", bench, Object.keys(cases));
+runBench("bench stall", bench, Object.keys(cases));

@@ -1,6 +1,6 @@
-// `npm run bench:tags`: invalidates five million distinct tags, more than nodes can track. Reports
-// how many unrelated items survive, the nodes' memory use, and receipt latency before, during and
-// after.
+// `npm run bench -- tags`: invalidates five million distinct tags, more than nodes can track.
+// Reports how many unrelated items survive, the nodes' memory use, and receipt latency before,
+// during and after.
 
 // Imported first, so that the client runs with a node's engine flags.
 import "../../src/server/engine-flags.js";
@@ -170,4 +170,4 @@ function ratioTable(ratios: Readonly<Record<keyof typeof targets, number | null>
   );
 }
 
-runBench("bench:tags", bench);
+runBench("bench tags", bench);

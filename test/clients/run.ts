@@ -1,5 +1,5 @@
-// npm run check:clients: third-party clients in six languages, through restarts and crashes.
-// `--only loads` runs the get-or-load examples, and `--only appends` the Redis writers.
+// npm run acceptance -- clients: third-party clients in six languages, through restarts and
+// crashes. `--only loads` runs the get-or-load examples, and `--only appends` the Redis writers.
 // docs/examples/README.md lists the packages that it needs.
 
 import { type BenchOptions, type BenchResult, runBench } from "../support/command-line.js";
@@ -18,4 +18,4 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   return { versions: {}, text: cells.map((row) => row.join(" ")).join("\n"), record: { rows } };
 }
 
-runBench("check:clients", check, Object.keys(parts));
+runBench("acceptance clients", check, Object.keys(parts));

@@ -1,5 +1,5 @@
-// `npm run check:demos`: runs every demo of package.json briefly, and exits with 0 when all are
-// correct. Speed targets are ignored, since short runs measure nothing.
+// `npm run acceptance -- demos`: runs every demo of package.json briefly, and exits with 0 when all
+// are correct. Speed targets are ignored, since short runs measure nothing.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

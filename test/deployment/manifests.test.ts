@@ -1,5 +1,5 @@
-// Validates the files in ops/ with their tools' schemas and linters. `npm run check:deployment`
-// runs them.
+// Validates the files in ops/ with their tools' schemas and linters.
+// `npm run acceptance -- deployment` runs them.
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";

@@ -1,5 +1,6 @@
 // Helm releases on a real Kubernetes control plane. The controller's tasks run here with its
-// service account, and the test reports pod states. `npm run check:deployment` also runs the pods.
+// service account, and the test reports pod states. `npm run acceptance -- deployment` also runs
+// the pods.
 import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

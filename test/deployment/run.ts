@@ -1,8 +1,8 @@
-// `npm run check:deployment -- [kubernetes] [helm] [restore] [compose] [systemd] [--lease-ms N]`:
-// runs the commands of ops/ on separate machines, as Kubernetes, Docker Compose and systemd would.
-// Nodes start in reverse order, are updated one by one under new addresses while an application
-// runs, and then all stop and start again. The chart's cluster also grows and shrinks (scaling.ts).
-// Needs root; the first three parts also need Helm and KUBERNETES_BIN.
+// `npm run acceptance -- deployment [kubernetes] [helm] [restore] [compose] [systemd] [--lease-ms
+// N]`: runs the commands of ops/ on separate machines, as Kubernetes, Docker Compose and systemd
+// would. Nodes start in reverse order, are updated one by one under new addresses while an
+// application runs, and then all stop and start again. The chart's cluster also grows and shrinks
+// (scaling.ts). Needs root; the first three parts also need Helm and KUBERNETES_BIN.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -314,7 +314,7 @@ async function systemd(lan: Lan, certificates: Certificates): Promise<void> {
 }
 
 if (process.getuid?.() !== 0) {
-  print("only root can make machines: sudo npm run check:deployment");
+  print("only root can make machines: sudo npm run acceptance -- deployment");
   process.exit(1);
 }
 const parts = {

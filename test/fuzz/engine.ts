@@ -1,4 +1,4 @@
-// `npm run fuzz:engine -- --steps 10000000 --seed 1`: random operations of all kinds on the cache
+// `npm run fuzz -- engine --steps 10000000 --seed 1`: random operations of all kinds on the cache
 // engine against a naive model. Exits with 1 and a line that replays the failure, shrunk, if one is
 // found.
 
@@ -39,7 +39,7 @@ function fuzz(steps: number, firstSeed: number, every: number): boolean {
       process.stdout.write(`step ${step}, ${inspect(request, { breakLength: 100 })}\n`);
       process.stdout.write(`${error.stack}\n\n`);
       process.stdout.write(
-        `npm run fuzz:engine -- --seed ${seed} --steps ${step} --every ${step}\n`,
+        `npm run fuzz -- engine --seed ${seed} --steps ${step} --every ${step}\n`,
       );
       return false;
     }

@@ -1,4 +1,4 @@
-// `npm run fuzz:doors -- --minutes 60 --seed 1`: fuzzes a secured node's listeners with no
+// `npm run fuzz -- doors --minutes 60 --seed 1`: fuzzes a secured node's listeners with no
 // credentials or a restricted user's. Exits with 1 if the node crashes, stops serving or leaks
 // memory, or if a request causes an internal error.
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// The outcomes of a demo that fail `npm run check:demos`.
+// The outcomes of a demo that fail `npm run acceptance -- demos`.
 import { expect, it } from "vitest";
 import { exitCodes, passes, verdictOf } from "../demo/verdict.js";
 

@@ -61,13 +61,6 @@ it.each([
   for (const job of matrix.job) expect(read(".ci/run")).toContain(`\njob_${job}() {`);
 });
 
-it("runs every check and fuzzer of package.json at night", () => {
-  const scripts = Object.keys(JSON.parse(read("package.json")).scripts);
-  for (const script of scripts.filter((name) => /^(?:check|fuzz):/.test(name))) {
-    expect(read(".ci/run")).toMatch(new RegExp(`nightly \\S+ ${script}\\b`));
-  }
-});
-
 it("accepts and reports a file that passes on its second run, in any job", () => {
   const again = { b: ["passed", "passed"] };
   expect(

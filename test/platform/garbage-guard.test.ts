@@ -1,4 +1,4 @@
-// When a node forces garbage collections. `npm run bench:memory` checks the effect on real ones.
+// When a node forces garbage collections. `npm run bench -- memory` checks the effect on real ones.
 import { expect, it, onTestFinished } from "vitest";
 import { countTraffic, watchTraffic } from "../../src/base/buffer-traffic.js";
 import { containerBytesFor } from "../../src/model/memory/container.js";

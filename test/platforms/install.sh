@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs what `npm run check:platforms` needs on Debian x86-64. It needs root and micromamba.
+# Installs what `npm run acceptance -- platforms` needs on Debian x86-64.
+# It needs root and micromamba.
 set -euo pipefail
 mkdir -p /var/tmp/holdfast-ci-platforms
 cd /var/tmp/holdfast-ci-platforms

@@ -1,4 +1,4 @@
-// The platforms of `npm run check:platforms`, and how to run JavaScript on each.
+// The platforms of `npm run acceptance -- platforms`, and how to run JavaScript on each.
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

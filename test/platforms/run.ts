@@ -1,5 +1,5 @@
-// `npm run check:platforms [-- NAME…]`: on each platform, starts a cluster, uses it through the SDK
-// and cachectl, stops it, starts it again, and expects the data to be there.
+// `npm run acceptance -- platforms [NAME…]`: on each platform, starts a cluster, uses it through
+// the SDK and cachectl, stops it, starts it again, and expects the data to be there.
 import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// A durable queue on a real node and a real disk. `npm run check:crashes` does this 20 times on
-// three nodes.
+// A durable queue on a real node and a real disk. `npm run acceptance -- crashes` does this 20
+// times on three nodes.
 import { readdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";

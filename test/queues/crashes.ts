@@ -1,4 +1,5 @@
-// npm run check:crashes: BullMQ loses no acknowledged job when all nodes are killed, 20 times.
+// npm run acceptance -- crashes: BullMQ loses no acknowledged job when all nodes are killed, 20
+// times.
 
 import { BenchCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, runBench } from "../support/command-line.js";
@@ -19,4 +20,4 @@ async function check({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   return { versions: {}, text, record: { rounds, ...trial } };
 }
 
-runBench("check:crashes", check);
+runBench("acceptance crashes", check);

@@ -1,5 +1,5 @@
-// npm run check:queues: real programs keep running while nodes of a real cluster are killed and
-// restarted. None may lose a job, or do one twice, where it would not on Redis.
+// npm run acceptance -- queues: real programs keep running while nodes of a real cluster are killed
+// and restarted. None may lose a job, or do one twice, where it would not on Redis.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { namespaceId } from "../../src/model/ids.js";
@@ -139,4 +139,4 @@ function lineOf(row: Row): string {
 
 // Socket.IO does not await what it publishes. Such a message then counts as lost.
 process.on("unhandledRejection", (error) => log(`unhandled: ${String(error)}`));
-runBench("check:queues", check, allPrograms.map(flagOf));
+runBench("acceptance queues", check, allPrograms.map(flagOf));

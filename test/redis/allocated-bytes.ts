@@ -1,5 +1,5 @@
 // Prints the heap bytes that evaluating and applying one command allocates, by workload of
-// bench:mix, as JSON. Arguments: the workloads' names.
+// the mix benchmark, as JSON. Arguments: the workloads' names.
 
 import { GCProfiler, getHeapStatistics } from "node:v8";
 import { emptyBytes, fromUtf8, utf8 } from "../../src/base/bytes.js";

@@ -1,5 +1,5 @@
-// `npm run check:security`: under load and with rolling restarts, three nodes enable TLS and users,
-// then rotate the CA, certificates and tokens. Exits with 1 if any operation failed.
+// `npm run acceptance -- security`: under load and with rolling restarts, three nodes enable TLS
+// and users, then rotate the CA, certificates and tokens. Exits with 1 if any operation failed.
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

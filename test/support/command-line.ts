@@ -16,21 +16,21 @@ export type BenchOptions = {
   readonly basePort: number;
   /** The parts to run, or undefined for all. */
   readonly only: ReadonlySet<string> | undefined;
-  /** bench:clients only: the number of clients with near caches. */
+  /** Only for `clients`: the number of clients with near caches. */
   readonly clients: number;
-  /** bench:sdk only: measure only the cost of TLS. */
+  /** Only for `sdk`: measure only the cost of TLS. */
   readonly tls: boolean;
-  /** bench:sdk only: the value for `holdfast --processes`. 1 runs the usual benchmark. */
+  /** Only for `sdk`: the value for `holdfast --processes`. 1 runs the usual benchmark. */
   readonly processes: number;
-  /** bench:mix only: measure only the cost of this many idle connections. */
+  /** Only for `mix`: measure only the cost of this many idle connections. */
   readonly idle: number;
-  /** bench:scale only: simulate complete nodes instead of only the leader. */
+  /** Only for `scale`: simulate complete nodes instead of only the leader. */
   readonly full: boolean;
-  /** bench:reshard only: the megabytes of values to move. With 0, the run length decides. */
+  /** Only for `reshard`: the megabytes of values to move. With 0, the run length decides. */
   readonly megabytes: number;
-  /** bench:latency only: the number of items. With 0, the run length decides. */
+  /** Only for `latency`: the number of items. With 0, the run length decides. */
   readonly items: number;
-  /** bench:latency only: the SVG file to write, if not empty. */
+  /** Only for `latency`: the SVG file to write, if not empty. */
   readonly plot: string;
 };
 

@@ -48,7 +48,7 @@ export function runInvalidation(
 const encoded = new FrameWriter();
 let encodedReceipt: InvalidationReceipt | undefined;
 
-/** Writes a complete receipt as a SessionResult. Hot path: bench:mix. */
+/** Writes a complete receipt as a SessionResult. Hot path: `npm run bench -- mix`. */
 export function writeReceipt(
   to: FrameWriter,
   tag: number,

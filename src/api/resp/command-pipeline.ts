@@ -8,7 +8,7 @@
 //   4. execute  as a batch of one, a native request or a step, on the node that owns the slot
 //   5. complete apply effects, update counters (completion.ts) and queue the reply
 //
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { ErrorReporter } from "../../driver/internal-errors.js";

@@ -1,5 +1,5 @@
 // Per-command call counts and latency for INFO, and the slow log for SLOWLOG. A command is timed
-// from its start on this node until its reply is available there. Hot path: bench:mix.
+// from its start on this node until its reply is available there. Hot path: `npm run bench -- mix`.
 
 import { performance } from "node:perf_hooks";
 import type { ErrorReply, Reply } from "../../protocol/resp/reply.js";

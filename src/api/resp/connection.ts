@@ -1,5 +1,5 @@
 // One Redis client connection: parses requests, runs them in order and writes the replies in order.
-// Replies produced in one event loop iteration are sent together. Hot path: bench:mix.
+// Replies produced in one event loop iteration are sent together. Hot path: `npm run bench -- mix`.
 
 import { performance } from "node:perf_hooks";
 import { countTraffic } from "../../base/buffer-traffic.js";

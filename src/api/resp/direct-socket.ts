@@ -1,6 +1,6 @@
 // A client TCP socket that bypasses Node.js streams, which cost more than a GET. All connections
 // read into one shared buffer and replies go straight to the kernel; only what it does not accept
-// at once is queued. Hot path: bench:mix.
+// at once is queued. Hot path: `npm run bench -- mix`.
 
 import type { Socket } from "node:net";
 import { idleDescriptor, tryWrite } from "../../protocol/stream/descriptor.js";

@@ -1,5 +1,5 @@
 // Caches the namespace properties that every Redis command looks up, until the cluster state
-// changes. Hot path: bench:mix.
+// changes. Hot path: `npm run bench -- mix`.
 
 import { type ControlState, readModeOf } from "../../core/control/state/control-state.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";

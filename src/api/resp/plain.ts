@@ -1,6 +1,6 @@
 // Translates the most common Redis commands (GET, SET, INCR, DEL and variants) to native data plane
 // requests. They bypass the Redis engine, so they work in every cluster version.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";

@@ -1,5 +1,5 @@
 // Orders one connection's data commands (PROTOCOL §16). Commands for a busy slot are queued, and
-// then sent together. Hot path: bench:mix.
+// then sent together. Hot path: `npm run bench -- mix`.
 //
 // Invariant: a command starts only when no earlier one on its slot can be evaluated again. Requests
 // are retried independently, so that holds for reads too.

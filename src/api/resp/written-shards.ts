@@ -1,5 +1,5 @@
 // Implements WAIT: tracks a connection's last write in each shard, and counts the replicas that
-// have those writes. Hot path: bench:mix.
+// have those writes. Hot path: `npm run bench -- mix`.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";

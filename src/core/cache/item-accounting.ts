@@ -1,4 +1,5 @@
-// Charges the footprints of items to their namespace, budget and nodes. Hot path: bench:engine.
+// Charges the footprints of items to their namespace, budget and nodes.
+// Hot path: `npm run bench -- engine`.
 
 import type { MemoryAccount } from "../../model/memory/room.js";
 import type { BudgetWatchlist } from "./budget/watchlist.js";

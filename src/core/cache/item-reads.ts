@@ -1,4 +1,4 @@
-// What a reader sees of a stored item. Hot path: bench:engine.
+// What a reader sees of a stored item. Hot path: `npm run bench -- engine`.
 
 import { viewOf } from "../../base/byte-ranges.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";

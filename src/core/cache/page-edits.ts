@@ -1,6 +1,6 @@
 // Large Redis collections are stored in pages, and their changes are replicated as edits to those
 // pages. This file applies such edits, in place if the page keeps its size class (PROTOCOL §18).
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { copyBytes, pooledBytes, pooledCopy } from "../../base/byte-pool.js";
 import { emptyBytes } from "../../base/bytes.js";

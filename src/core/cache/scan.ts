@@ -1,5 +1,5 @@
 // A resumable scan of a shard's items in hash order. It is correct under concurrent writes because
-// a key's hash never changes. Hot path: bench:reshard.
+// a key's hash never changes. Hot path: `npm run bench -- reshard`.
 
 import { Writer } from "../../base/binary.js";
 import { matchesGlob } from "../../model/glob.js";

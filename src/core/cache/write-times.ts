@@ -1,5 +1,5 @@
 // Maps a shard's sequence numbers to write times. An item's age follows from its version, so items
-// need no timestamp field. Hot path: bench:engine.
+// need no timestamp field. Hot path: `npm run bench -- engine`.
 
 import type { Sequence, ShardTime } from "../../model/ids.js";
 

@@ -1,6 +1,6 @@
 // Cumulative acknowledgement of the numbered frames between two processes (PROTOCOL §5). One
 // acknowledgement replaces the per-shard acks for consecutive frames. Frames are never
-// retransmitted: each shard recovers from loss by itself. Hot path: bench:sdk.
+// retransmitted: each shard recovers from loss by itself. Hot path: `npm run bench -- sdk`.
 
 import { NumberQueue } from "../../base/number-queue.js";
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";

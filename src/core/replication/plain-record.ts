@@ -1,5 +1,5 @@
 // Fast-path encoding and decoding of the replication record of a simple SET, directly in a buffer.
-// The bytes are those of stream-record.ts; a test compares them. Hot path: bench:sdk.
+// The bytes are those of stream-record.ts; a test compares them. Hot path: `npm run bench -- sdk`.
 
 import { copyRange, rangesEqual } from "../../base/byte-ranges.js";
 import { InternedTexts, utf8, utf8In } from "../../base/bytes.js";

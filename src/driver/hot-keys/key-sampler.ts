@@ -1,5 +1,5 @@
 // Estimates each key's share of a node's load. It samples a few thousand requests a second,
-// regardless of traffic, and tracks only the heaviest keys. Hot path: bench:engine.
+// regardless of traffic, and tracks only the heaviest keys. Hot path: `npm run bench -- engine`.
 
 import { hash32 } from "../../base/hash.js";
 import { Random } from "../../base/random.js";

@@ -1,7 +1,7 @@
 // The write-ahead log (journal) of one replica (PROTOCOL §21). It appends the records of durable
 // namespaces to a file, and tells replication how far it may acknowledge. Each new file also gets a
 // snapshot (its base) in the background. Until that is complete, recovery needs the preceding
-// files; without those, the journal is not ready. Hot path: bench:durable.
+// files; without those, the journal is not ready. Hot path: `npm run bench -- durable`.
 
 import { assert } from "../../base/assert.js";
 import type { StreamRecord } from "../../core/replication/message.js";

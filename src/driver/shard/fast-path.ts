@@ -1,5 +1,6 @@
 // A shard's fast path for plain gets and sets. One number encodes whether the shard serves and at
-// which epoch. The caller checks the node's lease after its batch. Hot path: bench:mix.
+// which epoch. The caller checks the node's lease after its batch.
+// Hot path: `npm run bench -- mix`.
 
 import type { Instant } from "../../base/time.js";
 import type { Replica } from "../../core/replication/replica.js";

@@ -1,5 +1,5 @@
 // Dispatches the messages of a peer's replication frames to local replicas, and determines which
-// appends each frame's acknowledgement covers (PROTOCOL §5). Hot path: bench:sdk.
+// appends each frame's acknowledgement covers (PROTOCOL §5). Hot path: `npm run bench -- sdk`.
 
 import type { Instant } from "../../base/time.js";
 import type { Allowances } from "../../core/compat/allowances.js";

@@ -1,6 +1,6 @@
 // The rounds of tag invalidations that have reached this node, and when they ended (PROTOCOL §C4).
 // During a round, a loader can still read an invalidated value from a shard that the round has not
-// reached. Nothing here is replicated. Hot path: bench:mix.
+// reached. Nothing here is replicated. Hot path: `npm run bench -- mix`.
 //
 // Invariant: for every round that was opened here and is acknowledged, `closedAt` of each of its
 // tags is no earlier than the moment when the last shard applied it.

@@ -1,5 +1,5 @@
 // Batches the replication messages of all shards by peer, so that each event loop iteration sends
-// one frame per peer and gets one acknowledgement. Hot path: bench:sdk.
+// one frame per peer and gets one acknowledgement. Hot path: `npm run bench -- sdk`.
 
 import type { Allowances } from "../../core/compat/allowances.js";
 import { FrameEncoder } from "../../core/replication/codec.js";

@@ -1,5 +1,6 @@
 // Runs a write or atomic operation on a shard's primary: evaluates it, checks locks and replicas,
-// logs its records, and responds once replication and the lease allow it. Hot path: bench:mix.
+// logs its records, and responds once replication and the lease allow it.
+// Hot path: `npm run bench -- mix`.
 
 import { CommitError } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";

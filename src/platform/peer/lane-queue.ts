@@ -1,5 +1,5 @@
 // A bounded queue of the outgoing frames of one priority class (lane) to a peer.
-// Hot path: bench:sdk.
+// Hot path: `npm run bench -- sdk`.
 
 import { RingBuffer } from "../../base/ring-buffer.js";
 import type { PeerLane, PeerMessage } from "../../ports/peer-transport.js";

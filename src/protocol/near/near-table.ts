@@ -1,5 +1,6 @@
 // The near cache's storage, with SIEVE eviction and without I/O or a clock. Invalidation events are
-// applied here, and `find` returns only values that are still valid. Hot path: bench:sdk.
+// applied here, and `find` returns only values that are still valid.
+// Hot path: `npm run bench -- sdk`.
 
 import { getOrCreate } from "../../base/maps.js";
 import { type Epoch, type Sequence, type ShardId, type Slot, shardId } from "../../model/ids.js";

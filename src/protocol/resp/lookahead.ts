@@ -1,5 +1,5 @@
 // Reads complete RESP requests in place, without consuming them. Anything incomplete, unusual or
-// malformed is left to the request parser. Hot path: bench:mix.
+// malformed is left to the request parser. Hot path: `npm run bench -- mix`.
 
 import { emptyView } from "../../base/byte-ranges.js";
 import { emptyBytes } from "../../base/bytes.js";

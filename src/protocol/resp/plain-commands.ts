@@ -1,6 +1,6 @@
 // Fast-path parser for `GET key` and `SET key value`, with optional EX or PX, as clients usually
 // encode them. It compares several bytes at a time, and leaves everything else, including errors,
-// to the general parser. Hot path: bench:mix.
+// to the general parser. Hot path: `npm run bench -- mix`.
 
 import type { PlainItem } from "../../model/plain-item.js";
 

@@ -1,4 +1,4 @@
-// Encodes RESP2 and RESP3 replies. Hot path: bench:mix.
+// Encodes RESP2 and RESP3 replies. Hot path: `npm run bench -- mix`.
 
 import { copyBytes, pooledCopy } from "../../base/byte-pool.js";
 import { copyRange, emptyView, viewOf } from "../../base/byte-ranges.js";

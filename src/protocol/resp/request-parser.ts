@@ -1,6 +1,6 @@
 // Incremental parser for RESP requests, however they are split across reads. Memory is bounded: a
 // client may announce any length, but space is allocated only for bytes that have arrived.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { pooledCopy } from "../../base/byte-pool.js";
 import { emptyView, viewOf } from "../../base/byte-ranges.js";

@@ -1,5 +1,5 @@
 // Writes directly to a TCP socket's file descriptor, since Node.js streams cost several times as
-// much as the system call. Hot path: bench:mix.
+// much as the system call. Hot path: `npm run bench -- mix`.
 
 import { writeSync, writevSync } from "node:fs";
 import type { Socket } from "node:net";

@@ -1,5 +1,5 @@
 // The wire format of a frame stream on a raw socket. Each side sends a preface, then packets: one
-// type byte, a four-byte big-endian length, and the payload. Hot path: bench:sdk.
+// type byte, a four-byte big-endian length, and the payload. Hot path: `npm run bench -- sdk`.
 
 import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../../base/large-buffers.js";
 import { FrameError, FrameReader } from "../wire/frame-reader.js";

@@ -1,6 +1,6 @@
 // One shared read buffer for all sockets of a node, which listeners borrow during each callback.
 // Otherwise Node.js would allocate for every read, and run a full garbage collection after every 64
-// MB. Hot path: bench:sdk.
+// MB. Hot path: `npm run bench -- sdk`.
 
 import net, { type OnReadOpts, type Socket, type SocketConstructorOpts } from "node:net";
 import { borrowedEvent } from "./frame-stream.js";

@@ -1,4 +1,5 @@
-// Reads protobuf fields from a buffer without allocating an object for each. Hot path: bench:sdk.
+// Reads protobuf fields from a buffer without allocating an object for each.
+// Hot path: `npm run bench -- sdk`.
 
 import { viewOf } from "../../base/byte-ranges.js";
 

@@ -1,4 +1,5 @@
-// Appends protobuf fields to a buffer without allocating an object for each. Hot path: bench:sdk.
+// Appends protobuf fields to a buffer without allocating an object for each.
+// Hot path: `npm run bench -- sdk`.
 
 import { copyRange, viewOf } from "../../base/byte-ranges.js";
 import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../../base/large-buffers.js";

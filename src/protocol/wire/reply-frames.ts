@@ -1,6 +1,6 @@
 // Hand-written codec for the common results in a SessionResponse: hits, misses and writes.
 // Results with rare fields use the generated code, which has the same encoding.
-// Hot path: bench:sdk.
+// Hot path: `npm run bench -- sdk`.
 
 import { viewOf } from "../../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";

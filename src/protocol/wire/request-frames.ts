@@ -1,6 +1,6 @@
 // Hand-written codec for the common operations in a SessionRequest. The others, and those with
 // rare fields, use the generated code, which has the same encoding; for simple sets it would cost
-// the primary an eighth more CPU time. Hot path: bench:sdk.
+// the primary an eighth more CPU time. Hot path: `npm run bench -- sdk`.
 
 import { copyRange, emptyView, viewOf } from "../../base/byte-ranges.js";
 import { utf8In } from "../../base/bytes.js";

@@ -1,5 +1,5 @@
 // Case-insensitive lookup of a command name directly in the request's bytes, without allocating a
-// string. Hot path: bench:mix.
+// string. Hot path: `npm run bench -- mix`.
 
 const size = 1024;
 const lowerBit = 0x20;

@@ -1,4 +1,4 @@
-// The only place that calls the handler of a Redis data command. Hot path: bench:mix.
+// The only place that calls the handler of a Redis data command. Hot path: `npm run bench -- mix`.
 
 import { errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
 import { type Args, CommandError } from "../types/args.js";

@@ -1,6 +1,6 @@
 // Replaces the interpreter's slowest functions: those that shrink its stack with `delete`, which
 // calls into V8's runtime, and its tables, which each allocate two Maps and are traversed in a
-// different order than Lua's. Hot path: bench:mix.
+// different order than Lua's. Hot path: `npm run bench -- mix`.
 
 type Value = {
   type: number;

@@ -1,6 +1,7 @@
 // Small hashes, sets and sorted sets, read and changed in their stored encoding (collections.ts).
 // Most commands use one or two elements, and decoding all of them would cost far more. A command
-// that uses many switches to the decoded form, so its cost stays linear. Hot path: bench:mix.
+// that uses many switches to the decoded form, so its cost stays linear.
+// Hot path: `npm run bench -- mix`.
 
 import { DecodeError } from "../../base/binary.js";
 import { copyBytes, pooledBytes } from "../../base/byte-pool.js";

@@ -1,5 +1,5 @@
 // A small list, read and changed in its stored encoding; see packed-collections.ts.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { copyBytes } from "../../base/byte-pool.js";
 import type { List, ListEnd } from "./collection-access.js";

@@ -34,7 +34,7 @@ export type Destination = {
   readonly settled: boolean;
 };
 
-/** An entry in a stream's table of in-flight requests. Hot path: bench:sdk. */
+/** An entry in a stream's table of in-flight requests. Hot path: `npm run bench -- sdk`. */
 export class Attempt {
   declare readonly owner: AttemptOwner;
   declare readonly operation: Operation;

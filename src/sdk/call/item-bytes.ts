@@ -1,6 +1,6 @@
 // Encodes a call's key and value once, when the call is made, since the caller may reuse its
 // buffers. Each attempt copies the bytes into its frame. Many calls share one append-only slab.
-// Hot path: bench:sdk.
+// Hot path: `npm run bench -- sdk`.
 
 import { viewOf } from "../../base/byte-ranges.js";
 import { emptyBytes } from "../../base/bytes.js";

@@ -1,6 +1,6 @@
 // The multiplexed request stream to one node, with batching and backpressure. Operations of one
 // event loop turn share a frame, and responses are matched to attempts by tag. A broken stream
-// fails its attempts, and the next attempt reopens it. Hot path: bench:sdk.
+// fails its attempts, and the next attempt reopens it. Hot path: `npm run bench -- sdk`.
 
 import { DelayWindow } from "../../base/delay-window.js";
 import { LoadShedder } from "../../base/load-shedder.js";

@@ -1,5 +1,5 @@
 // Runs one operation from the call to its result. This is the fast path of one attempt and one
-// response; `Retries` is created only when that fails. Hot path: bench:sdk.
+// response; `Retries` is created only when that fails. Hot path: `npm run bench -- sdk`.
 
 import type { CacheError } from "../../model/cache-error.js";
 import { type CallOptions, timeoutOf, whenAborted } from "../call-options.js";

@@ -1,6 +1,6 @@
 // A hash table of in-flight requests, shared by callers with the same key and timeouts. It replaces
 // a Map, whose garbage from constantly changing keys made `getOrLoad` 50% slower. Hot path:
-// bench:sdk.
+// `npm run bench -- sdk`.
 
 import type { Slot } from "../../model/ids.js";
 import type { Key } from "../item-fields.js";

@@ -1,5 +1,5 @@
 // Decodes a SubscribeResponse. A near cache receives an event for every write to its namespaces,
-// and the generated decoder is slow for those. Hot path: bench:clients.
+// and the generated decoder is slow for those. Hot path: `npm run bench -- clients`.
 
 import { cache } from "../../gen/messages.js";
 import type { StreamResponse, StreamUpdate } from "../../protocol/near/near-stream.js";

@@ -1,6 +1,6 @@
 // The items that an atomic operation sees inside a batch (fast-path.ts). It reads in place, and
 // may change one plain item. Anything else throws before it has had an effect, and the caller
-// repeats the operation as a step. Hot path: bench:mix.
+// repeats the operation as a step. Hot path: `npm run bench -- mix`.
 
 import { copyBytes } from "../../base/byte-pool.js";
 import { viewOf } from "../../base/byte-ranges.js";

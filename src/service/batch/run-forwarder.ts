@@ -3,7 +3,7 @@
 //
 // Invariant: a run's commands on one slot share a frame, and those that take effect are a prefix of
 // them. A write has an identity and its record stores the reply, so a retry has no effect.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { after, type Instant } from "../../base/time.js";
 import { introducedIn } from "../../model/feature-versions.js";

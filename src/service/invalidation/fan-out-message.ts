@@ -1,5 +1,5 @@
 // The peer messages that carry an invalidation to a node's primaries, and their results back.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { Reader, Writer } from "../../base/binary.js";
 import {

@@ -1,6 +1,6 @@
 // Fans an invalidation out to all shards, with one request per node, since one per shard would
 // cost more than the work itself. Invalidations are idempotent, so failed parts are retried.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import { appendTo } from "../../base/maps.js";
 import { after, distantPast, earlier, type Instant } from "../../base/time.js";

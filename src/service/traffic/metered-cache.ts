@@ -1,5 +1,5 @@
 // The cache layer that counts and times one listener's requests, from parsing to the completed
-// response. Hot path: bench:sdk.
+// response. Hot path: `npm run bench -- sdk`.
 
 import type { Respond } from "../../driver/shard/shard-call.js";
 import type { DataRequest } from "../../model/data-request.js";

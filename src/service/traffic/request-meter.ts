@@ -1,4 +1,5 @@
-// Request counts and latencies by listener, operation and namespace. Hot path: bench:sdk.
+// Request counts and latencies by listener, operation and namespace.
+// Hot path: `npm run bench -- sdk`.
 
 import { Latencies } from "../../base/latencies.js";
 import type { ErrorCode } from "../../model/cache-error.js";

@@ -1,5 +1,5 @@
-// One application process of bench:app. It is JavaScript, because a TypeScript loader would also
-// rewrite the packages that are measured.
+// One application process of the app benchmark. It is JavaScript, because a TypeScript loader would
+// also rewrite the packages that are measured.
 
 import { tsImport } from "tsx/esm/api";
 import { holdfast, ioredis } from "./caches.js";

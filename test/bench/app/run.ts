@@ -1,6 +1,6 @@
-// `npm run bench:app`: the CPU time that an application and all its cache servers spend on a page,
-// beside ioredis with Redis Cluster. `--only near,baseline` adds a near cache and the last release,
-// or the build that BASELINE names. Linux only.
+// `npm run bench -- app`: the CPU time that an application and all its cache servers spend on a
+// page, beside ioredis with Redis Cluster. `--only near,baseline` adds a near cache and the last
+// release, or the build that BASELINE names. Linux only.
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -128,4 +128,4 @@ async function bench({ basePort, quick: isQuick, only }: BenchOptions): Promise<
   return { versions, text, record: { rows, startMs } };
 }
 
-runBench("bench:app", bench, ["near", "baseline"]);
+runBench("bench app", bench, ["near", "baseline"]);

@@ -1,4 +1,4 @@
-// The readers, writes and CPU measurement that the parts of bench:clients share.
+// The readers, writes and CPU measurement that the parts of the clients benchmark share.
 
 import { availableParallelism, setPriority } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,5 +1,6 @@
-// An application process of bench:clients. Each of its clients has a near cache and connections of
-// its own, and reads one key per primary. Values are increasing numbers, which reveal stale reads.
+// An application process of the clients benchmark. Each of its clients has a near cache and
+// connections of its own, and reads one key per primary. Values are increasing numbers, which
+// reveal stale reads.
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,5 +1,5 @@
-// `npm run bench:clients`: what a thousand clients with near caches cost three nodes while they are
-// idle, during writes of keys that they have not read, and during invalidations.
+// `npm run bench -- clients`: what a thousand clients with near caches cost three nodes while they
+// are idle, during writes of keys that they have not read, and during invalidations.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
@@ -134,4 +134,4 @@ function resultTable(figures: typeof targets, details: Readonly<Record<string, n
   return table(heads, [...rows, ...Object.entries(details).map((row) => [...row, "", ""])]);
 }
 
-runBench("bench:clients", bench, ["writes"]);
+runBench("bench clients", bench, ["writes"]);

@@ -1,4 +1,4 @@
-// `npm run bench:clients -- --only writes`: the latency of writes with and without near caches.
+// `npm run bench -- clients --only writes`: the latency of writes with and without near caches.
 // Giving the near caches a core of their own separates the work that they cause on the nodes from
 // their competition for cores.
 

@@ -1,4 +1,4 @@
-// `npm run bench:control`: control plane commit latency compared with etcd, and the time for a
+// `npm run bench -- control`: control plane commit latency compared with etcd, and the time for a
 // shard map change to reach every node and client. Select parts with `--only commit,map`.
 
 import { table } from "../../../cli/output/table.js";
@@ -92,4 +92,4 @@ function yesOrNo(met: boolean): string {
   return met ? "yes" : "NO";
 }
 
-runBench("bench:control", bench, ["map", "commit"]);
+runBench("bench control", bench, ["map", "commit"]);

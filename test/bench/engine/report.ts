@@ -1,4 +1,4 @@
-// Tables of bench:engine, each figure beside its target.
+// Tables of the engine benchmark, each figure beside its target.
 
 import { type Column, table } from "../../../cli/output/table.js";
 import { rounded } from "../../support/samples.js";

@@ -1,4 +1,4 @@
-// `npm run bench:engine`: memory, speed and pauses of the cache engine alone, compared with Map,
+// `npm run bench -- engine`: memory, speed and pauses of the cache engine alone, compared with Map,
 // lru-cache, Redis and memcached. `--only memory,speed,pause,surge`.
 
 import { readFileSync } from "node:fs";
@@ -97,4 +97,4 @@ function lruCacheVersion(): string {
   return (JSON.parse(readFileSync(file, "utf8")) as { version: string }).version;
 }
 
-runBench("bench:engine", bench, ["memory", "speed", "pause", "surge"]);
+runBench("bench engine", bench, ["memory", "speed", "pause", "surge"]);

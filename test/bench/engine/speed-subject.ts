@@ -1,6 +1,6 @@
 // Caches of 2 million items that serve random requests, each in its own process. The requests of a
 // round are generated before timing starts; every value's first byte is read. Hot path: this is the
-// loop that bench:engine times.
+// loop that the engine benchmark times.
 
 import { readFileSync } from "node:fs";
 import { LRUCache } from "lru-cache";

@@ -1,4 +1,5 @@
-// The entry point of bench:engine's child processes. Its arguments select the store and its size.
+// The entry point of the engine benchmark's child processes. Its arguments select the store and its
+// size.
 
 import { serve } from "../../support/subprocess.js";
 import { memorySubject } from "./memory-subject.js";

@@ -1,5 +1,5 @@
-// `npm run bench:failover`: how long shards are without a primary, after crashes and during planned
-// handovers, on a cluster of real processes. The part `redis` measures Redis Cluster.
+// `npm run bench -- failover`: how long shards are without a primary, after crashes and during
+// planned handovers, on a cluster of real processes. The part `redis` measures Redis Cluster.
 
 // Imported first, so that the client runs with a node's engine flags.
 import "../../../src/server/engine-flags.js";
@@ -178,4 +178,4 @@ function yesOrNo(met: boolean): string {
   return met ? "yes" : "NO";
 }
 
-runBench("bench:failover", bench, Object.keys(fullRounds));
+runBench("bench failover", bench, Object.keys(fullRounds));

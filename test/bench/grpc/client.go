@@ -1,5 +1,5 @@
-// The client of bench:grpc. It reads a plan as JSON, calls its targets in turns, and prints the
-// latencies of each in milliseconds. Requests arrive encoded, so it needs no generated code.
+// The client of the grpc benchmark. It reads a plan as JSON, calls its targets in turns, and prints
+// the latencies of each in milliseconds. Requests arrive encoded, so it needs no generated code.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// `npm run bench:grpc`: the latency of unary reads from a Go client, on the key's primary and
+// `npm run bench -- grpc`: the latency of unary reads from a Go client, on the key's primary and
 // through another node, beside etcd. Needs Go, and grpc-go in GOPATH or from Debian.
 
 import { execFile } from "node:child_process";
@@ -90,4 +90,4 @@ async function runClient(plan: object): Promise<number[][]> {
   return JSON.parse(stdout);
 }
 
-runBench("bench:grpc", bench);
+runBench("bench grpc", bench);

@@ -1,4 +1,4 @@
-// The caches that bench:hits compares: a Holdfast cluster, and Redis with the same memory.
+// The caches that the hits benchmark compares: a Holdfast cluster, and Redis with the same memory.
 
 import type { Redis } from "ioredis";
 import { type BenchCluster, withRetries } from "../../support/cluster.js";

@@ -1,4 +1,4 @@
-// `npm run bench:hits`: the database loads of cache-aside traffic on a full three-node cluster,
+// `npm run bench -- hits`: the database loads of cache-aside traffic on a full three-node cluster,
 // beside Redis with the same memory. The first half of each case's requests warms the caches up.
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -164,4 +164,4 @@ async function bench({ only, quick, basePort }: BenchOptions): Promise<BenchResu
   return { versions, text: tableOf(results), record: { results } };
 }
 
-runBench("bench:hits", bench, Object.keys(cases));
+runBench("bench hits", bench, Object.keys(cases));

@@ -1,4 +1,4 @@
-// The request sequences of bench:hits. All are deterministic.
+// The request sequences of the hits benchmark. All are deterministic.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// One application process of bench:hotkey and demo:hotkey. It reads on command from Holdfast, with
-// or without client-side hot key caching, or from Redis Cluster with ioredis.
+// One application process of the hotkey benchmark and demo:hotkey. It reads on command from
+// Holdfast, with or without client-side hot key caching, or from Redis Cluster with ioredis.
 
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

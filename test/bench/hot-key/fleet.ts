@@ -1,5 +1,5 @@
-// The shared part of bench:hotkey and demo:hotkey: three nodes, Redis Cluster if installed, and
-// eight application processes that generate reads.
+// The shared part of the hotkey benchmark and demo:hotkey: three nodes, Redis Cluster if installed,
+// and eight application processes that generate reads.
 
 import { join } from "node:path";
 import { builtProgram } from "../../../jepsen-like/pool/worker-program.js";

@@ -1,4 +1,4 @@
-// `npm run bench:hotkey`: eight application processes send 90% of their reads to one key, and
+// `npm run bench -- hotkey`: eight application processes send 90% of their reads to one key, and
 // accept values that are up to a second old. Measures the cost to the nodes and the latency of
 // other keys, with and without client-side mitigation, and against Redis Cluster.
 
@@ -124,4 +124,4 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   return { versions, text, record: { rounds: rounds.length, us, targets, ...figures } };
 }
 
-runBench("bench:hotkey", bench);
+runBench("bench hotkey", bench);

@@ -1,6 +1,6 @@
-// One of the bare processes of bench:idle. They exchange as many messages as idle nodes, and do
-// nothing else: their cost is the lower bound on this machine and runtime. Usage: bare.ts <own
-// port> <all ports, the leader's first>
+// One of the bare processes of the idle benchmark. They exchange as many messages as idle nodes,
+// and do nothing else: their cost is the lower bound on this machine and runtime. Usage: bare.ts
+// <own port> <all ports, the leader's first>
 
 import { connect, createServer, type Socket } from "node:net";
 

@@ -1,5 +1,5 @@
-// `npm run bench:idle`: the CPU time and wake-ups of an idle cluster, compared with bare processes
-// with the same messages. Every timer and heartbeat shows here.
+// `npm run bench -- idle`: the CPU time and wake-ups of an idle cluster, compared with bare
+// processes with the same messages. Every timer and heartbeat shows here.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
@@ -115,4 +115,4 @@ function textOf(costs: readonly NodeCost[], bare: readonly NodeCost[], met: bool
   ].join("\n");
 }
 
-runBench("bench:idle", bench);
+runBench("bench idle", bench);

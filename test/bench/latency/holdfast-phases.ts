@@ -92,7 +92,7 @@ export async function measureHoldfast(
   await untilHealthy(client, launcher.programs, true);
 
   victim.kill();
-  // Reads of the node's shards wait for the failover, which bench:failover measures.
+  // Reads of the node's shards wait for the failover, which the failover benchmark measures.
   await until("the shards have failed over", async () =>
     (await admin.shards()).every(({ record }) => (record.primary?.node ?? victim.id) !== victim.id),
   );

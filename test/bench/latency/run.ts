@@ -1,5 +1,5 @@
-// `npm run bench:latency`: read latency on three nodes with five million items, at rest and during
-// background work, beside Redis Cluster and release 0.5.0. Needs 8 GB.
+// `npm run bench -- latency`: read latency on three nodes with five million items, at rest and
+// during background work, beside Redis Cluster and release 0.5.0. Needs 8 GB.
 
 import { writeFileSync } from "node:fs";
 import { table } from "../../../cli/output/table.js";
@@ -106,4 +106,4 @@ function latencyTable(rows: readonly Row[]): string {
   );
 }
 
-runBench("bench:latency", bench, ["current", "baseline", "redis"]);
+runBench("bench latency", bench, ["current", "baseline", "redis"]);

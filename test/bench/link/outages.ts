@@ -1,4 +1,5 @@
-// The outages of `bench:link`: a region that is killed under load, and the backlog of a partition.
+// The outages of the link benchmark: a region that is killed under load, and the backlog of a
+// partition.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";

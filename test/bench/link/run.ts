@@ -1,4 +1,4 @@
-// `npm run bench:link`: latency and freshness of three linked regions, 80 to 200 ms apart. Each
+// `npm run bench -- link`: latency and freshness of three linked regions, 80 to 200 ms apart. Each
 // cluster has three nodes, or one with --quick.
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -153,7 +153,7 @@ async function injectFaults(bench: LinkedBench, region: Region): Promise<void> {
   }
 }
 
-runBench("bench:link", async ({ basePort, quick }) => {
+runBench("bench link", async ({ basePort, quick }) => {
   await using bench = await LinkedBench.start(basePort, quick ? 1 : 3);
   log("local operations");
   const ratios = await localRatios(bench, quick ? 8000 : 20_000);

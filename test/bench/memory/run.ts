@@ -1,4 +1,4 @@
-// `npm run bench:memory`: the resident memory of whole processes with mixed value sizes, beside
+// `npm run bench -- memory`: the resident memory of whole processes with mixed value sizes, beside
 // Redis. Exits with 1 if a node exceeds the documented container limit. Needs Linux and 4 GB.
 
 import { table } from "../../../cli/output/table.js";
@@ -81,4 +81,4 @@ function figuresOf(
   };
 }
 
-runBench("bench:memory", bench, [...setupNames, ...subjects]);
+runBench("bench memory", bench, [...setupNames, ...subjects]);

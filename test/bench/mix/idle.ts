@@ -1,4 +1,4 @@
-// `npm run bench:mix -- --idle 10000`: the cost of idle connections, and their effect on other
+// `npm run bench -- mix --idle 10000`: the cost of idle connections, and their effect on other
 // clients.
 
 import { type ChildProcess, fork } from "node:child_process";

@@ -1,6 +1,6 @@
-// `npm run bench:mix`: the server CPU time of typical application workloads, and the latency at a
-// fixed request rate, compared with Redis and Valkey in the same topology. `--only` takes parts and
-// single workloads; `--idle N` measures the cost of N idle connections instead. The part
+// `npm run bench -- mix`: the server CPU time of typical application workloads, and the latency at
+// a fixed request rate, compared with Redis and Valkey in the same topology. `--only` takes parts
+// and single workloads; `--idle N` measures the cost of N idle connections instead. The part
 // `baseline` adds the last release as a peer, since separate runs differ more than most changes do.
 
 import { table } from "../../../cli/output/table.js";
@@ -305,4 +305,4 @@ async function benchIdle({ idle, basePort, quick: isQuick }: BenchOptions): Prom
   };
 }
 
-runBench("bench:mix", bench, ["baseline", ...Object.keys(parts), ...Object.values(parts).flat()]);
+runBench("bench mix", bench, ["baseline", ...Object.keys(parts), ...Object.values(parts).flat()]);

@@ -1,5 +1,5 @@
-// The Redis workloads of bench:mix. Each operation is a function of its number, so that all servers
-// get the same requests.
+// The Redis workloads of the mix benchmark. Each operation is a function of its number, so that all
+// servers get the same requests.
 
 import { createHash } from "node:crypto";
 import type { Command } from "./resp-client.js";

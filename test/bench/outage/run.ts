@@ -1,4 +1,4 @@
-// `npm run bench:outage`: a web application with both clients, through outages of its cache, on
+// `npm run bench -- outage`: a web application with both clients, through outages of its cache, on
 // three real nodes with the default lease. `--only killed,frozen,quorum,start`.
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -187,4 +187,4 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   };
 }
 
-runBench("bench:outage", bench, Object.keys(outages));
+runBench("bench outage", bench, Object.keys(outages));

@@ -1,5 +1,5 @@
-// `npm run bench:regions`: five nodes in three regions with round trips of 80 to 150 ms, a client
-// process in each, and a single-region cluster as the baseline.
+// `npm run bench -- regions`: five nodes in three regions with round trips of 80 to 150 ms, a
+// client process in each, and a single-region cluster as the baseline.
 
 import { table } from "../../../cli/output/table.js";
 import { slotOf } from "../../../src/model/slot.js";
@@ -203,4 +203,4 @@ function tableOf(metrics: Metrics): string {
   );
 }
 
-runBench("bench:regions", bench);
+runBench("bench regions", bench);

@@ -1,4 +1,4 @@
-// `npm run bench:scale -- --full`: complete nodes in three regions, in the simulator. Under traffic
+// `npm run bench -- scale --full`: complete nodes in three regions, in the simulator. Under traffic
 // it adds a node, restarts ten and loses a zone. It reports frames and simulated time, so the
 // results do not depend on the machine. Invariants are checked after each phase.
 

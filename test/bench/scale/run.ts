@@ -1,4 +1,4 @@
-// `npm run bench:scale`: what the control plane's leader has to do as the cluster grows to 500
+// `npm run bench -- scale`: what the control plane's leader has to do as the cluster grows to 500
 // nodes and 16,384 shards. The leader is the real one; nodes, network and time are simulated, and
 // only its own work is counted. With `--full`, it simulates complete nodes instead (full.ts).
 
@@ -107,4 +107,4 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   };
 }
 
-runBench("bench:scale", bench, fullSizes);
+runBench("bench scale", bench, fullSizes);

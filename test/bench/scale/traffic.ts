@@ -1,5 +1,6 @@
-// The clients of `bench:scale --full`. Reads and writes grow with the cluster, so their cost per
-// node should stay constant. Tag invalidations reach every primary, so their rate is fixed.
+// The clients of `npm run bench -- scale --full`. Reads and writes grow with the cluster, so their
+// cost per node should stay constant. Tag invalidations reach every primary, so their rate is
+// fixed.
 
 import type { Action } from "../../../jepsen-like/history.js";
 import { type Intent, SimClient } from "../../../jepsen-like/world/sim/sim-client.js";

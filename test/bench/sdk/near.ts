@@ -1,4 +1,4 @@
-// The near cache part of bench:sdk: compares its hits with lru-cache's get.
+// The near cache part of the sdk benchmark: compares its hits with lru-cache's get.
 
 import { BenchCluster } from "../../support/cluster.js";
 import { type BenchOptions, log, type TimeBudget } from "../../support/command-line.js";

@@ -1,4 +1,4 @@
-// Starts and stops the application processes of bench:sdk.
+// Starts and stops the application processes of the sdk benchmark.
 
 import { Subprocess } from "../../support/subprocess.js";
 import type { Load, LoadResult, SubjectKind } from "./subject.js";

@@ -1,4 +1,4 @@
-// `npm run bench:sdk -- --processes N`: get throughput of `holdfast --processes N` and of a single
+// `npm run bench -- sdk --processes N`: get throughput of `holdfast --processes N` and of a single
 // node, measured alternately with N applications each. Shows the speedup on a machine with enough
 // cores.
 

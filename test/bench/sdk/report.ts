@@ -1,4 +1,4 @@
-// The report of `npm run bench:sdk`: a row for each load and client, and ratios to the peers.
+// The report of `npm run bench -- sdk`: a row for each load and client, and ratios to the peers.
 
 import { table } from "../../../cli/output/table.js";
 import { median, rounded } from "../../support/samples.js";

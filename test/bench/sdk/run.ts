@@ -1,4 +1,4 @@
-// `npm run bench:sdk`: one application process and one server process. Compares the SDK with
+// `npm run bench -- sdk`: one application process and one server process. Compares the SDK with
 // ioredis on Redis, and with a bare gRPC stream. 16 B keys, 64 B values, no eviction on either
 // side. The CPU time of an operation, servers and client together, is reported first, since a busy
 // machine distorts it least. `--only gets,sets,near`; `--tls` measures what TLS and credentials
@@ -182,4 +182,4 @@ async function measure(subject: SubjectProcess, row: Row): Promise<void> {
   row.processorUs.push(pids.map((pid, at) => (processCpuUs(pid) - (before[at] ?? 0)) / operations));
 }
 
-runBench("bench:sdk", bench, ["gets", "sets", "near"]);
+runBench("bench sdk", bench, ["gets", "sets", "near"]);

@@ -1,6 +1,6 @@
-// One application process of bench:sdk: it holds one client (Holdfast's, ioredis, or a bare gRPC
-// stream) and generates load on command. Each client has its own process, so that JIT state is not
-// shared.
+// One application process of the sdk benchmark: it holds one client (Holdfast's, ioredis, or a bare
+// gRPC stream) and generates load on command. Each client has its own process, so that JIT state is
+// not shared.
 
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";

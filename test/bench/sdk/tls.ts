@@ -1,4 +1,4 @@
-// `npm run bench:sdk -- --tls`: compares reads from a node with TLS and credentials and from one
+// `npm run bench -- sdk --tls`: compares reads from a node with TLS and credentials and from one
 // without. They are measured alternately, each with its own client process.
 
 import { table } from "../../../cli/output/table.js";

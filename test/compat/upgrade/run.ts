@@ -1,7 +1,7 @@
-// `npm run check:upgrade`: a cluster of each release is upgraded to this checkout, rolled back
-// before its cluster version is raised, and upgraded again, while clients of both versions use it.
-// Exits with 0 only when no client saw an error that it did not recover from, and nothing was lost.
-// With `--last`, only the latest release is upgraded.
+// `npm run acceptance -- upgrade`: a cluster of each release is upgraded to this checkout, rolled
+// back before its cluster version is raised, and upgraded again, while clients of both versions use
+// it. Exits with 0 only when no client saw an error that it did not recover from, and nothing was
+// lost. With `--last`, only the latest release is upgraded.
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// A short run of the engine fuzzer. `npm run fuzz:engine` runs it for longer.
+// A short run of the engine fuzzer. `npm run fuzz -- engine` runs it for longer.
 import { expect, it } from "vitest";
 import { Episode } from "../../fuzz/engine/episode.js";
 

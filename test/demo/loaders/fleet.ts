@@ -1,4 +1,4 @@
-// The application processes of bench:origin, demo:cold and demo:stampede, and the simulated
+// The application processes of the origin benchmark, demo:cold and demo:stampede, and the simulated
 // database that they share, which counts their loads.
 
 import { EventEmitter, once } from "node:events";

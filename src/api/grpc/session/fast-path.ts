@@ -1,5 +1,5 @@
 // Fast path of a request stream: serves simple gets and sets directly from the request frame's
-// bytes into the response frame. Hot path: bench:sdk.
+// bytes into the response frame. Hot path: `npm run bench -- sdk`.
 
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import { leaseExpired, readLeaseExpired } from "../../../driver/shard/refusals.js";

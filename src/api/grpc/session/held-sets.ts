@@ -1,6 +1,6 @@
 // Holds one client stream's writes with write concern `insync` until the shard's replicas
 // acknowledge them. They are rows of parallel arrays, to avoid allocation. Writes that one
-// acknowledgement completes get their responses in one frame. Hot path: bench:sdk.
+// acknowledgement completes get their responses in one frame. Hot path: `npm run bench -- sdk`.
 
 import { distantPast, type Instant } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";

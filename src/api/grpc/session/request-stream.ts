@@ -1,6 +1,6 @@
 // Serves one client's request stream (CacheService.Session): reads batches of operations and
 // responds to each as soon as it completes. Simple gets and sets are served while their frame is
-// read; all others take the same path as unary calls. Hot path: bench:sdk.
+// read; all others take the same path as unary calls. Hot path: `npm run bench -- sdk`.
 
 import { LoadShedder } from "../../../base/load-shedder.js";
 import { distantPast, type Instant } from "../../../base/time.js";

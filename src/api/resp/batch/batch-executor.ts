@@ -1,6 +1,6 @@
 // Executes the operations of a batch on local primaries, for this node's clients and for those of
 // its peers. It handles only success: an operation that fails, has to wait or needs more than a
-// batch's view offers is declined, and has had no effect. Hot path: bench:mix.
+// batch's view offers is declined, and has had no effect. Hot path: `npm run bench -- mix`.
 
 import { CommitError } from "../../../base/assert.js";
 import { emptyBytes } from "../../../base/bytes.js";

@@ -1,6 +1,6 @@
 // Holds small replies until the event loop has read all ready connections. Each write wakes a
 // client and displaces the command's code from the CPU caches, so commands cost less when they run
-// back to back. Hot path: bench:mix.
+// back to back. Hot path: `npm run bench -- mix`.
 
 import { copyBytes } from "../../../base/byte-pool.js";
 

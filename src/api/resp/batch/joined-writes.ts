@@ -1,6 +1,7 @@
 // Group commit for collections: writes to one local slot share an atomic operation (step) and its
 // replication record, which are most of a small write's cost. They come from one pipeline, or
-// from connections that write the same key in one event loop iteration. Hot path: bench:mix.
+// from connections that write the same key in one event loop iteration.
+// Hot path: `npm run bench -- mix`.
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import { hash32 } from "../../../base/hash.js";

@@ -1,6 +1,7 @@
 // A connection's consecutive commands while some of them are at other primaries. They share one
 // pending reply, which is put together from local and remote bytes. A command that is declined,
-// lost or slow leaves the run and gets a pending reply of its own. Hot path: bench:mix.
+// lost or slow leaves the run and gets a pending reply of its own.
+// Hot path: `npm run bench -- mix`.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { bytesIn, emptyView, viewOf } from "../../../base/byte-ranges.js";

@@ -1,6 +1,6 @@
 // Estimates the working set of each namespace and shard: how many of its bytes were read recently.
 // Items store no access time, so it is tracked for a sample of them, weighted by size.
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 /** The number of items in the sample of a full node. */
 const sampleSize = 1024;

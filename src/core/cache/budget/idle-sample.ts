@@ -1,6 +1,6 @@
 // Estimates how long a namespace's data has been idle. Time is measured in bytes written, so the
 // result is the same whether a cache turns over in seconds or in days. Items store no access time,
-// so it is tracked for a sample of them, weighted by size. Hot path: bench:mix.
+// so it is tracked for a sample of them, weighted by size. Hot path: `npm run bench -- mix`.
 
 import { getOrCreate } from "../../../base/maps.js";
 

@@ -1,5 +1,5 @@
 // Decides which of a primary's namespaces give up memory when a node is full (PROTOCOL §C2).
-// Hot path: bench:mix.
+// Hot path: `npm run bench -- mix`.
 
 import type { MemoryAccount } from "../../../model/memory/room.js";
 import type { ItemHolder, ShardState } from "../shard-state.js";

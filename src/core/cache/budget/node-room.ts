@@ -1,5 +1,5 @@
 // Checks a write against the memory granted by the nodes that host its shard, and selects items to
-// evict when one of them is full (PROTOCOL §C2). Hot path: bench:mix.
+// evict when one of them is full (PROTOCOL §C2). Hot path: `npm run bench -- mix`.
 
 import type { ShardTime } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";

@@ -1,6 +1,6 @@
 // Selects eviction victims in a namespace. If the node's primaries share a memory limit, these are
 // the coldest items of all of them; otherwise each shard selects its own. Selection may
-// reorder items but removes none. Hot path: bench:mix.
+// reorder items but removes none. Hot path: `npm run bench -- mix`.
 
 import type { ShardTime } from "../../../model/ids.js";
 import type { MemoryAccount } from "../../../model/memory/room.js";

@@ -1,6 +1,6 @@
 // Buffers item accesses and applies them to the eviction policy of a large cache in batches. Each
 // access touches scattered memory, and batching lets the CPU overlap the cache misses.
-// Hot path: bench:engine.
+// Hot path: `npm run bench -- engine`.
 
 import type { Handle, ItemAccess } from "./item-access.js";
 

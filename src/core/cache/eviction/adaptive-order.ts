@@ -2,7 +2,7 @@
 // keys without values (shadow caches). A small cache simulates every key and combines the
 // algorithms in an ensemble, weighted by their hits; a larger one uses the algorithm that does best
 // on a sample.
-// Hot path: bench:hit-ratio.
+// Hot path: `npm run bench -- hit-ratio`.
 
 import { assert } from "../../../base/assert.js";
 import type { AccessBuffer } from "./access-buffer.js";

@@ -1,6 +1,7 @@
 // The ARC eviction algorithm: one list for items requested once and one for items requested more
 // often. Their sizes adapt to hits on their recently evicted keys (ghosts). Source: Megiddo, Modha,
-// "ARC: A Self-Tuning, Low Overhead Replacement Cache" (FAST 2003). Hot path: bench:hit-ratio.
+// "ARC: A Self-Tuning, Low Overhead Replacement Cache" (FAST 2003).
+// Hot path: `npm run bench -- hit-ratio`.
 
 import type { EvictionAlgorithm, Visit } from "./algorithm.js";
 import type { GhostTable } from "./ghost-table.js";

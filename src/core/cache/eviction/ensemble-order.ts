@@ -1,5 +1,6 @@
 // The adaptive eviction policy for small caches. Several eviction algorithms are simulated on all
-// keys, and each votes to keep the items that its simulated cache holds. Hot path: bench:hit-ratio.
+// keys, and each votes to keep the items that its simulated cache holds.
+// Hot path: `npm run bench -- hit-ratio`.
 
 import { assert } from "../../../base/assert.js";
 import { skipsMax, type Visit } from "./algorithm.js";

@@ -1,5 +1,6 @@
 // The interface of an eviction order. It ranks items of one namespace by which to evict first, but
-// removes none itself: only applying a replication record does. Hot path: bench:hit-ratio.
+// removes none itself: only applying a replication record does.
+// Hot path: `npm run bench -- hit-ratio`.
 
 import type { AccessBuffer } from "./access-buffer.js";
 import type { Handle } from "./item-access.js";

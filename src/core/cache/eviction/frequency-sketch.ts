@@ -1,6 +1,6 @@
 // Estimates how often each key was recently requested: a count-min sketch of 4-bit counters, which
 // are halved periodically. Source: Einziger, Friedman, Manes, "TinyLFU: A Highly Efficient Cache
-// Admission Policy" (2017). Hot path: bench:hit-ratio.
+// Admission Policy" (2017). Hot path: `npm run bench -- hit-ratio`.
 
 import { mix32 } from "../../../base/hash.js";
 import { accessesMax } from "./access-buffer.js";

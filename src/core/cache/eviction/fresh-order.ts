@@ -1,6 +1,6 @@
 // The default eviction policy: a FIFO queue of recent writes in front of the adaptive order. The
 // best algorithm for a workload may evict an unread item at once, which would lose one-time codes
-// and new sessions before their first read. Hot path: bench:hit-ratio.
+// and new sessions before their first read. Hot path: `npm run bench -- hit-ratio`.
 
 import { assert } from "../../../base/assert.js";
 import type { AccessBuffer } from "./access-buffer.js";

@@ -1,6 +1,6 @@
 // Recently evicted keys, by hash: the ghost lists of ARC and S3-FIFO. The table stores each key's
 // fingerprint and eviction time, and per-step counts locate the end of a list. Source: the ghost
-// queue of S3-FIFO (Yang et al., SOSP 2023, §4.2). Hot path: bench:hit-ratio.
+// queue of S3-FIFO (Yang et al., SOSP 2023, §4.2). Hot path: `npm run bench -- hit-ratio`.
 
 import { mix32 } from "../../../base/hash.js";
 import { largeKeys } from "./frequency-sketch.js";

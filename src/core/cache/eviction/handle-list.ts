@@ -1,5 +1,5 @@
 // An intrusive doubly linked list of items, from coldest to hottest, on which eviction policies are
-// built. Hot path: bench:hit-ratio.
+// built. Hot path: `npm run bench -- hit-ratio`.
 
 import { assert } from "../../../base/assert.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";

@@ -1,4 +1,5 @@
-// The interface through which eviction policies access items, by handle. Hot path: bench:hit-ratio.
+// The interface through which eviction policies access items, by handle.
+// Hot path: `npm run bench -- hit-ratio`.
 
 /** Identifies an item: an unsigned 32-bit integer, for example its address. */
 export type Handle = number;

@@ -2,7 +2,7 @@
 // age follows the priority of evicted items. An item's frequency is its priority minus the age, so
 // old requests lose their weight. After Arlitt et al., "Evaluating Content Management Techniques
 // for Web Proxy Caches" (2000), where frequencies themselves do not decay.
-// Hot path: bench:hit-ratio.
+// Hot path: `npm run bench -- hit-ratio`.
 
 import { assert } from "../../../base/assert.js";
 import type { AccessBuffer } from "./access-buffer.js";

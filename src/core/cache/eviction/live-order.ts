@@ -1,5 +1,5 @@
 // Lets a namespace change its eviction policy at run time. Items migrate to the new policy
-// incrementally, so that a change causes no pause. Hot path: bench:hit-ratio.
+// incrementally, so that a change causes no pause. Hot path: `npm run bench -- hit-ratio`.
 
 import { assert } from "../../../base/assert.js";
 import { type EvictionPolicy, isVolatile } from "../../../model/namespace-config.js";

@@ -1,6 +1,6 @@
 // The exact LRU eviction algorithm, on the item lists of segments.ts. An access moves an item to
 // the hot end of the list `young`. Items that the previous algorithm left in other lists are
-// evicted first. Hot path: bench:hit-ratio.
+// evicted first. Hot path: `npm run bench -- hit-ratio`.
 
 import type { EvictionAlgorithm, Visit } from "./algorithm.js";
 import { type Handle, none } from "./item-access.js";

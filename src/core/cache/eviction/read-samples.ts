@@ -1,5 +1,5 @@
 // A sample of the reads that this node has served recently. It is sent to the shards' other
-// replicas, so that they can identify hot items. Hot path: bench:mix.
+// replicas, so that they can identify hot items. Hot path: `npm run bench -- mix`.
 
 import type { ShardId } from "../../../model/ids.js";
 import { largeItemBytes } from "../../../model/statistics/item-sample.js";

@@ -1,7 +1,7 @@
 // The S3-FIFO eviction algorithm. New items enter a small queue, where a single request is not
 // enough to stay. Items with more requests, or whose keys were evicted recently (ghosts), enter the
 // main queue, which gives second chances. Source: Yang et al., "FIFO Queues are All You Need for
-// Cache Eviction" (SOSP 2023). Hot path: bench:hit-ratio.
+// Cache Eviction" (SOSP 2023). Hot path: `npm run bench -- hit-ratio`.
 
 import { type EvictionAlgorithm, skipsMax, type Visit } from "./algorithm.js";
 import type { GhostTable } from "./ghost-table.js";

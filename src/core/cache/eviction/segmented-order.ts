@@ -1,5 +1,5 @@
 // Ranks items for eviction by running one algorithm, such as LRU or ARC, on the item lists of
-// segments.ts. Hot path: bench:hit-ratio.
+// segments.ts. Hot path: `npm run bench -- hit-ratio`.
 
 import type { AccessBuffer } from "./access-buffer.js";
 import type { EvictionAlgorithm, Visit } from "./algorithm.js";

@@ -1,5 +1,6 @@
 // The three item lists that the eviction algorithms LRU, S3-FIFO, ARC and W-TinyLFU share, so that
-// one algorithm can replace another without touching any item. Hot path: bench:hit-ratio.
+// one algorithm can replace another without touching any item.
+// Hot path: `npm run bench -- hit-ratio`.
 
 import { assert } from "../../../base/assert.js";
 import { HandleList } from "./handle-list.js";

@@ -1,6 +1,6 @@
 // A cache of keys without values, small enough to run beside the real one. It shows how another
 // eviction algorithm would do on a sample of the keys. Source: Waldspurger et al., "Cache Modeling
-// and Optimization using Miniature Simulations" (ATC 2017). Hot path: bench:hit-ratio.
+// and Optimization using Miniature Simulations" (ATC 2017). Hot path: `npm run bench -- hit-ratio`.
 
 import type { EvictionOrder } from "./eviction-order.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";

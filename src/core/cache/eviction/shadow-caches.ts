@@ -1,5 +1,5 @@
 // Simulates every eviction algorithm on a sample of keys, and scores them so that the adaptive
-// policy can choose one. Hot path: bench:hit-ratio.
+// policy can choose one. Hot path: `npm run bench -- hit-ratio`.
 
 import { mix32 } from "../../../base/hash.js";
 import type { EvictionAlgorithm } from "./algorithm.js";

@@ -1,6 +1,7 @@
 // Ranks one namespace's items in one replica for eviction. A primary ranks them together with those
 // of the node's other primaries; other replicas rank them separately. A bit per item records which
-// ranking has it, so items migrate incrementally after a role change. Hot path: bench:engine.
+// ranking has it, so items migrate incrementally after a role change.
+// Hot path: `npm run bench -- engine`.
 
 import { assert } from "../../../base/assert.js";
 import type { EvictionPolicy } from "../../../model/namespace-config.js";

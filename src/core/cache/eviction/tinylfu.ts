@@ -1,7 +1,7 @@
 // The W-TinyLFU eviction algorithm. New items enter a window. When they leave it, they stay only if
 // they replace an item with fewer requests. The others are on probation until they are requested
 // again, which protects them. Source: Einziger, Friedman, Manes, "TinyLFU" (2017), with the sizes
-// and the hash flooding protection of the Caffeine library. Hot path: bench:hit-ratio.
+// and the hash flooding protection of the Caffeine library. Hot path: `npm run bench -- hit-ratio`.
 
 import { mix32 } from "../../../base/hash.js";
 import { type EvictionAlgorithm, movesPerCall, type Visit } from "./algorithm.js";

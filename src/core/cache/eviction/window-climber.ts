@@ -1,7 +1,7 @@
 // Finds the best window size for W-TinyLFU by hill climbing: it changes the size, compares the hit
 // ratio, and continues or reverses. Source: Einziger, Eytan, Friedman, Manes, "Adaptive Software
 // Cache Management" (Middleware 2018), with the constants of the Caffeine library.
-// Hot path: bench:hit-ratio.
+// Hot path: `npm run bench -- hit-ratio`.
 
 import { probationShare, windowShare } from "./tinylfu.js";
 

@@ -1,5 +1,5 @@
 // Approximate expiry times in the hash index: 16 bits per entry, relative to a base time that each
-// segment advances. Hot path: bench:engine.
+// segment advances. Hot path: `npm run bench -- engine`.
 
 /** One step of the column in milliseconds of shard time. */
 export const dueUnitMs = 1024;

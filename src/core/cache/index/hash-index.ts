@@ -1,7 +1,7 @@
 // The hash table that maps one shard's keys to items. Its directory points to segments that grow,
 // split and merge one at a time, so no call takes long, however many items there are. No segment
 // has items of two shards, so scanning or dropping a shard touches only its own. Source: Fagin et
-// al., "Extendible Hashing" (1979). Hot path: bench:engine.
+// al., "Extendible Hashing" (1979). Hot path: `npm run bench -- engine`.
 
 import { assert } from "../../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";

@@ -1,4 +1,5 @@
-// The interface through which the hash index reads a shard's items. Hot path: bench:engine.
+// The interface through which the hash index reads a shard's items.
+// Hot path: `npm run bench -- engine`.
 
 import type { Handle } from "../eviction/item-access.js";
 

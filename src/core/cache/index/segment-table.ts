@@ -1,5 +1,6 @@
 // Metadata of the segments that make up the hash tables of a node's shards (hash-index.ts): each
-// segment's hash prefix length (depth), memory pages and counters. Hot path: bench:engine.
+// segment's hash prefix length (depth), memory pages and counters.
+// Hot path: `npm run bench -- engine`.
 
 import { none } from "../eviction/item-access.js";
 import { neverDue } from "./due-column.js";

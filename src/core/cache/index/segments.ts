@@ -1,6 +1,6 @@
 // Lookup, insertion and removal within one segment of a shard's hash table. Entries are ordered by
 // hash, with gaps, so that a look-up begins where the hash would be if all were spread evenly.
-// Source: Amble, Knuth, "Ordered hash tables" (1974). Hot path: bench:engine.
+// Source: Amble, Knuth, "Ordered hash tables" (1974). Hot path: `npm run bench -- engine`.
 
 import { assert } from "../../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";

@@ -1,5 +1,6 @@
 // Allocates the hash index's fixed-size pages. When a page is freed, the last one moves into its
-// place, so the index causes neither fragmentation nor garbage. Hot path: bench:engine.
+// place, so the index causes neither fragmentation nor garbage.
+// Hot path: `npm run bench -- engine`.
 
 export const pageSlots = 128;
 /** A slot has two words. */

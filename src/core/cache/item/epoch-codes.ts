@@ -1,5 +1,6 @@
 // Saves space in item headers. An item's version includes the epoch of the primary that wrote it;
-// few epochs are in use on a node, so this table maps each to a short code. Hot path: bench:engine.
+// few epochs are in use on a node, so this table maps each to a short code.
+// Hot path: `npm run bench -- engine`.
 
 import type { Epoch } from "../../../model/ids.js";
 

@@ -1,6 +1,6 @@
 // Allocates off-heap memory for an item: one fixed-size block (slot), plus a chain of further
 // blocks (pieces) if it is too large for one. Also reserves memory between accepting and applying a
-// write. Hot path: bench:engine.
+// write. Hot path: `npm run bench -- engine`.
 
 import { type Handle, none } from "../eviction/item-access.js";
 import { sizeClassOf } from "../footprint.js";

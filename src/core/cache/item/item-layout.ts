@@ -1,7 +1,7 @@
 // The memory layout of an item in its allocation (slot). Only large items have more words
-// (large-items.ts). Hot path: bench:engine. A slot begins with six words in the machine's byte
-// order (little-endian). Then follow key, value and, for the few items that have them, the extras
-// (item-extras.ts), such as tags.
+// (large-items.ts). Hot path: `npm run bench -- engine`. A slot begins with six words in the
+// machine's byte order (little-endian). Then follow key, value and, for the few items that have
+// them, the extras (item-extras.ts), such as tags.
 //
 //   0 colder   1 hotter                        the policy's neighbours
 //   2 version, low half                        3 expires, low half

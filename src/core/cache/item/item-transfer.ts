@@ -1,5 +1,6 @@
 // Converts between stored items and the items of a run (model/item-run.ts). Both encode tags and
-// optional fields alike, so these are copied without decoding. Hot path: bench:reshard.
+// optional fields alike, so these are copied without decoding.
+// Hot path: `npm run bench -- reshard`.
 
 import { Reader, Writer } from "../../../base/binary.js";
 import { viewOf } from "../../../base/byte-ranges.js";

@@ -1,5 +1,5 @@
 // Memory for items outside the JavaScript heap: slots in size classes, within one limit.
-// Hot path: bench:engine.
+// Hot path: `npm run bench -- engine`.
 
 import { assert } from "../../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";

@@ -1,6 +1,6 @@
 // The slab allocator's lists of pages with free slots, by size class and by how full the pages are.
 // So the fullest pages are filled first, and the emptiest are emptied first.
-// Hot path: bench:engine.
+// Hot path: `npm run bench -- engine`.
 
 import { assert } from "../../../base/assert.js";
 import { regionPagesMax } from "./regions.js";

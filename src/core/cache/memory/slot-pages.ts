@@ -1,5 +1,5 @@
 // A slab allocator: divides pages into equal slots and tracks the free ones. Hot path:
-// bench:engine.
+// `npm run bench -- engine`.
 
 import { assert } from "../../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";

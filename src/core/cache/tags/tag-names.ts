@@ -1,6 +1,6 @@
 // Interns the recently invalidated tags of all namespaces and shards on a node. Each is stored
 // once, off-heap, and identified by a small number. Every primary sees every tag, so without this a
-// node would store one copy of the text for each shard. Hot path: bench:tags.
+// node would store one copy of the text for each shard. Hot path: `npm run bench -- tags`.
 
 import { assert } from "../../../base/assert.js";
 import { hashRange } from "../../../base/hash.js";

@@ -1,5 +1,5 @@
 // Decides which tag invalidations a primary need not log, and rejects the loads that they make
-// stale (PROTOCOL §C3). Nothing here is replicated. Hot path: bench:mix.
+// stale (PROTOCOL §C3). Nothing here is replicated. Hot path: `npm run bench -- mix`.
 //
 // Invariant: the filter contains the tags of all items that existed at any sequence from its base
 // on. A filter is built by a scan, activated once the replicas reach its base, and used until

@@ -1,8 +1,9 @@
 // The sequence number (stamp) of each tag's last invalidation in one shard (ADR 20).
-// Hot path: bench:tags. It determines whether an item is invalidated, by which record, and whether
-// a load is too old to store. A stamp can be discarded once this replica has freed the items that
-// it invalidated; each namespace retains the highest discarded stamp to reject older loads.
-// Replicas may therefore discard stamps at different times and still have the same live items.
+// Hot path: `npm run bench -- tags`. It determines whether an item is invalidated, by which record,
+// and whether a load is too old to store. A stamp can be discarded once this replica has freed the
+// items that it invalidated; each namespace retains the highest discarded stamp to reject older
+// loads. Replicas may therefore discard stamps at different times and still have the same live
+// items.
 
 import { assert } from "../../../base/assert.js";
 import { utf8 } from "../../../base/bytes.js";

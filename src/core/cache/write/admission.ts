@@ -1,5 +1,5 @@
 // The checks that a write must pass before evictions are planned for it. The fast and the general
-// path both use them, so a new rule belongs here. Hot path: bench:mix.
+// path both use them, so a new rule belongs here. Hot path: `npm run bench -- mix`.
 
 import type { Evaluation } from "../../../model/shard-store.js";
 import { marginBytesOf } from "../budget/budget.js";

@@ -1,6 +1,6 @@
 // The state of one key during an atomic operation (step): the stored item with the step's changes.
 // Its value and metadata are read from the store on demand, so that EXISTS or EXPIRE never copies a
-// large value. Hot path: bench:mix.
+// large value. Hot path: `npm run bench -- mix`.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { CacheError } from "../../../model/cache-error.js";

@@ -1,6 +1,6 @@
 // An atomic operation's view of the pages that store one large collection, including its pending
 // changes (PROTOCOL §18). Stored pages are never modified here. Edits are only recorded, and a page
-// is copied if it is read again. Hot path: bench:mix.
+// is copied if it is read again. Hot path: `npm run bench -- mix`.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";

@@ -1,5 +1,5 @@
 // The items of one slot as an atomic operation (step) sees them. Changes go to drafts, so a step
-// that fails has no effect (PROTOCOL §16). Hot path: bench:mix.
+// that fails has no effect (PROTOCOL §16). Hot path: `npm run bench -- mix`.
 
 import { bytesEqual, byteText, emptyBytes, utf8Length } from "../../../base/bytes.js";
 import { assertValid } from "../../../model/argument-check.js";

@@ -1,5 +1,5 @@
 // A counted B+ tree over pages: each internal row stores the number of entries below it, so lookup
-// by index is as fast as by key. See entry-tree.ts for its use. Hot path: bench:mix.
+// by index is as fast as by key. See entry-tree.ts for its use. Hot path: `npm run bench -- mix`.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
