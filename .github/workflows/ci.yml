@@ -25,7 +25,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [checks, short, computing, node-22, upgrade, waiting]
+        job: [checks, short, computing, node-22, node-24, upgrade, waiting]
     steps:
       - uses: actions/checkout@v4
         with:

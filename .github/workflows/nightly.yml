@@ -27,6 +27,7 @@ jobs:
             mutants,
             seeds,
             fuzzers,
+            soak,
             releases,
             slow,
             postgres,
