@@ -1,6 +1,6 @@
-// One application process of the near cache benchmark: it holds 10,000 values, in a near cache or in
-// an lru-cache, and reads them as fast as it can on command. Each runs in its own process, so that
-// JIT state is not shared.
+// One application process of the near cache benchmark: it holds 10,000 values, in a near cache
+// or in an lru-cache, and reads them as fast as it can on command. Each runs in its own process,
+// so that JIT state is not shared.
 
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
