@@ -212,15 +212,13 @@ export class HashIndex {
   }
 
   /** @throws {AssertionError} when an item would not be found, or a count is wrong */
-  checkInvariants(
-    visit: (table: SegmentTable, segment: number, items: IndexedItems) => void,
-  ): void {
+  checkInvariants(): void {
     const table = this.#table;
     let size = 0;
     let segments = 0;
     for (let from = 0; from < hashSpace; ) {
       const segment = this.#segmentOf(from);
-      visit(table, segment, this.#items);
+      this.#segments.checkInvariants(segment);
       const row = table.row(segment);
       assert(
         this.#nextExpiry <= table.nextExpiries[row]!,

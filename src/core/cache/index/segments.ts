@@ -243,6 +243,46 @@ export class IndexSegments {
     return -1;
   }
 
+  /** @throws {AssertionError} when an item would not be found */
+  checkInvariants(segment: number): void {
+    const { table } = this;
+    const row = table.row(segment);
+    const slots = table.slots(segment);
+    let size = 0;
+    let before = 0;
+    let gap = -1;
+    for (let slot = 0; slot < slots; slot++) {
+      const region = table.regionOf(segment, slot);
+      const at = table.wordOf(segment, slot);
+      const item = region[at + 1]!;
+      const tag = region[at]! >>> 16;
+      if (item === none) {
+        assert(region[at] === 0, "an empty slot is 0");
+        gap = slot;
+        continue;
+      }
+      size++;
+      const home = table.home(segment, tag);
+      assert(
+        tag === table.tagOf(segment, this.#items.computeHash(item)),
+        "a slot has its item's tag",
+      );
+      assert(tag >= before, "slots are ordered by tag");
+      assert(home <= slot && home > gap, "no gap before an item");
+      before = tag;
+      const column = region[at]! & columnMax;
+      const expiresAt = this.#items.endsAt(item);
+      assert((column === 0) === (expiresAt === 0), "what expires is filed");
+      if (column === 0) continue;
+      const storedUnit = table.bases[row]! + column;
+      assert(column === 1 || storedUnit <= dueUnit(expiresAt), "nothing is filed late");
+      const due = Math.min(dueUnit(expiresAt), storedUnit);
+      assert(table.nextExpiries[row]! <= due, "a segment knows when something may be due");
+    }
+    assert(gap === slots - 1, "the last slot is empty");
+    assert(size === table.sizes[row], "a segment counts its items");
+  }
+
   #slotOf(segment: number, tag: number, item: Handle): number {
     const { table } = this;
     let slot = table.home(segment, tag);

@@ -1,9 +1,7 @@
 // The hash index against a Map under random operations: lookups find every item, a scan returns
 // each surviving item once, and expired items are found in bounded steps.
-
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { checkSegment } from "../../../../jepsen-like/invariants/index-checks.js";
 import { Random } from "../../../../src/base/random.js";
 import type { Handle } from "../../../../src/core/cache/eviction/item-access.js";
 import { HashIndex } from "../../../../src/core/cache/index/hash-index.js";
@@ -142,7 +140,7 @@ class IndexFixture {
   }
 
   check(): void {
-    this.index.checkInvariants(checkSegment);
+    this.index.checkInvariants();
     expect(this.index.size).toBe(this.rows.size);
     for (const [item, { hash }] of this.rows) {
       let candidate = this.index.seek(hash);
@@ -267,7 +265,7 @@ describe("the hash index", () => {
     }
     expect(pagesSeen / sorted.length).toBeLessThan(1.5);
     expect(table.bytes).toBeLessThan(sorted.length * 11);
-    index.checkInvariants(checkSegment);
+    index.checkInvariants();
   });
 
   it("finds items that expire together in bounded steps and frees their slots", () => {
