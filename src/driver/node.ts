@@ -429,7 +429,7 @@ export class NodeDriver {
   /** The shards that this process serves as primary now. */
   servingShards(): ShardId[] {
     return [...this.copies()]
-      .filter((replica) => replica.isAvailable())
+      .filter((replica) => replica.confirmServing())
       .map((replica) => replica.shard);
   }
 

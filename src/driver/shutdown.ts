@@ -96,7 +96,7 @@ export class Shutdown {
       node.ports.timers.after(pollMs, () => this.#handOver());
       return;
     }
-    const isServing = [...(process()?.shards.all() ?? [])].some((one) => one.isAvailable());
+    const isServing = [...(process()?.shards.all() ?? [])].some((one) => one.confirmServing());
     // Shards that were not handed over fail over now, instead of after a lease.
     if (handsOver && isServing) process()?.leases.relinquish();
     this.#drain(now);

@@ -391,7 +391,7 @@ export class RedisListener {
     const map = () => node.map();
     const isServed = (id: number): boolean => {
       const shard = map().shards[id];
-      if (shard?.primary?.node === self) return node.shard(shard.id)?.isAvailable() === true;
+      if (shard?.primary?.node === self) return node.shard(shard.id)?.confirmServing() === true;
       return shard?.primary !== undefined;
     };
     const cluster = new ClusterView({ self, map, peers: this.#peers, isServed });

@@ -113,10 +113,6 @@ export class Journals {
     return new ShardJournal(this.#environment, onChange, inheritance);
   }
 
-  now(): Instant {
-    return this.#options.clock.now();
-  }
-
   /** Why a local journal is not accepting all writes. */
   get problem(): string | undefined {
     for (const { journal } of this.#options.copies.values()) {
@@ -127,7 +123,7 @@ export class Journals {
 
   /** Whether replicas of durable shards should be placed on other nodes. */
   get hasBadDisk(): boolean {
-    return this.#lacksRoom() || this.now() < this.#avoidedUntil;
+    return this.#lacksRoom() || this.#options.clock.now() < this.#avoidedUntil;
   }
 
   /** This outlasts the node's durable replicas, which move away from a nearly full disk. */

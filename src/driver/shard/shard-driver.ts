@@ -177,7 +177,7 @@ export class ShardDriver {
     });
   }
 
-  #createWaits({ store, loadWaiters: waiters, journals: clock }: ShardDriverOptions): ShardWaits {
+  #createWaits({ store, loadWaiters: waiters, clock }: ShardDriverOptions): ShardWaits {
     const run = (request: DataRequest, call: ShardCall): boolean => this.execute(request, call);
     return new ShardWaits({ store, waiters, clock, run, mayServe: () => this.mayServe() });
   }
@@ -238,35 +238,66 @@ export class ShardDriver {
     return isAwaited || this.store.hasDirty();
   }
 
-  /** Applies a changed record of the control state. */
+  /**
+   * Applies a changed record of the control state. The order of the steps matters:
+   *
+   * 1. Reset the state of the old epoch, because a new primary logs its first record in step 2.
+   * 2. Assume the role. The journal comes first, so that it receives that record.
+   * 3. Fail the old term's requests. Their callbacks may retry, and must find the new role.
+   * 4. Log what precedes any request. Serving starts later; see {@link confirmServing}.
+   */
   configure(shard: Shard, state: ControlState, now: Instant): void {
     // ⚑ new-record-is-judged-again
     this.fastPath.invalidate();
     const newEpoch = this.#record?.epoch !== shard.epoch;
-    if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
-    if (newEpoch) this.#isPaused = false;
-    if (newEpoch) this.store.skips.reset();
-    if (newEpoch)
-      this.#inheritsSkips = shard.ordinal > 1 && state.clusterVersion >= introducedIn.tagSkips;
     const wasPrimary = this.#isPrimary();
+    if (newEpoch) this.#resetEpochState(shard, state, now);
+    this.#assumeRole(shard, state, now);
+    // ⚑ parked-end-with-epoch
+    if (wasPrimary && (newEpoch || !this.#isPrimary())) this.stop();
+    if (!this.#isPrimary()) this.#follow();
+    else if (newEpoch) this.#beginTerm(shard, state, now);
+    else this.#continueTerm(shard, state, now);
+    this.#options.markDirty(this);
+  }
+
+  #resetEpochState(shard: Shard, state: ControlState, now: Instant): void {
+    this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
+    this.#isPaused = false;
+    this.store.skips.reset();
+    this.#inheritsSkips = shard.ordinal > 1 && state.clusterVersion >= introducedIn.tagSkips;
+  }
+
+  #assumeRole(shard: Shard, state: ControlState, now: Instant): void {
     this.#nodes = state.nodes;
     this.#record = shard;
     this.#splitSlot = splitSlotOf(state.inProgress, shard);
     this.journal.configure(shard, state.settings.journal);
     this.replica.configure(shard, now);
     this.store.setPrimary(this.#isPrimary(), this.replica.releasing());
-    // ⚑ parked-end-with-epoch
-    if (wasPrimary && (newEpoch || !this.#isPrimary())) this.stop();
-    if (newEpoch) this.#configs.beginEpoch();
-    if (newEpoch || !this.#isPrimary()) this.#flushes.restart();
-    if (!this.#isPrimary()) this.#configs.reset();
-    else {
-      this.#links.reconfigure(state, shard.slots);
-      if (newEpoch) this.#recordOutage(shard, state, now);
-      if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
-      this.logConfigs(state, now);
-    }
-    this.#options.markDirty(this);
+  }
+
+  #follow(): void {
+    this.#flushes.restart();
+    this.#configs.reset();
+  }
+
+  /**
+   * Starts an epoch as its primary. The links come before the outage, which is reported to them.
+   * The configs come last, because logging them allows the shard to serve.
+   */
+  #beginTerm(shard: Shard, state: ControlState, now: Instant): void {
+    this.#configs.beginEpoch();
+    this.#flushes.restart();
+    this.#links.reconfigure(state, shard.slots);
+    this.#recordOutage(shard, state, now);
+    this.#loads.beginEpoch(shard.takeover, now);
+    this.logConfigs(state, now);
+  }
+
+  #continueTerm(shard: Shard, state: ControlState, now: Instant): void {
+    this.#links.reconfigure(state, shard.slots);
+    this.logConfigs(state, now);
   }
 
   changeSettings(settings: Settings): void {
@@ -295,25 +326,31 @@ export class ShardDriver {
 
   /** Whether it can run a request as primary now. */
   mayServe(): boolean {
-    return !this.#isPaused && this.isAvailable();
+    return !this.#isPaused && this.confirmServing();
   }
 
   /**
-   * Whether it serves as primary, even if a renewal briefly delays requests. Status reports use
-   * this. Side effect: the first success outdates tagged loads.
+   * Returns whether it serves as primary, even if a renewal briefly delays requests. No event marks
+   * the end of a takeover wait, so the first call that succeeds in an epoch also begins serving.
    */
-  isAvailable(): boolean {
+  confirmServing(): boolean {
     // ⚑ released-serves-no-more
     const serves = this.replica.isPrimary() && this.#configs.loggedIndex > 0 && this.hasLease();
-    // Do this when serving starts, not when the epoch does: replicas already issue this epoch's
-    // load stamps during the old lease.
+    if (serves) this.#beginServingOnce();
+    return serves;
+  }
+
+  /**
+   * Outdates the tagged loads in progress, whose invalidations an earlier primary may have skipped.
+   * The start of the epoch is too early: replicas issue its load stamps during the old lease.
+   */
+  #beginServingOnce(): void {
     // ⚑ new-primary-outdates-loads
-    if (serves && this.#inheritsSkips) {
+    if (this.#inheritsSkips) {
       this.#inheritsSkips = false;
       this.store.skips.skipAll(this.replica.last());
-      this.#derived.beginServing(this.#options.journals.now());
+      this.#derived.beginServing(this.#options.clock.now());
     }
-    return serves;
   }
 
   /** Makes new requests wait, at most until the next epoch. Held replies are still sent. */
@@ -458,7 +495,7 @@ export class ShardDriver {
 
   /** Primary only. Reports the writes not yet flushed to origins. */
   flushStats(now: Instant): readonly FlushStats[] {
-    return this.store.hasDirty() && this.isAvailable() ? this.#flushes.stats(now) : [];
+    return this.store.hasDirty() && this.confirmServing() ? this.#flushes.stats(now) : [];
   }
 
   /** Whether callers have waited a long time for acknowledgements. Call this once per tick. */
@@ -519,7 +556,7 @@ export class ShardDriver {
     // acknowledgements.
     // ⚑ failed-journal-ends-replies
     if (journal.hasJustFailed) this.#responses.demote();
-    this.replica.onJournalAdvanced(this.#options.journals.now());
+    this.replica.onJournalAdvanced(this.#options.clock.now());
     this.#options.markDirty(this);
   }
 

@@ -17,6 +17,7 @@ import type { Epoch, MapVersion, ShardId } from "../../model/ids.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
+import type { Clock } from "../../ports/clock.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import type { ErrorReporter } from "../internal-errors.js";
@@ -47,7 +48,8 @@ export type ShardOptions<Driver> = {
   readonly recovered?: Omit<MergedReplica, "merge"> | undefined;
   /** How its journal continues others after a split, merge or recovery. */
   readonly inheritance?: SegmentAncestry | undefined;
-  readonly journals: Pick<Journals, "open" | "now">;
+  readonly journals: Pick<Journals, "open">;
+  readonly clock: Pick<Clock, "now">;
   readonly state: () => ControlState;
   /** The replica restored from the previous process's checkpoint, and when it was loaded. */
   readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;

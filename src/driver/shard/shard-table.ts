@@ -546,6 +546,7 @@ export class ShardTable {
       openRounds: this.#options.openRounds,
       locks: this.#options.locks,
       journals: this.journals,
+      clock: this.#options.clock,
       state: this.#options.state,
       submit: this.#options.submit,
       origins,

@@ -2,7 +2,7 @@
 // logs its records, and responds once replication and the lease allow it.
 // Hot path: `npm run bench -- mix`.
 
-import { CommitError } from "../../base/assert.js";
+import { assert, CommitError } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
 import type { Replica } from "../../core/replication/replica.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -89,6 +89,17 @@ type Source = WriteCause & {
   readonly needsRegions: boolean;
 };
 
+/** Not an object with a `kind`, which every write would have to allocate. */
+type CommitOutcome =
+  /** The write is logged, up to this sequence. */
+  | Sequence
+  /** The write is rejected, and has had no effect. */
+  | CacheError
+  /** The write waits for a lock or for its replicas, and will be evaluated again. */
+  | "queued"
+  /** The write would have to wait, but cannot. The caller repeats it on the general path. */
+  | "declined";
+
 type Rejected = Extract<Evaluation, { kind: "refuse" }>;
 type Accepted = Exclude<Evaluation, Rejected>;
 
@@ -159,8 +170,7 @@ export class ShardWrites {
   }
 
   /**
-   * The only place where a client's write enters the log. Returns its last sequence, or why it is
-   * rejected. Returns undefined if it has to wait: with a `source` it is evaluated again later.
+   * The only place where a client's write enters the log.
    * @param minInSync the number of replicas that must acknowledge; 0 for an asynchronous write
    * @param source absent in a batch, whose requests cannot wait
    */
@@ -170,22 +180,23 @@ export class ShardWrites {
     minInSync: number,
     now: Instant,
     source?: Source,
-  ): Sequence | CacheError | undefined {
+  ): CommitOutcome {
     const { driver, node } = this.#deps;
     const { longSteps, holds, throttles } = node;
     if (counterOf(driver.replica.last()) >= counterThresholds.rejectWrites) return epochExhausted();
+    const blocked = source === undefined ? "declined" : "queued";
     // ⚑ long-step-locks-keys
     const isLocked =
       source === undefined || change instanceof PlainItem
         ? longSteps.isRunningOn(driver.store)
         : longSteps.blocks(driver, source.request, change, source.call);
-    if (isLocked) return undefined;
+    if (isLocked) return blocked;
     // ⚑ write-needs-its-hold
     if (source !== undefined && holds.isLost(driver, source.request, change))
       return errorFor("hold-lost");
     // A long operation has left the background thread by now. The owner may need that thread.
     // ⚑ held-key-blocks-writes
-    if (holds.blocks(driver, change, source)) return undefined;
+    if (holds.blocks(driver, change, source)) return blocked;
     const blocker =
       source !== undefined || minInSync > 0
         ? this.#blocker(minInSync, source?.needsRegions)
@@ -193,7 +204,7 @@ export class ShardWrites {
     if (blocker !== undefined) return blocker;
     if (throttles.has(driver)) {
       if (!source || throttles.delays(driver, source.request, source.call, source.insync))
-        return undefined;
+        return blocked;
     }
     if (evictions !== undefined && evictions.length > 0) this.#deps.evict(evictions, now);
     if (!(change instanceof PlainItem)) return this.#deps.append(change, now, source);
@@ -226,7 +237,8 @@ export class ShardWrites {
       evaluation.kind === "apply"
         ? this.#apply(request, evaluation, call, requirement)
         : (this.#blocker(minInSync, needsRegions) ?? evaluation.dependsOn);
-    if (sequence === undefined) return true;
+    assert(sequence !== "declined", "a request with a caller can wait");
+    if (sequence === "queued") return true;
     if (typeof sequence !== "number") {
       // Never tell a retry that the write did not happen: the first attempt may have succeeded.
       const repeated = evaluation.kind === "answer" && evaluation.status === "REPEATED";
@@ -255,7 +267,7 @@ export class ShardWrites {
     evaluation: Extract<Evaluation, { kind: "apply" }>,
     call: ShardCall,
     { minInSync, needsRegions }: AckRequirement,
-  ): Sequence | CacheError | undefined {
+  ): CommitOutcome {
     const { step, elsewhere, records } = evaluation;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     // ⚑ link-sends-absent

@@ -147,8 +147,8 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     journals: {
       // It has no durable namespace, so its journal uses nothing.
       open: (onChange) => new ShardJournal({} as JournalEnvironment, onChange),
-      now: () => instant(0),
     },
+    clock: { now: () => instant(0) },
     trustsOutages: false,
     hasLease: () => true,
     mapVersion: () => mapVersion(5),
