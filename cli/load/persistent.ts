@@ -55,6 +55,7 @@ export async function retry(
 ): Promise<boolean> {
   const startedAt = performance.now();
   let failed = false;
+  let cause: CacheError | undefined;
   const onRetry = (error: CacheError): void => {
     if (error.code !== "STALE_EPOCH" && error.code !== "WRONG_OWNER") failed = true;
   };
@@ -74,8 +75,11 @@ export async function retry(
     } catch (error) {
       if (!(error instanceof CacheError) || cannotSucceed(error)) throw error;
       failed = true;
+      // The last attempt may have only a millisecond, so its timeout says nothing about the cause.
+      const isTimeout = error.code === "INDETERMINATE" || error.code === "DEADLINE_EXCEEDED";
+      if (cause === undefined || !isTimeout) cause = error;
       if (performance.now() - startedAt + pauseMs >= timeoutMs) {
-        outcomes.recordFailure(startedAt, error);
+        outcomes.recordFailure(startedAt, cause);
         return false;
       }
       await new Promise((resolve) => setTimeout(resolve, pauseMs));

@@ -265,6 +265,15 @@ describe("a retried request", () => {
     expect([outcomes.isDown, outcomes.errors]).toEqual([true, 3]);
   });
 
+  it("reports the cluster's rejection, not the timeout of its short last attempt", async () => {
+    const outcomes = new Outcomes();
+    const rejection = new CacheError("NO_PRIMARY", "shard 1 has no primary");
+    const errors = [rejection];
+    const request = () => Promise.reject(errors.pop() ?? new CacheError("INDETERMINATE", "late"));
+    expect(await retry(request, outcomes, 200)).toBe(false);
+    expect(outcomes.lastError).toBe(rejection);
+  });
+
   it("succeeds after failures and records the delay", async () => {
     const outcomes = new Outcomes();
     let left = 2;
