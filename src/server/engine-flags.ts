@@ -1,6 +1,7 @@
 // Tunes the JavaScript engine for a process that must not pause. The flags affect only code that is
 // compiled later: import this file first, and all others dynamically.
 
+import { executionAsyncResource } from "node:async_hooks";
 import { setFlagsFromString } from "node:v8";
 
 const flags = [
@@ -34,3 +35,9 @@ if (Number.parseInt(process.versions.v8, 10) < 12) {
 }
 
 for (const flag of flags) setFlagsFromString(flag);
+
+// A full collection frees the hidden class of `process.nextTick`'s entries if none is alive, and V8
+// then builds every later entry on a slow path. Retaining one entry prevents that.
+process.nextTick(() => {
+  Reflect.set(globalThis, Symbol.for("holdfast.retainedTick"), executionAsyncResource());
+});
