@@ -74,6 +74,7 @@ import { copyItem, scanItems, scanKeys, scanSummaries, trimRange } from "./scan.
 import { itemsAt } from "./shard-queries.js";
 import { ShardState, type StateOptions } from "./shard-state.js";
 import { inheritState } from "./split-state.js";
+import { StoreView } from "./store-view.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
 import { evaluate } from "./write/evaluate.js";
@@ -596,10 +597,9 @@ export class CacheShardStore implements ShardStore {
     return this.#state.mergeHistory.hasLost(slot, sequence);
   }
 
-  /** The state with all deferred work applied. For checkers. */
-  inspect(): ShardState {
-    this.#state.deferred?.finish();
-    return this.#state;
+  /** For checkers. It is valid until the store changes. */
+  view(): StoreView {
+    return new StoreView(this.#state);
   }
 
   get hasDeferred(): boolean {
