@@ -30,7 +30,8 @@ const launchers = {
   /** Builds dist/, and runs the file in this process. */
   async build({ file }, args) {
     process.argv.splice(2, Number.POSITIVE_INFINITY, file, ...args);
-    await import("./run.js");
+    // The linter would rewrite the extension of a plain specifier to .js.
+    await import(new URL("run.mjs", import.meta.url).href);
   },
 
   /** The same in a new network namespace, so that the host's network stays unchanged. */
