@@ -36,7 +36,12 @@ export async function plannedChange(
 async function currentSettings({ client: { admin } }: Context): Promise<SettingTexts> {
   const [cluster, regions] = await Promise.all([admin.cluster(), admin.regions()]);
   return {
-    ...clusterSettingTexts({ ...cluster, ...regions, links: cluster.links?.join(",") ?? "" }),
+    ...clusterSettingTexts({
+      autoVerify: true,
+      ...cluster,
+      ...regions,
+      links: cluster.links?.join(",") ?? "",
+    }),
     lost_region: regions.lostRegion || "none",
   };
 }

@@ -19,11 +19,12 @@ import {
   withStartOptions,
 } from "./operation.js";
 import { showPlan } from "./rebalance.js";
+import { addRepair, addVerify } from "./shard-verify.js";
 
 export function addShard(program: Command, register: RegisterVerb): void {
   const shard = program
     .command("shard")
-    .description("list, move, split, merge and fail over shards");
+    .description("list, move, split, merge, fail over and verify shards");
   register(shard.command("list").description("list shards"), async (context) => {
     const shards = await currentShards(context, []);
     return context.emit(shards.map(shardRecord), () => shardTable(context, shards));
@@ -43,6 +44,8 @@ export function addShard(program: Command, register: RegisterVerb): void {
   addSplit(shard, register);
   addMerge(shard, register);
   addFailover(shard, register);
+  addVerify(shard, register);
+  addRepair(shard, register);
 }
 
 function addMove(shard: Command, register: RegisterVerb): void {

@@ -99,6 +99,7 @@ const invariants: Readonly<Record<string, readonly [name: string, statement: str
     "no value built from an invalidated one with the same tag is served as fresh",
   ],
   I57: ["lossless restarts", "graceful stops and starts lose no in-sync write, and undo no delete"],
+  I58: ["verification", "replicas are reported as equal or diverged only if they are"],
 };
 
 /** The statement of each checker and invariant, by its identifier. */

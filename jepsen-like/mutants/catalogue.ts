@@ -38,6 +38,7 @@ import { stepMutants } from "./catalogue-steps.js";
 import { streamMutants } from "./catalogue-stream.js";
 import { tagMutants } from "./catalogue-tags.js";
 import { upgradeMutants } from "./catalogue-upgrades.js";
+import { verificationMutants } from "./catalogue-verification.js";
 import { writeBehindMutants } from "./catalogue-write-behind.js";
 import type { Mutant } from "./mutant.js";
 
@@ -75,6 +76,7 @@ export const catalogue: readonly Mutant[] = [
   ...restartMutants,
   ...outageMutants,
   ...durableMutants,
+  ...verificationMutants,
   ...stepMutants,
   ...redisMutants,
   ...requestMutants,

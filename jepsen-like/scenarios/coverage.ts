@@ -30,6 +30,8 @@ export type Coverage = {
   readonly election: number;
   readonly forward: number;
   readonly copiesCompared: number;
+  /** Ranges that the nodes compared. Runs with random faults count only those during the faults. */
+  readonly rangesVerified: number;
   readonly lossesCounted: number;
   /** Changes and flushes of namespaces that were committed under load. */
   readonly configChange: number;
@@ -94,6 +96,7 @@ export const noCoverage: Coverage = {
   election: 0,
   forward: 0,
   copiesCompared: 0,
+  rangesVerified: 0,
   lossesCounted: 0,
   configChange: 0,
   retryDeduplicated: 0,
@@ -160,6 +163,7 @@ export function coverageOf(cluster: SimCluster): Coverage {
     election: Math.max(0, election - (cluster.knobs.age?.lastTerm ?? 0)),
     forward: metrics.value("holdfast_forwards_total"),
     copiesCompared: cluster.copiesCompared,
+    rangesVerified: metrics.value("holdfast_verified_ranges_total"),
     lossesCounted: losses.filter((loss) => loss.lostCount !== "unknown").length,
     configChange: rows("namespace-set") + rows("namespace-flush"),
     ...ofFacts(cluster.facts),

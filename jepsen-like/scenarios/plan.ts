@@ -4,6 +4,7 @@
 import { Random } from "../../src/base/random.js";
 import { defaultRaftConfig, type RaftConfig } from "../../src/core/raft/config.js";
 import { settingsForLease } from "../../src/model/settings.js";
+import { drawVerification } from "../invariants/verification.js";
 import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
 import { firstRelease } from "../world/sim/sim-network.js";
 import { drawTuning } from "../world/sim/tuning.js";
@@ -151,7 +152,8 @@ export function withDurable(plan: Plan): Plan {
 export function withData(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0xda7a);
   const { release, nodeBytes } = plan.knobs;
-  const knobs = { ...plan.knobs, tuning: drawTuning(random, release === undefined) };
+  const tuning = drawTuning(random, release === undefined);
+  const knobs = { ...plan.knobs, tuning, ...drawVerification(new Random(plan.seed ^ 0x7e21f)) };
   // The first release has no collections, and small nodes are full of other data.
   if (release !== undefined || nodeBytes !== undefined) return { ...plan, knobs };
   // Only a durable plan has the settings with which a recovery ends, and locks need a backup.

@@ -15,6 +15,7 @@ import { ExplainedLosses } from "../invariants/explained-losses.js";
 import { checkHistory } from "../invariants/history-checks.js";
 import { missingForLiveness } from "../invariants/liveness.js";
 import { checkLoads } from "../invariants/loads.js";
+import { checkVerifiesAsEqual } from "../invariants/verification.js";
 import { demand, Violation } from "../invariants/violation.js";
 import { loadedNamespace } from "../load-history.js";
 import type { Recording } from "../world/sim/recording.js";
@@ -88,6 +89,7 @@ class Run {
   #heldMs = 0;
   /** Total wall clock jumps while a node was down, which skew the age of its checkpoints. */
   #shiftedMs = 0;
+  #rangesVerified = 0;
 
   constructor(plan: Plan, { print, recording }: RunWatch) {
     this.#plan = plan;
@@ -139,7 +141,10 @@ class Run {
     this.#redis?.start(this.#plan.redisClients ?? 0, this.#plan.thinkMsMax + 300);
     new ExplainedLosses(cluster, this.#spans).start();
     this.#planFaults();
+    const ranges = (): number => cluster.metrics.value("holdfast_verified_ranges_total");
+    const rangesBefore = ranges();
     cluster.runFor(this.#plan.faultsMs);
+    this.#rangesVerified = ranges() - rangesBefore;
     this.#heal();
     cluster.runFor(calmMs);
     // A process that paused learns only now that its disk was full, and stops.
@@ -187,6 +192,7 @@ class Run {
       losses: cluster.observedLosses(),
     });
     cluster.checkNearHits();
+    checkVerifiesAsEqual(cluster);
   }
 
   report(failure: SeedReport["failure"]): SeedReport {
@@ -200,7 +206,7 @@ class Run {
       steps: cluster.scheduler.steps,
       operations: cluster.history.operations.length,
       faults: this.#counts,
-      coverage: coverageOf(cluster),
+      coverage: { ...coverageOf(cluster), rangesVerified: this.#rangesVerified },
       overlaps: cluster.overlaps.counts,
       availability: availabilityOf(cluster, this.#spans),
       lastEvents: failure === undefined ? [] : this.#lastEvents(),

@@ -46,6 +46,13 @@ groups:
         annotations:
           summary: "The control state of a node differs from that of the leader, {{ $labels.instance }}"
           runbook: Compare the state hashes in `cachectl raft status`, and replace the node that differs from the majority, even if it is the leader.
+      - alert: HoldfastReplicaDiverged
+        expr: holdfast_health_warnings{kind="replica_diverged"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A shard whose primary is {{ $labels.instance }} failed its verification"
+          runbook: Run `cachectl shard verify`, and decide which side is wrong before you repair or restart anything.
       - alert: HoldfastNoLeader
         # Nodes without a leader may serve no metrics. The alternatives stand for a cluster whose
         # targets are all down, one whose targets have left service discovery, and no target at all.

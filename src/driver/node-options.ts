@@ -20,6 +20,7 @@ import type { Timers } from "../ports/timers.js";
 import type { JournalTuning } from "./journal/shard-journal.js";
 import type { CompactionPolicy } from "./raft/raft-driver.js";
 import type { NodeStart } from "./raft/start-decision.js";
+import type { VerificationPace } from "./shard/verifier.js";
 
 export type NodePorts = {
   readonly clock: Clock;
@@ -74,6 +75,8 @@ export type NodeOptions = {
   readonly journalPace?: JournalTuning | undefined;
   /** For simulations, whose shards are tiny. */
   readonly replicationTuning?: ReplicationTuning | undefined;
+  /** For simulations, which verify replicas continuously or never. */
+  readonly verificationPace?: VerificationPace | undefined;
   /** For simulations of an old cluster. */
   readonly simulatedAge?: SimulatedAge | undefined;
   /** For simulations, which store few outcomes. Default: `limits.dedupeBytesMax`. */

@@ -8,6 +8,7 @@ import type { Logger } from "../ports/logger.js";
 /** How long each kind of warning outlasts its last occurrence. */
 const lifetimesMs = {
   state_diverged: 30_000,
+  replica_diverged: Number.POSITIVE_INFINITY,
   namespace_full: 60_000,
   token_expiring: 3_600_000,
   checkpoint_deleted: 3_600_000,

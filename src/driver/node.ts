@@ -466,6 +466,10 @@ export class NodeDriver {
     return this.#process?.ages;
   }
 
+  get verifier(): RegisteredProcess["verifier"] | undefined {
+    return this.#process?.verifier;
+  }
+
   /** Adds a listener, called once after each turn in which something changed. */
   onProgress(listener: () => void): void {
     this.#progressListeners.push(listener);

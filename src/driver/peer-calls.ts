@@ -97,6 +97,8 @@ export const methods = [
   "data-batch-8",
   "ordered-8",
   "near-read-8",
+  "verify-shard",
+  "repair-shard",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -31,6 +31,7 @@ import type { OpenRounds } from "./shard/open-rounds.js";
 import { OutcomeExpiry } from "./shard/outcome-expiry.js";
 import { ResultTransfer } from "./shard/result-transfer.js";
 import { ShardTable } from "./shard/shard-table.js";
+import { defaultPace, Verifier } from "./shard/verifier.js";
 
 export type RegisteredProcess = {
   readonly member: Member;
@@ -38,8 +39,9 @@ export type RegisteredProcess = {
   readonly leases: LeaseDriver;
   readonly interruptions: Interruptions;
   readonly requests: LeaderRequests;
-  /** The periodic work that keeps the counters and tables of primaries within bounds. */
+  /** The periodic work of primaries: verifying replicas, and bounding counters and tables. */
   readonly upkeep: readonly { tick(now: Instant): void }[];
+  readonly verifier: Verifier;
   readonly ages: AgeDriver;
   readonly regions: RegionWatch;
   readonly origins: Origins;
@@ -134,7 +136,17 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const regions = new RegionWatch({ self: member.node, state, voters, logger });
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
   const probe = new IndirectProbeDriver({ self: member, calls, send });
+  const verifier = new Verifier({
+    ...options.ports,
+    shards,
+    state,
+    pace: options.verificationPace ?? defaultPace,
+    random: new Random(options.seed),
+    background: node.background,
+    warnings: node.warnings,
+  });
   const upkeep = [
+    verifier,
     new EpochRenewals(shards, (command) => submit(command, false)),
     new OutcomeExpiry(shards, () => state().clusterVersion, options.dedupeBytesMax),
   ];
@@ -146,6 +158,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     interruptions,
     requests,
     upkeep,
+    verifier,
     ages,
     regions,
     origins,

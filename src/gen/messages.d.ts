@@ -1932,6 +1932,439 @@ export namespace cache {
         }
 
         /**
+         * Properties of a VerifyShardRequest.
+         * @deprecated Use cache.v1.VerifyShardRequest.$Properties instead.
+         */
+        interface IVerifyShardRequest extends cache.v1.VerifyShardRequest.$Properties {
+        }
+
+        /** Represents a VerifyShardRequest. */
+        class VerifyShardRequest {
+
+            /**
+             * Constructs a new VerifyShardRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.VerifyShardRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** VerifyShardRequest shard. */
+            shard: number;
+
+            /** Empty = start a pass, or join the one that another caller has started. */
+            pass: string;
+
+            /**
+             * Creates a new VerifyShardRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns VerifyShardRequest instance
+             */
+            static create(properties: cache.v1.VerifyShardRequest.$Shape): cache.v1.VerifyShardRequest & cache.v1.VerifyShardRequest.$Shape;
+            static create(properties?: cache.v1.VerifyShardRequest.$Properties): cache.v1.VerifyShardRequest;
+
+            /**
+             * Encodes the specified VerifyShardRequest message. Does not implicitly {@link cache.v1.VerifyShardRequest.verify|verify} messages.
+             * @param message VerifyShardRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.VerifyShardRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a VerifyShardRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.VerifyShardRequest & cache.v1.VerifyShardRequest.$Shape} VerifyShardRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.VerifyShardRequest & cache.v1.VerifyShardRequest.$Shape;
+        }
+
+        namespace VerifyShardRequest {
+
+            /** Properties of a VerifyShardRequest. */
+            interface $Properties {
+
+                /** VerifyShardRequest shard */
+                shard?: (number|null)|undefined;
+
+                /** Empty = start a pass, or join the one that another caller has started. */
+                pass?: (string|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a VerifyShardRequest. */
+            type $Shape = cache.v1.VerifyShardRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ShardVerification.
+         * @deprecated Use cache.v1.ShardVerification.$Properties instead.
+         */
+        interface IShardVerification extends cache.v1.ShardVerification.$Properties {
+        }
+
+        /** Represents a ShardVerification. */
+        class ShardVerification {
+
+            /**
+             * Constructs a new ShardVerification.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ShardVerification.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ShardVerification shard. */
+            shard: number;
+
+            /** Empty if no comparison could start. */
+            pass: string;
+
+            /** running, equal, diverged or incomplete. */
+            state: string;
+
+            /**
+             * Why not everything was compared: old-version, no-primary, no-backup, changed, catching-up or
+             * unresponsive. A diverged shard may have a reason too.
+             */
+            reason: string;
+
+            /** From 0 to 1. */
+            progress: number;
+
+            /** ShardVerification primary. */
+            primary: string;
+
+            /** The nodes of the backups and read replicas. */
+            replicas: string[];
+
+            /** The primary's items that have been compared. */
+            items: number;
+
+            /** ShardVerification differences. */
+            differences: cache.v1.ReplicaDifference[];
+
+            /**
+             * Creates a new ShardVerification instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ShardVerification instance
+             */
+            static create(properties: cache.v1.ShardVerification.$Shape): cache.v1.ShardVerification & cache.v1.ShardVerification.$Shape;
+            static create(properties?: cache.v1.ShardVerification.$Properties): cache.v1.ShardVerification;
+
+            /**
+             * Encodes the specified ShardVerification message. Does not implicitly {@link cache.v1.ShardVerification.verify|verify} messages.
+             * @param message ShardVerification message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ShardVerification.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ShardVerification message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ShardVerification & cache.v1.ShardVerification.$Shape} ShardVerification
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ShardVerification & cache.v1.ShardVerification.$Shape;
+        }
+
+        namespace ShardVerification {
+
+            /** Properties of a ShardVerification. */
+            interface $Properties {
+
+                /** ShardVerification shard */
+                shard?: (number|null)|undefined;
+
+                /** Empty if no comparison could start. */
+                pass?: (string|null)|undefined;
+
+                /** running, equal, diverged or incomplete. */
+                state?: (string|null)|undefined;
+
+                /**
+                 * Why not everything was compared: old-version, no-primary, no-backup, changed, catching-up or
+                 * unresponsive. A diverged shard may have a reason too.
+                 */
+                reason?: (string|null)|undefined;
+
+                /** From 0 to 1. */
+                progress?: (number|null)|undefined;
+
+                /** ShardVerification primary */
+                primary?: (string|null)|undefined;
+
+                /** The nodes of the backups and read replicas. */
+                replicas?: (string[]|null)|undefined;
+
+                /** The primary's items that have been compared. */
+                items?: (number|null)|undefined;
+
+                /** ShardVerification differences */
+                differences?: (cache.v1.ReplicaDifference.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ShardVerification. */
+            type $Shape = cache.v1.ShardVerification.$Properties;
+        }
+
+        /**
+         * Properties of a ReplicaDifference.
+         * @deprecated Use cache.v1.ReplicaDifference.$Properties instead.
+         */
+        interface IReplicaDifference extends cache.v1.ReplicaDifference.$Properties {
+        }
+
+        /** How one replica's items of one namespace differ. Each page of a collection counts as an item. */
+        class ReplicaDifference {
+
+            /**
+             * Constructs a new ReplicaDifference.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ReplicaDifference.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ReplicaDifference node. */
+            node: string;
+
+            /** ReplicaDifference namespace. */
+            namespace: string;
+
+            /** Items that only the primary has. */
+            missing: number;
+
+            /** Items that the primary lacks. */
+            extra: number;
+
+            /** ReplicaDifference different. */
+            different: number;
+
+            /** The extra and different items that are durable or unevictable. */
+            atRisk: number;
+
+            /** Collections that lack pages on this replica, which may be the primary. */
+            damaged: number;
+
+            /**
+             * Creates a new ReplicaDifference instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ReplicaDifference instance
+             */
+            static create(properties: cache.v1.ReplicaDifference.$Shape): cache.v1.ReplicaDifference & cache.v1.ReplicaDifference.$Shape;
+            static create(properties?: cache.v1.ReplicaDifference.$Properties): cache.v1.ReplicaDifference;
+
+            /**
+             * Encodes the specified ReplicaDifference message. Does not implicitly {@link cache.v1.ReplicaDifference.verify|verify} messages.
+             * @param message ReplicaDifference message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ReplicaDifference.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReplicaDifference message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ReplicaDifference & cache.v1.ReplicaDifference.$Shape} ReplicaDifference
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ReplicaDifference & cache.v1.ReplicaDifference.$Shape;
+        }
+
+        namespace ReplicaDifference {
+
+            /** Properties of a ReplicaDifference. */
+            interface $Properties {
+
+                /** ReplicaDifference node */
+                node?: (string|null)|undefined;
+
+                /** ReplicaDifference namespace */
+                namespace?: (string|null)|undefined;
+
+                /** Items that only the primary has. */
+                missing?: (number|null)|undefined;
+
+                /** Items that the primary lacks. */
+                extra?: (number|null)|undefined;
+
+                /** ReplicaDifference different */
+                different?: (number|null)|undefined;
+
+                /** The extra and different items that are durable or unevictable. */
+                atRisk?: (number|null)|undefined;
+
+                /** Collections that lack pages on this replica, which may be the primary. */
+                damaged?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ReplicaDifference. */
+            type $Shape = cache.v1.ReplicaDifference.$Properties;
+        }
+
+        /**
+         * Properties of a RepairShardRequest.
+         * @deprecated Use cache.v1.RepairShardRequest.$Properties instead.
+         */
+        interface IRepairShardRequest extends cache.v1.RepairShardRequest.$Properties {
+        }
+
+        /** Represents a RepairShardRequest. */
+        class RepairShardRequest {
+
+            /**
+             * Constructs a new RepairShardRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.RepairShardRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RepairShardRequest shard. */
+            shard: number;
+
+            /** The shard's latest pass of VerifyShard. */
+            pass: string;
+
+            /** The node whose replica is discarded. */
+            node: string;
+
+            /** Allows discarding items that are at risk. */
+            acceptLoss: boolean;
+
+            /**
+             * Creates a new RepairShardRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RepairShardRequest instance
+             */
+            static create(properties: cache.v1.RepairShardRequest.$Shape): cache.v1.RepairShardRequest & cache.v1.RepairShardRequest.$Shape;
+            static create(properties?: cache.v1.RepairShardRequest.$Properties): cache.v1.RepairShardRequest;
+
+            /**
+             * Encodes the specified RepairShardRequest message. Does not implicitly {@link cache.v1.RepairShardRequest.verify|verify} messages.
+             * @param message RepairShardRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.RepairShardRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RepairShardRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.RepairShardRequest & cache.v1.RepairShardRequest.$Shape} RepairShardRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.RepairShardRequest & cache.v1.RepairShardRequest.$Shape;
+        }
+
+        namespace RepairShardRequest {
+
+            /** Properties of a RepairShardRequest. */
+            interface $Properties {
+
+                /** RepairShardRequest shard */
+                shard?: (number|null)|undefined;
+
+                /** The shard's latest pass of VerifyShard. */
+                pass?: (string|null)|undefined;
+
+                /** The node whose replica is discarded. */
+                node?: (string|null)|undefined;
+
+                /** Allows discarding items that are at risk. */
+                acceptLoss?: (boolean|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RepairShardRequest. */
+            type $Shape = cache.v1.RepairShardRequest.$Properties;
+        }
+
+        /**
+         * Properties of a RepairShardResponse.
+         * @deprecated Use cache.v1.RepairShardResponse.$Properties instead.
+         */
+        interface IRepairShardResponse extends cache.v1.RepairShardResponse.$Properties {
+        }
+
+        /** Represents a RepairShardResponse. */
+        class RepairShardResponse {
+
+            /**
+             * Constructs a new RepairShardResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.RepairShardResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new RepairShardResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RepairShardResponse instance
+             */
+            static create(properties: cache.v1.RepairShardResponse.$Shape): cache.v1.RepairShardResponse & cache.v1.RepairShardResponse.$Shape;
+            static create(properties?: cache.v1.RepairShardResponse.$Properties): cache.v1.RepairShardResponse;
+
+            /**
+             * Encodes the specified RepairShardResponse message. Does not implicitly {@link cache.v1.RepairShardResponse.verify|verify} messages.
+             * @param message RepairShardResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.RepairShardResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RepairShardResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.RepairShardResponse & cache.v1.RepairShardResponse.$Shape} RepairShardResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.RepairShardResponse & cache.v1.RepairShardResponse.$Shape;
+        }
+
+        namespace RepairShardResponse {
+
+            /** Properties of a RepairShardResponse. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RepairShardResponse. */
+            type $Shape = cache.v1.RepairShardResponse.$Properties;
+        }
+
+        /**
          * Properties of a PlanDrainRequest.
          * @deprecated Use cache.v1.PlanDrainRequest.$Properties instead.
          */
@@ -6044,6 +6477,9 @@ export namespace cache {
             /** Whether Redis databases are created with one_slot; chosen when the cluster is created. */
             oneSlotDatabases: boolean;
 
+            /** Whether the automatic verification of replicas is turned off. */
+            autoVerifyOff: boolean;
+
             /** ClusterSettings asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -6126,6 +6562,9 @@ export namespace cache {
 
                 /** Whether Redis databases are created with one_slot; chosen when the cluster is created. */
                 oneSlotDatabases?: (boolean|null)|undefined;
+
+                /** Whether the automatic verification of replicas is turned off. */
+                autoVerifyOff?: (boolean|null)|undefined;
 
                 /** ClusterSettings asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;

@@ -41,6 +41,8 @@ export declare const adminServiceDefinition: {
   readonly planDrain: MethodDefinition<typeof cache.v1.PlanDrainRequest, typeof cache.v1.PlanRebalanceResponse, false, false>;
   readonly splitShard: MethodDefinition<typeof cache.v1.SplitShardRequest, typeof cache.v1.AdminChange, false, false>;
   readonly mergeShards: MethodDefinition<typeof cache.v1.MergeShardsRequest, typeof cache.v1.AdminChange, false, false>;
+  readonly verifyShard: MethodDefinition<typeof cache.v1.VerifyShardRequest, typeof cache.v1.ShardVerification, false, false>;
+  readonly repairShard: MethodDefinition<typeof cache.v1.RepairShardRequest, typeof cache.v1.RepairShardResponse, false, false>;
   readonly planRebalance: MethodDefinition<typeof cache.v1.PlanRebalanceRequest, typeof cache.v1.PlanRebalanceResponse, false, false>;
   readonly rebalance: MethodDefinition<typeof cache.v1.RebalanceRequest, typeof cache.v1.AdminChange, false, false>;
   readonly createNamespace: MethodDefinition<typeof cache.v1.CreateNamespaceRequest, typeof cache.v1.AdminChange, false, false>;

@@ -21,6 +21,7 @@ export type SettingsChange = {
   readonly autoVoters?: boolean | undefined;
   readonly autoBalance?: boolean | undefined;
   readonly autoSplit?: boolean | undefined;
+  readonly autoVerify?: boolean | undefined;
   /** A region; empty means none. */
   readonly home?: string | undefined;
   readonly survive?: "zone" | "region" | undefined;
@@ -49,6 +50,7 @@ export const clusterSettingNames = [
   "auto_voters",
   "auto_balance",
   "auto_split",
+  "auto_verify",
   "return_wait",
   "journal",
   "recovery_timeout",
@@ -72,6 +74,7 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
   auto_voters: "let the leader choose the Raft voters; a manual voter change turns this off",
   auto_balance: "rebalance shards automatically when a node joins",
   auto_split: "split hot or large shards automatically",
+  auto_verify: "compare the replicas of each shard after a catch-up, and daily",
   return_wait: "how long rebuilds wait for a stopped node, or a failed one if they would evict",
   links: "remote clusters that invalidations with `wait: all` wait for, such as `us,ap`",
   journal: "durable writes are acknowledged once applied (`off`), `written` to disk, or `synced`",
@@ -115,6 +118,7 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
   auto_voters: switchParser("autoVoters"),
   auto_balance: switchParser("autoBalance"),
   auto_split: switchParser("autoSplit"),
+  auto_verify: switchParser("autoVerify"),
   return_wait: (text) => {
     const returnWaitMs = parseDuration(text) ?? -1;
     const isAllowed = returnWaitMs >= 0 && returnWaitMs <= timeoutMsMax;
@@ -230,6 +234,7 @@ export function clusterSettingTexts(settings: ClusterValues): Record<string, str
     auto_voters: onOrOff(settings.autoVoters !== false),
     auto_balance: onOrOff(settings.autoBalance),
     auto_split: onOrOff(settings.autoSplit),
+    auto_verify: onOrOff(settings.autoVerify),
     return_wait: formatDuration(settings.returnWaitMs),
     journal: settings.journal,
     recovery_timeout: settings.recoveryTimeoutMs

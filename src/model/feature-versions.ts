@@ -164,6 +164,8 @@ export const introducedIn = {
   // Release 1.0.0-rc.2
   /** A change of the eviction policy neither revives nor removes a flushed lock. */
   settledFlushes: 9,
+  /** Replicas compare digests of their items, and can be rebuilt on request. */
+  verification: 9,
   /** A checkpoint stays usable until its replicas are activated, and planned stops are awaited. */
   activation: 9,
 } as const;

@@ -110,6 +110,8 @@ export const settings = struct({
   incomingLinks: since(5, list(incomingLink), []),
   /** Whether Redis databases are created with `one_slot`. It is chosen at bootstrap. */
   oneSlotDatabases: omittable(since(6, optional(flag), undefined), undefined),
+  /** Whether replicas are compared after catch-ups, and daily. */
+  autoVerify: since(9, flag, true),
 });
 export type Settings = ValueOf<typeof settings>;
 
@@ -161,6 +163,7 @@ export function settingsForLease(leaseMs: Duration): Settings {
     // A new cluster turns both on when it reaches version 3.
     autoBalance: false,
     autoSplit: false,
+    autoVerify: true,
     journal: "written",
     recoveryTimeoutMs: 120_000,
     links: "",

@@ -40,6 +40,7 @@ import type { NamespaceStats } from "./statistics/namespace-stats.js";
 import type { StepPages, StepWait } from "./step.js";
 import type { StoredOutcomes } from "./stored-outcomes.js";
 import type { TagSkipping } from "./tag-skips.js";
+import type { DigestRequest, RangeDigest } from "./verification.js";
 
 /** The result of a read. The caller reuses one object for all reads. */
 export class ReadResult {
@@ -437,6 +438,8 @@ export type StoreExport = {
   walk(from: number, maxBytes: number, other?: HeldRange, buffer?: Uint8Array): ScanChunk;
   /** Like {@link walk}, but includes dead items not yet freed, since a rewind may revive them. */
   walkAll(from: number, maxBytes: number, buffer?: Uint8Array, only?: ItemClass): ScanChunk;
+  /** Hashes the live items of a range. Returns undefined while items are moved or stored. */
+  digestRange(request: DigestRequest): RangeDigest | undefined;
   /** The current item with this key, or undefined. */
   copyOf(name: NamespacedKey): TransferredItem | undefined;
   /** Whether all nodes compare items in a full catch-up. */

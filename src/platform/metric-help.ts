@@ -98,6 +98,9 @@ export const metricHelp: Readonly<Record<string, string>> = {
     "Write-behind items rejected by the origin; see cachectl origin failed.",
   holdfast_namespaces_closed: "Durable namespaces that wait for recovery in some shard.",
   holdfast_health_warnings: "Warnings of this node in `cachectl health`, by kind.",
+  holdfast_verification_failures_total: "Shards whose replicas were found to differ.",
+  holdfast_verified_ranges_total: "Key ranges that primaries have compared with a replica.",
+  holdfast_verification_age_seconds: "Longest time that a primary here has gone unverified.",
   holdfast_disk_healthy: "0 while the disk hangs, fails or is too full for durable data to grow.",
   holdfast_disk_unsynced_seconds: "Age of the oldest journal or Raft write that is not synced.",
   holdfast_journal_set_aside_bytes:
@@ -120,4 +123,6 @@ export const unlabeledCounters: readonly string[] = [
   "holdfast_raft_snapshots_total",
   "holdfast_raft_syncs_total",
   "holdfast_rewind_keys_fetched_total",
+  "holdfast_verification_failures_total",
+  "holdfast_verified_ranges_total",
 ];

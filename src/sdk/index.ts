@@ -15,6 +15,11 @@ export type {
   NodeMemoryUse,
   PatternGroup,
 } from "../model/statistics/memory-report.js";
+export type {
+  IncompleteReason,
+  ReplicaDifference,
+  ShardVerification,
+} from "../model/verification.js";
 export type { AdminClient, ChangeOptions } from "./admin/admin-client.js";
 export type { AdminOptions } from "./admin/admin-options.js";
 export type {
@@ -47,6 +52,7 @@ export type {
 export type { FailedItemView, InspectionView, OriginWorkerView } from "./admin/origin-view.js";
 export type { PolicyAdmin, PolicyOptions } from "./admin/policy-admin.js";
 export type { RegionsView, RegionView } from "./admin/region-view.js";
+export type { ReplicaAdmin, VerifyOptions } from "./admin/replica-admin.js";
 export type { SettingValues } from "./admin/setting-values.js";
 export type {
   GrantView,

@@ -16,6 +16,7 @@ import { NamespaceStatistics } from "./admin/namespace-statistics.js";
 import { Policies } from "./admin/policies.js";
 import { RegionStatistics } from "./admin/region-statistics.js";
 import { Resharding } from "./admin/resharding.js";
+import { ShardVerifications } from "./admin/shard-verification.js";
 import { RunForwarder } from "./batch/run-forwarder.js";
 import { CacheService } from "./cache-service.js";
 import type { ClientCache } from "./client-cache.js";
@@ -155,6 +156,7 @@ function createAdminServices(node: NodeDriver, admin: AdminService, above: numbe
   return {
     admin,
     resharding,
+    verifications: new ShardVerifications({ node, admin }),
     statistics: new NamespaceStatistics({ node, admin }),
     regions: new RegionStatistics(node),
     hotKeys,

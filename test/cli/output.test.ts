@@ -38,6 +38,7 @@ const nodeCommands = linesOf(`namespace create users max-bytes=8mb write_policy=
   memory move --from users --to default --size 1mb; namespace delete users; keys; hotkeys;
   cluster set auto-split=off; cluster get auto-split; ~cluster upgrade; node reload n1;
   node drain n1 --dry-run; node drain n9 --dry-run;
+  shard verify 0; shard verify 99; shard repair 0 --replica n2;
   region home nowhere; diff -f DIR/policy; ~apply -f DIR/policy --wait; ~export rdb DIR/rdb;
   import from DIR/rdb; import status; import switch; import back;
   namespace set pages import=following --wait; import finish --force;

@@ -31,7 +31,7 @@ const exemptions: Record<string, Record<string, string>> = {
       invalidation trace, raft status, raft add, raft promote, raft remove, raft replace,
       raft transfer, raft recover, user list, user create, user delete, user grant, user revoke,
       user token, profile add, profile list, profile remove, origin status, origin failed,
-      link status, link remove, import status`,
+      link status, link remove, import status, shard verify`,
   },
   "sends the same requests as an operation of the matrix": {
     sdk: "leader",
@@ -40,7 +40,7 @@ const exemptions: Record<string, Record<string, string>> = {
   "moves replicas or authority, which the fault suite and the importer's tests check": {
     cachectl: `node add, node drain, node remove, region home, region survive, shard move,
       shard split, shard merge, shard failover, rebalance apply, operation cancel,
-      namespace recover, import switch, import back, import finish`,
+      shard repair, namespace recover, import switch, import back, import finish`,
   },
   "changes or deletes the namespace on request, with safeguards that have their own tests": {
     cachectl: "namespace set, namespace delete, apply, memory move",

@@ -67,6 +67,7 @@ it.skipIf(isPrometheusMissing)(
 it.skipIf(isPrometheusMissing)("has an alert for each kind of health warning", () => {
   const alerts: Record<WarningKind, string> = {
     state_diverged: "HoldfastStateDiverged",
+    replica_diverged: "HoldfastReplicaDiverged",
     namespace_full: "HoldfastNamespaceRejectsWrites",
     checkpoint_deleted: "HoldfastCheckpointDeleted",
     token_expiring: "HoldfastTokenExpiring",

@@ -92,7 +92,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
   ],
   "nodes, shards, voters, settings, history": [
     ...["SetNodeState", "FailoverShard", "MoveShard", "SplitShard", "Rebalance", "ChangeVoters"],
-    "MergeShards",
+    ...["MergeShards", "VerifyShard", "RepairShard"],
     ...["CancelOperation", "SetCluster", "UpgradeCluster", "ListHistory", "BackUpCluster"],
     "ReloadNode",
     "MoveMemory",

@@ -55,6 +55,7 @@ describe("cachectl cluster", () => {
           journal: "written",
           recovery_timeout: 120_000,
           links: null,
+          auto_verify: true,
           redis_events: "cluster",
         },
       });

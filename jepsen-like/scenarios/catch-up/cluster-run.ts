@@ -5,6 +5,7 @@ import type { ShardDriver } from "../../../src/driver/shard/shard-driver.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { allReplicasOf, followersOf, type Shard } from "../../../src/model/shard-map.js";
 import { type Contents, differenceOf, lastingContentsOf } from "../../invariants/store-contents.js";
+import { drawVerification } from "../../invariants/verification.js";
 import { type Overlap, possibleOverlaps } from "../../world/sim/overlaps.js";
 import type { ClusterKnobs } from "../../world/sim/sim-cluster.js";
 import { thisRelease } from "../../world/sim/sim-network.js";
@@ -28,7 +29,7 @@ const healMsMax = 60_000;
 export function runCluster(seed: number, watch: RunWatch): SeedReport {
   const random = new Random(seed ^ 0xca7c);
   const overlap = possibleOverlaps[seed % possibleOverlaps.length] as Overlap;
-  const knobs = drawKnobs(random, overlap);
+  const knobs = { ...drawKnobs(random, overlap), ...drawVerification(new Random(seed ^ 0x7e21f)) };
   const script = (stage: Stage): void => new ClusterRun(stage, random).execute(overlap);
   return runDirected({ name: "catch-up", rule: "I21", knobs, script }, seed, watch);
 }

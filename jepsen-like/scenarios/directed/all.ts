@@ -66,6 +66,7 @@ import { tagScenarios } from "./tags.js";
 import { trackingScenarios } from "./tracking.js";
 import { unaryCallScenarios } from "./unary-calls.js";
 import { upgradeScenarios } from "./upgrades.js";
+import { verificationScenarios } from "./verification.js";
 import { whatFailsScenarios } from "./what-fails.js";
 import { workingSetScenarios } from "./working-sets.js";
 import { writeBehindScenarios } from "./write-behind.js";
@@ -142,4 +143,5 @@ export const directedScenarios: readonly Directed[] = [
   ...writeBehindScenarios,
   ...writeBehindRowScenarios,
   ...catchUpScenarios,
+  ...verificationScenarios,
 ];

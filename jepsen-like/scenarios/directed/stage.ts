@@ -14,6 +14,7 @@ import type { AdminChangeOptions, AdminService } from "../../../src/service/admi
 import type { Operation } from "../../history.js";
 import { checkHistory } from "../../invariants/history-checks.js";
 import { missingForLiveness } from "../../invariants/liveness.js";
+import { checkVerifiesAsEqual } from "../../invariants/verification.js";
 import { demand, type InvariantName, Violation } from "../../invariants/violation.js";
 import { type Recording, sampleMs } from "../../world/sim/recording.js";
 import { type Intent, SimClient } from "../../world/sim/sim-client.js";
@@ -445,6 +446,7 @@ export class Stage {
       clockSlackMs: this.#pausedMs,
     });
     cluster.checkNearHits();
+    checkVerifiesAsEqual(cluster);
   }
 
   /** Whether the cluster is healthy and quiet, as it must be without faults. */

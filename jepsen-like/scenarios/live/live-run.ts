@@ -23,6 +23,7 @@ import { HarnessFailure, type LiveOptions } from "./live-report.js";
 import { type LiveScenario, type NemesisName, nemeses } from "./live-scenarios.js";
 import { hashTagIn, Linearizable, OneOf, RotatingKeys, ShardProbe } from "./live-workloads.js";
 import { type Installed, type Probes, type RegisterContext, shuffled } from "./nemesis.js";
+import { checkVerifiesAsEqual, verifyDuring } from "./verification.js";
 
 /** Milliseconds for which clients keep their keys, and the number of keys in each namespace. */
 const generationMs = 4000;
@@ -113,7 +114,10 @@ export class LiveRun {
     this.watch.start(this.shards);
     this.#operators?.start();
     await this.#startSessions();
-    await this.#nemeses();
+    const faults = this.#nemeses();
+    if (this.#options.seed % 2 === 0)
+      this.counts["shardsVerified"] = await verifyDuring(this.#cluster, faults);
+    await faults;
     if (this.episodes.length === 0) throw new HarnessFailure("no nemesis was ever installed");
     await Promise.all([...this.#clients, ...this.#sessions].map((client) => client.stop()));
     await this.#checkOperators();
@@ -121,6 +125,7 @@ export class LiveRun {
     await this.#heal("the end");
     if (!(await this.watch.stop())) throw new HarnessFailure("no node tells its history");
     await this.#compareStates();
+    await checkVerifiesAsEqual(this.#cluster);
   }
 
   /** Ends all clients, even if the run was interrupted. */

@@ -4,6 +4,7 @@ import type { Random } from "../../../src/base/random.js";
 import type { CacheLimits } from "../../../src/core/cache/limits.js";
 import type { ReplicationTuning } from "../../../src/core/replication/settings.js";
 import type { JournalTuning } from "../../../src/driver/journal/shard-journal.js";
+import { defaultPace, type VerificationPace } from "../../../src/driver/shard/verifier.js";
 import { limits } from "../../../src/model/limits.js";
 
 /** Whatever is absent has its production value. */
@@ -21,6 +22,13 @@ export const fixedTuning: Tuning = {
   tables: smallTables,
   // Segments are replaced often, and faults hit unfinished bases.
   journal: { slackBytes: 16 * 1024, chunkBytes: 512, chunkPauseMs: 15 },
+};
+
+/** Automatic passes would change the traces on which directed scenarios and goldens depend. */
+export const noVerification: VerificationPace = {
+  ...defaultPace,
+  delayMs: 2 ** 50,
+  intervalMs: 2 ** 50,
 };
 
 /**

@@ -100,6 +100,7 @@ const formatters: Readonly<Record<HistoryKind, Formatter>> = {
         : `In-sync writes no longer wait for ${to.replaceAll(",", ", ")}: ${reason}.`,
   ],
   leader: ["cluster", ({ to }) => `${to || "A node"} became the Raft leader.`],
+  repair: ["cluster", (row) => `${shardsText(row.shards)} is rebuilt on ${row.to}${because(row)}.`],
   "raft-request": ["cluster", ({ reason }) => `A ${reason} was requested.`],
   voters: ["cluster", ({ to }) => `The Raft voters are now ${to.replaceAll(",", ", ")}.`],
   "namespace-create": ["policy", (row) => `Namespace ${row.to} was created${because(row)}.`],

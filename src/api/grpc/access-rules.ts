@@ -185,6 +185,8 @@ const admin: Readonly<Record<string, AccessRule>> = {
   MoveShard: cluster("operate"),
   SplitShard: cluster("operate"),
   MergeShards: cluster("operate"),
+  VerifyShard: cluster("operate"),
+  RepairShard: cluster("operate"),
   Rebalance: cluster("operate"),
   ChangeVoters: cluster("operate"),
   CancelOperation: cluster("operate"),

@@ -35,7 +35,7 @@ export function scanClass(state: ShardState, itemClass: ItemClass, at: Position)
   return scanMatching(state, at.from, at.maxBytes, at.room, isWanted);
 }
 
-function isEvictable(state: ShardState, namespace: Namespace, item: Handle): boolean {
+export function isEvictable(state: ShardState, namespace: Namespace, item: Handle): boolean {
   if (!namespace.evicts || state.isDirty(namespace, item)) return false;
   if (!namespace.isVolatile) return true;
   // A page has the TTL of its collection.

@@ -77,9 +77,11 @@ export function editInPlace(
   for (const { key, edits } of pages) {
     // Reserving memory may have moved the page since it was planned.
     const page = state.find(namespace, key);
+    const before = items.bytes(page);
     items.locate(page);
     const length = applyEdits(items.source, items.start, items.length, edits, 0);
     items.finishEdit(page, length, fields, sequence);
+    state.pages.resizePage(key, items.bytes(page) - before);
   }
 }
 

@@ -17,6 +17,8 @@ type Group = {
   removedAt: Sequence | undefined;
   /** The stored pages. In an old collection, their numbers can be billions apart. */
   readonly numbers: Set<number>;
+  /** The footprint of the stored pages. The owning item says what it should be. */
+  bytes: number;
 };
 
 /** The pages of one shard's items, grouped by key prefix. */
@@ -38,7 +40,7 @@ export class PageGroups {
    * Records a new page, which may arrive before its item.
    * @param removedAt when the owning item was removed, for a page migrated from another shard
    */
-  addPage(namespace: Namespace, key: Uint8Array, removedAt?: Sequence): void {
+  addPage(namespace: Namespace, key: Uint8Array, bytes: number, removedAt?: Sequence): void {
     const id = pagesIdIn(key);
     let group = this.#groups.get(id);
     if (group === undefined) {
@@ -47,12 +49,19 @@ export class PageGroups {
       this.#orphans.add(group);
     }
     group.numbers.add(pageNumberIn(key));
+    group.bytes += bytes;
   }
 
-  removePage(key: Uint8Array): void {
+  resizePage(key: Uint8Array, growth: number): void {
+    const group = growth === 0 ? undefined : this.#groups.get(pagesIdIn(key));
+    if (group !== undefined) group.bytes += growth;
+  }
+
+  removePage(key: Uint8Array, bytes: number): void {
     const group = this.#groups.get(pagesIdIn(key));
     if (group === undefined) return;
     group.numbers.delete(pageNumberIn(key));
+    group.bytes -= bytes;
     this.#dropIfEmpty(group);
   }
 
@@ -122,6 +131,7 @@ export class PageGroups {
       root: undefined,
       removedAt: undefined,
       numbers: new Set<number>(),
+      bytes: 0,
     };
     this.#groups.set(text, group);
     return group;

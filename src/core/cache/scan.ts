@@ -211,6 +211,7 @@ function frequencyOf(state: ShardState, namespace: Namespace, item: Handle): num
 export function copyItem(state: ShardState, item: Handle): TransferredItem {
   const namespace = state.ownerOf(item);
   const { items } = state;
+  const { tags, optionalFields } = items.extras(item);
   return {
     namespace: namespace.id,
     key: items.key(item),
@@ -219,6 +220,9 @@ export function copyItem(state: ShardState, item: Handle): TransferredItem {
     stamp: items.stamp(item),
     writtenAt: state.writtenAt(item),
     frequency: frequencyOf(state, namespace, item),
-    ...items.rareFields(item),
+    expiresAt: items.expiresAt(item),
+    tags,
+    insync: items.insync(item),
+    ...optionalFields,
   };
 }

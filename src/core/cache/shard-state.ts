@@ -617,7 +617,7 @@ export class ShardState {
   ): void {
     this.index.add(hash, item, this.items.endsAt(item), isCopied);
     if (this.isPage(namespace, item)) {
-      this.pages.addPage(namespace, this.items.key(item), removedAt);
+      this.pages.addPage(namespace, this.items.key(item), this.items.bytes(item), removedAt);
       return;
     }
     countResize(this, namespace, hash, 0, this.items.bytes(item));
@@ -628,7 +628,7 @@ export class ShardState {
     const hash = this.items.keyHash(item);
     this.index.remove(hash, item);
     if (this.isPage(namespace, item)) {
-      this.pages.removePage(this.items.key(item));
+      this.pages.removePage(this.items.key(item), this.items.bytes(item));
       return;
     }
     const pages = this.#pagesOf(item);
@@ -671,13 +671,16 @@ export class ShardState {
       if (!isPage) namespace.order.onMoved(old, item);
       items.free(old);
     }
-    if (isPage) return item;
+    const grown = items.bytes(item) - before;
+    if (isPage) {
+      this.pages.resizePage(key, grown);
+      return item;
+    }
     const isRetained = pages !== undefined && fields.pages !== undefined;
     if (!isRetained || !bytesEqual(pages.id, fields.pages.id)) {
       if (pages !== undefined) this.pages.release(pages, key, this.last);
       if (fields.pages !== undefined) this.pages.claim(namespace, fields.pages, key);
     }
-    const grown = items.bytes(item) - before;
     if (grown !== 0) namespace.order.onResized(item, grown);
     countResize(this, namespace, hash, before, before + grown);
     countPersistent(this, namespace, persistentBytes(this, item) - persistent);

@@ -46,6 +46,7 @@ import type { SampledItem, Steps } from "../../model/statistics/item-sample.js";
 import type { NamespaceStats } from "../../model/statistics/namespace-stats.js";
 import type { StepPages, StepProgram } from "../../model/step.js";
 import type { StoredOutcomes } from "../../model/stored-outcomes.js";
+import type { DigestRequest, RangeDigest } from "../../model/verification.js";
 import type { NamespaceUsage } from "../compat/allowances.js";
 import { applyRecord } from "./apply.js";
 import { excessEvictions } from "./budget/budget.js";
@@ -68,6 +69,7 @@ import { fillResult, readStale, recordReads } from "./item-reads.js";
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
+import { digestRange } from "./range-digest.js";
 import type { RetiredCounters } from "./retired-counters.js";
 import { sampleItems } from "./sample-items.js";
 import { copyItem, scanItems, scanKeys, scanSummaries, trimRange } from "./scan.js";
@@ -341,6 +343,10 @@ export class CacheShardStore implements ShardStore {
     this.#state.deferred?.finish();
     if (only !== undefined) return scanClass(this.#state, only, { from, maxBytes, room });
     return scanItems(this.#state, from, maxBytes, undefined, room, true);
+  }
+
+  digestRange(request: DigestRequest): RangeDigest | undefined {
+    return digestRange(this.#state, request);
   }
 
   get durable(): readonly NamespaceId[] {

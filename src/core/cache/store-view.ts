@@ -94,10 +94,21 @@ function checkState(state: ShardState): void {
   }
   assert(count === state.index.size, "the index counts its items");
   for (const [namespace, items] of byNamespace) checkNamespace(state, namespace, items);
+  checkPages(state);
   state.tags.checkInvariants();
   const { sessions, expired } = state.dedupe.size;
   assert(sessions <= state.limits.dedupe.clientsMax, "sessions stay within their bound");
   assert(expired <= state.limits.dedupe.clientsMax, "forgotten clients stay within their bound");
+}
+
+function checkPages(state: ShardState): void {
+  const sums = new Map<{ readonly bytes: number } | undefined, number>();
+  for (const item of state.pages.size === 0 ? [] : state.all()) {
+    if (!state.isPage(state.ownerOf(item), item)) continue;
+    const group = state.pages.of(state.items.key(item));
+    sums.set(group, (sums.get(group) ?? 0) + state.items.bytes(item));
+  }
+  for (const [group, sum] of sums) assert(group?.bytes === sum, "a collection counts its pages");
 }
 
 function checkNamespace(state: ShardState, namespace: Namespace, items: readonly Handle[]): void {

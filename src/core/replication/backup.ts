@@ -31,6 +31,7 @@ import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
 import { estimatedSize, toRetainable } from "./stream-record.js";
 import { TablesAssembler } from "./tables-transfer.js";
+import { respondTo } from "./verify/range-check.js";
 
 /**
  * The initial and maximum exponential backoff before a replica that ran out of memory requests the
@@ -177,6 +178,12 @@ export class Backup {
         return;
       case "relay":
         this.#forward(message);
+        return;
+      case "check":
+        this.#send(respondTo(message, this.#data, this.activity === "following"));
+        return;
+      case "rebuild":
+        if (this.activity === "following") this.#requestFullResync("repair", now);
         return;
       case "name-lost": {
         const { common } = message;
@@ -430,6 +437,9 @@ export class Backup {
     const isShed = this.#resyncReason === "no-room" && data.complete;
     this.#rewind.reportAbandoned({ lineage: tables.lineage, last: tables.at });
     this.#listedTo = data.restart() ? [0] : [scanEnd];
+    // The scan would keep a wrong value whose version is right.
+    // ⚑ repair-reuses-nothing
+    if (this.#resyncReason === "repair") data.store.dropSetAside();
     this.#itemsScanned = 0;
     this.#resyncReason = undefined;
     this.#assembly = undefined;

@@ -2,7 +2,7 @@
 // reports its position, decides whether it continues, rolls back diverged records or resynchronizes
 // in full.
 
-import { after, type Instant } from "../../base/time.js";
+import { after, type Instant, later } from "../../base/time.js";
 import type { Sequence } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import {
@@ -18,7 +18,7 @@ import { sendChunks } from "./catch-up.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { Contacts } from "./contacts.js";
 import { lastCommon } from "./lineage.js";
-import type { MessageHead, Resume, StreamRecords } from "./message.js";
+import type { Check, MessageHead, Resume, StreamRecords } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import { ReplicaProgress } from "./progress.js";
 import { OutgoingRecord } from "./record-parts.js";
@@ -51,6 +51,10 @@ export type FeederOptions = {
 
 /** Streams records to the replicas for one epoch. */
 export class Feeder {
+  /** The backups and read replicas. Unlike joining replicas, they are expected to be complete. */
+  verifiable: readonly ReplicaProgress[] = [];
+  /** Rises when those change, and when a replica begins to rewind or resynchronize. */
+  replicaChanges = 0;
   readonly #data: ReplicaData;
   readonly #outbox: Outbox;
   readonly #settings: () => ResolvedSettings;
@@ -63,6 +67,7 @@ export class Feeder {
   #replicas: readonly ReplicaProgress[] = [];
   #shard: Shard;
   #isAckAwaited = false;
+  #checks = 0;
 
   constructor(shard: Shard, options: FeederOptions) {
     this.#shard = shard;
@@ -135,6 +140,10 @@ export class Feeder {
       replica.isFollower = hasMember(followers, replica.member);
       replica.isEstablished = replica.isFollower || hasMember(shard.inSync, replica.member);
     }
+    const verifiable = this.#replicas.filter(({ member }) => !hasMember(shard.joining, member));
+    const hasNew = verifiable.some((one) => !this.verifiable.includes(one));
+    if (hasNew || verifiable.length < this.verifiable.length) this.replicaChanges++;
+    this.verifiable = verifiable;
     return before
       .filter((replica) => replica.isFollower || !this.#replicas.includes(replica))
       .map(({ member }) => member);
@@ -169,6 +178,7 @@ export class Feeder {
     progress.resumesFrom = common;
     progress.startScan(resume.cursor);
     if (diverged) {
+      this.replicaChanges++;
       progress.state = "rewinding";
       progress.divergedLast = resume.last;
       this.#outbox.send(progress.member, { kind: "diverged", ...this.#head(progress), common });
@@ -185,6 +195,7 @@ export class Feeder {
    * @param hasItems the replica was previously complete, and will list its items
    */
   beginFullSync(progress: ReplicaProgress, hasItems: boolean, now: Instant): void {
+    this.replicaChanges++;
     progress.state = "walking";
     progress.acked = noSequence;
     progress.startScan(0);
@@ -192,6 +203,7 @@ export class Feeder {
     progress.resumesFrom = this.#data.last;
     progress.recordRequested(now);
     const isCompared = hasItems && this.#data.store.comparesItems;
+    progress.isRebuildDue = false;
     progress.retained = isCompared ? new RetainedItems(now) : undefined;
     const context = this.contextOf(progress, now);
     progress.tables = new OutgoingTables(progress.member, context, true);
@@ -247,6 +259,7 @@ export class Feeder {
     const { heartbeatMs } = this.#settings();
     for (const progress of this.#replicas) {
       this.#bypassStalledRelay(progress, now);
+      if (progress.isRebuildDue) this.#sendRebuild(progress);
       const { member, sentAt } = progress;
       if (now - sentAt < heartbeatMs) continue;
       if (progress.isStreaming && progress.outgoing !== undefined && !progress.awaitsRelay) {
@@ -260,6 +273,44 @@ export class Feeder {
       }
       this.#sendAppend(progress, now);
     }
+  }
+
+  /** Returns whether a check would reach the replica directly after the last record. */
+  prepareCheck(progress: ReplicaProgress, now: Instant): boolean {
+    if (progress.state !== "streaming" || progress.isRebuildDue) return false;
+    // A check would overtake relayed records.
+    progress.directUntil = later(progress.directUntil, after(now, relayMsMax));
+    return progress.next === this.#data.log.end && !progress.awaitsRelay;
+  }
+
+  /** Returns the check's id. */
+  sendCheck(
+    progress: ReplicaProgress,
+    range: Pick<Check, "from" | "to" | "seed" | "checksum">,
+  ): number {
+    const position = { id: ++this.#checks, at: this.#data.last };
+    this.#outbox.send(progress.member, {
+      kind: "check",
+      ...this.#head(progress),
+      ...position,
+      ...range,
+    });
+    return position.id;
+  }
+
+  /** Asks a replica at every tick to start again from empty, until it does or the epoch ends. */
+  requestRebuild(member: Member): void {
+    const progress = this.progressOf(member);
+    if (progress === undefined) return;
+    this.replicaChanges++;
+    progress.isRebuildDue = true;
+    this.#sendRebuild(progress);
+  }
+
+  /** The replica responds with a new round, in which it ignores repetitions. */
+  #sendRebuild(progress: ReplicaProgress): void {
+    if (progress.state !== "streaming") return;
+    this.#outbox.send(progress.member, { kind: "rebuild", ...this.#head(progress) });
   }
 
   contextOf(progress: ReplicaProgress, now: Instant): CatchUpContext {

@@ -26,6 +26,7 @@ import { limits } from "../../model/limits.js";
 import { streamSequence } from "../../model/sequence.js";
 import { member } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
+import { itemDigest } from "../../model/verification.js";
 import { lineage } from "./lineage.js";
 
 /** A record of the stream, with the shard time at which its primary applied it. */
@@ -227,6 +228,31 @@ export const rareMessage = union(
     }),
     /** Replica → primary: the bytes received of that record or of tables, for flow control. */
     "part-ack": struct({ ...head, sequence: streamSequence, received: counter() }),
+    /**
+     * Primary → replica: the checksum of the items at hashes [from, to), read at this point of the
+     * stream. This and the following kinds need cluster version 9.
+     */
+    check: struct({
+      ...head,
+      /** Unique within the epoch. */
+      id: counter(),
+      at: streamSequence,
+      from: scanCursor,
+      to: scanCursor,
+      seed: bits32,
+      checksum: bits32,
+    }),
+    /** Replica → primary: the response to a check. It is not an acknowledgement. */
+    "check-result": struct({
+      ...head,
+      id: counter(),
+      /** Where the replica stopped; the start of the range if it could not compare. */
+      to: scanCursor,
+      /** Its items up to there; undefined if the checksum matches. */
+      digests: optional(list(itemDigest)),
+    }),
+    /** Primary → replica: request a full resynchronization, and reuse no item. */
+    rebuild: struct(head),
   },
   2,
 );
@@ -243,6 +269,8 @@ export type Changes = MessageOf<"changes">;
 export type LostChanges = MessageOf<"lost">;
 export type Relay = MessageOf<"relay">;
 export type RecordPart = MessageOf<"record-part">;
+export type Check = MessageOf<"check">;
+export type CheckResult = MessageOf<"check-result">;
 export type PartAck = MessageOf<"part-ack">;
 
 export type ReplicationMessage = Append | Ack | RareMessage;

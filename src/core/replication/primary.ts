@@ -32,6 +32,7 @@ import type { ReplicaData } from "./replica-data.js";
 import { serveFetch } from "./rewind-response.js";
 import type { ResolvedSettings } from "./settings.js";
 import { sendRewindTables } from "./tables-transfer.js";
+import { Pass, type PassOptions } from "./verify/pass.js";
 
 /** A replica that lacks at most this many records begins to count towards the in-sync set. */
 const candidateLagMax = 256;
@@ -64,6 +65,8 @@ export type PrimaryOptions = {
 
 export class Primary {
   readonly lag = new LagWatch();
+  /** The latest verification of this epoch, which may have ended. */
+  pass: Pass | undefined;
   readonly #data: ReplicaData;
   readonly #outbox: Outbox;
   readonly #settings: () => ResolvedSettings;
@@ -263,6 +266,21 @@ export class Primary {
       this.#droppedAsSlow.set(progress, { last: this.#data.last, at: now });
       this.shrink(progress.member, now);
     }
+  }
+
+  /** See {@link Feeder.replicaChanges}. */
+  get replicaChanges(): number {
+    return this.#feeder.replicaChanges;
+  }
+
+  beginPass(options: PassOptions): Pass {
+    this.pass = new Pass(this.#data, this.#feeder, options);
+    return this.pass;
+  }
+
+  /** See {@link Feeder.requestRebuild}. */
+  requestRebuild(member: Member): void {
+    this.#feeder.requestRebuild(member);
   }
 
   /** See {@link Feeder.requestAcks}. */

@@ -24,6 +24,8 @@ export class ReplicaProgress {
   isEstablished = false;
   /** Whether the replica has listed the changes that only it has; see lost-changes.ts. */
   hasListedLost = false;
+  /** Whether an operator has requested a rebuild that has not begun yet. */
+  isRebuildDue = false;
   state: ReplicaProgressStatus["state"] = "probing";
   /** The round of the last resume that the primary responded to; 0 means none yet. */
   round = 0;
@@ -213,10 +215,14 @@ export class ReplicaProgress {
     this.#progressAt = after(this.#progressAt, gap);
   }
 
+  /** Whether a request has been waiting for a response for longer than `timeout`. */
+  isSilent(timeout: Duration, now: Instant): boolean {
+    return this.#requestedAt !== undefined && now - this.#requestedAt > timeout;
+  }
+
   /** Whether the replica has been unresponsive, or its acks have stalled, for `timeout`. */
   isOverdue(last: Sequence, timeout: Duration, now: Instant): boolean {
-    const isUnresponsive = this.#requestedAt !== undefined && now - this.#requestedAt > timeout;
     const isBehind = this.acked < last || !this.isJournalReady;
-    return isUnresponsive || (isBehind && now - this.#progressAt > timeout);
+    return this.isSilent(timeout, now) || (isBehind && now - this.#progressAt > timeout);
   }
 }

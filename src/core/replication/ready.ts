@@ -50,6 +50,8 @@ export type ResyncReason =
   | "partial-checkpoint"
   /** A record could not be applied, which raises an alarm. */
   | "cannot-apply"
+  /** An operator requested it. */
+  | "repair"
   /** Its node needs the memory for other replicas. */
   | "no-room";
 

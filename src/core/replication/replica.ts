@@ -45,6 +45,7 @@ import {
   serializeReplica,
 } from "./sealed-replica.js";
 import { type ReplicationSettings, type ResolvedSettings, resolveSettings } from "./settings.js";
+import type { Pass, PassOptions } from "./verify/pass.js";
 
 export type { ReplicationSettings } from "./settings.js";
 
@@ -84,6 +85,10 @@ export type ReplicaOptions = {
   readonly regionOf?: (member: Member) => string | undefined;
   readonly simulatedAge?: SimulatedAge | undefined;
 };
+
+type Backups = Readonly<
+  Pick<Primary, "lag" | "replicated" | "dropSlowest" | "replicaChanges" | "pass" | "requestRebuild">
+>;
 
 const unlimited: CatchUpPace = {
   first: Number.MAX_SAFE_INTEGER,
@@ -345,9 +350,15 @@ export class Replica {
     this.#primary?.requestAcks();
   }
 
-  /** The progress of the in-sync backups; undefined unless this is the primary. */
-  get backups(): Pick<Primary, "lag" | "replicated" | "dropSlowest"> | undefined {
+  /** The progress of the other replicas; undefined unless this is the primary. */
+  get backups(): Backups | undefined {
     return this.#primary;
+  }
+
+  /** Starts to compare the other replicas with this one, in place of any earlier pass. */
+  beginPass(options: PassOptions): Pass {
+    assert(this.#primary !== undefined, "a shard is verified by its primary");
+    return this.#primary.beginPass(options);
   }
 
   /** The number of replicas that have this sequence, including this one. Primary only. */
@@ -521,6 +532,10 @@ export class Replica {
       case "part-ack":
         if (this.#primary === undefined) break;
         this.#primary.receivePartAck(from, message, now);
+        return;
+      case "check-result":
+        if (this.#primary === undefined) break;
+        this.#primary.pass?.receive(from, message, now);
         return;
       case "rewind-fetch":
         if (this.#primary === undefined) break;

@@ -8,7 +8,7 @@ import type { Member } from "../../model/shard-map.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../model/shard-store.js";
 
 /** The number of in-sync replicas that must have a write before it is flushed to the origin. */
-const dirtyReplicasMin = 2;
+export const dirtyReplicasMin = 2;
 
 export type ReplicaRequirementsOptions = {
   readonly replica: Pick<Replica, "inSyncCount" | "inSyncSets">;

@@ -397,6 +397,14 @@ export class ShardTable {
     if (this.#options.engine.hasDeferred()) this.#options.background.add(this.#deferredWrites);
   }
 
+  /** Lets `send` add messages behind all of a primary's records, and transmits them at once. */
+  sendAfterRecords<Result>(driver: ShardDriver, send: () => Result): Result {
+    if (driver.isListed) this.#drain(driver);
+    const result = send();
+    this.#frames.send();
+    return result;
+  }
+
   /** Releases held replies after a lease renewal. */
   onLeaseRenewed(): void {
     for (const driver of this.#drivers.values()) driver.settleReplies();

@@ -64,6 +64,7 @@ import {
 } from "./origin-view.js";
 import { PolicyAdmin } from "./policy-admin.js";
 import { type RegionsView, regionsOf } from "./region-view.js";
+import { ReplicaAdmin } from "./replica-admin.js";
 import { type SettingValues, settingStrings } from "./setting-values.js";
 import { UserAdmin } from "./user-admin.js";
 
@@ -88,6 +89,8 @@ export class AdminClient {
   readonly users: UserAdmin;
   /** Reports memory usage and moves memory between namespaces. */
   readonly memory: MemoryAdmin;
+  /** Verifies that replicas agree, and repairs them. */
+  readonly replicas: ReplicaAdmin;
   /** Exports, compares and applies the whole configuration. */
   readonly policy: PolicyAdmin;
 
@@ -99,6 +102,11 @@ export class AdminClient {
     this.policy = new PolicyAdmin(calls);
     this.users = new UserAdmin(calls);
     this.memory = new MemoryAdmin(calls);
+    this.replicas = new ReplicaAdmin({
+      calls,
+      sleep: deps.sleep,
+      shards: (options) => this.shards([], options),
+    });
   }
 
   /** Returns an overview of the cluster's health. Works even without a Raft leader. */

@@ -55,6 +55,8 @@ export type ClusterSettingsView = VersionView & {
   readonly recoveryTimeoutMs: number;
   /** If absent, Redis Cluster ports publish the keyspace events of all nodes. */
   readonly redisEvents?: "node";
+  /** Present if the automatic verification of replicas is turned off. */
+  readonly autoVerify?: false;
   /** Present if the cluster was created with `--one-slot`. */
   readonly oneSlotDatabases?: true;
   /** The linked clusters that `wait: "all"` waits for. Absent if there are none. */
@@ -96,6 +98,7 @@ export function clusterSettingsOf(reply: cache.v1.ClusterSettings): ClusterSetti
     ...durability,
     ...links,
     ...events,
+    ...(reply.autoVerifyOff && { autoVerify: false }),
     ...(reply.oneSlotDatabases && { oneSlotDatabases: true }),
     regions,
   };

@@ -104,6 +104,10 @@ export class ClusterAdmin {
       done(versionRequiredError("links", { needed: 4, present }));
       return;
     }
+    if (change.autoVerify === false && present < introducedIn.verification) {
+      done(versionRequiredError("auto_verify", { needed: introducedIn.verification, present }));
+      return;
+    }
     const misplaced = this.#voterPlacementProblem(change);
     if (misplaced !== undefined) {
       done(new CacheError("CONFLICT", misplaced));

@@ -10,16 +10,29 @@ export type Path = {
 
 export type Samples = { readonly ms: number[]; failed: number; missed: number };
 
-/** Paths take turns, so that they see the same conditions. A prime avoids periodic server work. */
-const turnMs = 73;
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
+
+/**
+ * The paths alternate with every request, so that a stall delays all of them alike. Each entry gets
+ * the same share of the time, so a path with a lower rate skips some rounds.
+ */
+function* interleaved(turns: readonly Path[]): Generator<Path, never> {
+  const shares = turns.map((path) => ({ path, usedMs: 0 }));
+  for (let allowedMs = 1; ; allowedMs++) {
+    for (const share of shares) {
+      if (share.usedMs >= allowedMs) continue;
+      share.usedMs += 1000 / share.path.perSecond;
+      yield share.path;
+    }
+  }
+}
 
 /** Returns a function that stops the reads, and resolves to the samples of each path. */
 export function readAtFixedRate(turns: readonly Path[]): () => Promise<Record<string, Samples>> {
   const samples: Record<string, Samples> = {};
   for (const { name } of turns) samples[name] = { ms: [], failed: 0, missed: 0 };
-  const startedAt = performance.now();
-  let dueAt = startedAt;
+  const paths = interleaved(turns);
+  let dueAt = performance.now();
   let pending = 0;
   let onDrained: (() => void) | undefined;
 
@@ -43,7 +56,7 @@ export function readAtFixedRate(turns: readonly Path[]): () => Promise<Record<st
     // precise, but possible only while no response is expected.
     if (pending === 0) Atomics.wait(sleeper, 0, 0, dueAt - performance.now());
     for (const now = performance.now(); dueAt <= now || pending === 0; ) {
-      const path = turns[Math.floor((dueAt - startedAt) / turnMs) % turns.length] as Path;
+      const path = paths.next().value;
       void send(path, dueAt);
       dueAt += 1000 / path.perSecond;
     }

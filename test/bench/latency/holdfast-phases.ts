@@ -80,6 +80,8 @@ export async function measureHoldfast(
     const endsAt = performance.now() + phaseMs;
     while (performance.now() < endsAt) await moveShardAndBack(client);
   });
+  // The baseline release cannot verify.
+  if ("replicas" in admin) await measure("verify", () => verifyAll(client));
 
   const isHealthy = (members: Parameters<typeof problemOf>[1]) => async () =>
     problemOf(await admin.status(), members) === undefined;
@@ -122,6 +124,13 @@ async function fill(client: CacheClient, items: number): Promise<void> {
   };
   await Promise.all(Array.from({ length: 2000 }, writer));
   log(`wrote ${items} items in ${Math.round((performance.now() - startedAt) / 1000)} s`);
+}
+
+async function verifyAll({ admin }: CacheClient): Promise<void> {
+  const results = await admin.replicas.verify();
+  const unequal = results.filter(({ state }) => state !== "equal");
+  if (unequal.length > 0) throw new Error(`not verified: ${JSON.stringify(unequal)}`);
+  log(`verified ${results.reduce((sum, { items }) => sum + items, 0)} items`);
 }
 
 async function invalidateFor(client: CacheClient, ms: number): Promise<void> {

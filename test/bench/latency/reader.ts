@@ -29,7 +29,7 @@ export type Phase = {
   readonly paths: Partial<Record<PathName, Latency>>;
 };
 export type Phases = Partial<
-  Record<"rest" | "invalidation" | "move" | "restart" | "rebuild", Phase>
+  Record<"rest" | "verify" | "invalidation" | "move" | "restart" | "rebuild", Phase>
 >;
 
 /** The compiled SDK of a checkout or release. */

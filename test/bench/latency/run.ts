@@ -81,6 +81,7 @@ function ratiosOf(phases: Phases, baseline: Phases, peer: Phases): Record<string
     worstP99ToRedis: compared.every((one) => one !== null) ? Math.max(...compared) : null,
     invalidationP99Ratio: ratio(phases.invalidation?.paths.sdk?.p99, sdk?.p99),
     moveP99Ratio: ratio(phases.move?.paths.sdk?.p99, sdk?.p99),
+    verifyP99ToMove: ratio(phases.verify?.paths.sdk?.p99, phases.move?.paths.sdk?.p99),
     rebuildP99Ratio: ratio(phases.rebuild?.paths.sdk?.p99, sdk?.p99),
     rebuildP50Ratio: ratio(phases.rebuild?.paths.sdk?.p50, sdk?.p50),
     restartRatio: ratio(phases.restart?.seconds, baseline.restart?.seconds),

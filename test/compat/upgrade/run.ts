@@ -125,6 +125,7 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
     }),
   );
   await step("all nodes have the same state", () => cluster.untilConverged());
+  await step("the upgraded replicas are equal", () => checkReplicas(cluster));
   await step("a shard moves and another one is split", async () => {
     const [first] = await admin.shards([0]);
     const copies = new Set(first?.record.inSync.map(({ node }) => String(node)));
@@ -149,6 +150,14 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
     await cluster.restart(leader ?? "n1", repoRoot);
     for (const load of loads) load.verifiesNotes = true;
   });
+  await step("all replicas are equal", () => checkReplicas(cluster));
+}
+
+async function checkReplicas(cluster: MixedCluster): Promise<void> {
+  await cluster.untilHealthy();
+  const results = await cluster.client.admin.replicas.verify(longTimeout);
+  const unequal = results.filter(({ state }) => state !== "equal");
+  if (unequal.length > 0) throw new Error(`not verified: ${JSON.stringify(unequal)}`);
 }
 
 /** Upgrades all nodes while holding the cluster version, then rolls back. */

@@ -9,11 +9,11 @@ it("frees pages whose numbers have wrapped around", () => {
   const groups = new PageGroups();
   const id = pagesId(slot(0), sequence(1), 0);
   const stored = new Set([2 ** 31, 2 ** 32 - 1, 0]);
-  for (const number of stored) groups.addPage({} as Namespace, pageKey(id, number));
+  for (const number of stored) groups.addPage({} as Namespace, pageKey(id, number), 100);
   groups.settle(sequence(2));
   const free = () =>
     groups.free(sequence(2), 2, (_, key) => {
-      if (stored.delete(pageNumberIn(key))) groups.removePage(key);
+      if (stored.delete(pageNumberIn(key))) groups.removePage(key, 100);
     });
   expect([free(), free(), groups.size]).toEqual([2, 1, 0]);
 });

@@ -76,6 +76,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
       links: text,
       removedLinks: texts,
       incomingLinks: items(incomingLink),
+      autoVerify: fc.boolean(),
       redisEvents: fc.constantFrom("cluster", "node"),
     }),
     shardCount: counter,
@@ -236,7 +237,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
     allTokens: fc.boolean(),
     certificatesBefore: counter,
   },
-  "note-request": { reason: text },
+  "note-request": { reason: text, repair: fc.constantFrom(undefined, { shard: 3, node: "n2" }) },
   "note-change": { of: fc.constantFrom("leader", "voters"), to: text, reason: text },
 };
 

@@ -37,6 +37,7 @@ const defaults: Readonly<Record<(typeof clusterSettingNames)[number], string | n
   journal: defaultSettings.journal,
   recovery_timeout: durationText(defaultSettings.recoveryTimeoutMs),
   links: defaultSettings.links || "none",
+  auto_verify: "on",
   redis_events: defaultSettings.redisEvents,
   home: defaultSettings.home || "none",
   survive: defaultSettings.survive,

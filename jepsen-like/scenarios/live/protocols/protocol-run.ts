@@ -13,6 +13,7 @@ import { MachineLoad } from "../../../world/live/machine-load.js";
 import { heal } from "../healing.js";
 import { HarnessFailure, type LiveOptions } from "../live-report.js";
 import { hashTagIn } from "../live-workloads.js";
+import { checkVerifiesAsEqual } from "../verification.js";
 import type { FaultContext, Roles } from "./fault.js";
 import { loadFaults } from "./load-faults.js";
 import { type FaultName, faults, type ProtocolPlan, roundPlanOf } from "./plan.js";
@@ -98,6 +99,7 @@ async function runFault(run: Run, index: number, fault: FaultName): Promise<Roun
       fullCache: settings.fullCache,
     });
     await heal(cluster, fault, log);
+    await checkVerifiesAsEqual(cluster);
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     const [message = "", ...history] = error.message.split("\n");

@@ -20,6 +20,7 @@ import type { RegionStatistics } from "../../../service/admin/region-statistics.
 import { removalWarnings } from "../../../service/admin/removal-loss.js";
 import type { Resharding } from "../../../service/admin/resharding.js";
 import type { ShardExports } from "../../../service/admin/shard-exports.js";
+import type { ShardVerifications } from "../../../service/admin/shard-verification.js";
 import type { MemoryReports } from "../../../service/memory/memory-reports.js";
 import type { ItemInspector } from "../../resp/item-inspector.js";
 import { requestError, throwUnimplemented } from "../request-fields.js";
@@ -45,6 +46,7 @@ import { policyHandlers } from "./policy-handlers.js";
 import { regionHandlers } from "./region-handlers.js";
 import { reshardingHandlers } from "./resharding-handlers.js";
 import { userHandlers } from "./user-handlers.js";
+import { verificationHandlers } from "./verification-handlers.js";
 
 export type AdminBackend = {
   readonly admin: Pick<
@@ -61,6 +63,7 @@ export type AdminBackend = {
     | "waitEffective"
   >;
   readonly resharding: Resharding;
+  readonly verifications: ShardVerifications;
   readonly statistics: NamespaceStatistics;
   readonly regions: RegionStatistics;
   readonly hotKeys: HotKeyReports;
@@ -92,6 +95,7 @@ export function adminHandlers(
     ...changeHandlers(context, backend),
     ...voterHandlers(context, backend),
     ...reshardingHandlers(context, backend),
+    ...verificationHandlers(context, backend),
     ...namespaceStatsHandlers(context, backend),
     ...hotKeysHandlers(context, backend),
     ...itemHandlers(context, backend),

@@ -66,6 +66,7 @@ function settingsMessage(
     autoVoters: settings.autoVoters !== false,
     autoBalance: settings.autoBalance,
     autoSplit: settings.autoSplit,
+    autoVerifyOff: !settings.autoVerify,
     returnWait: settings.returnWaitMs,
     journal: settings.journal,
     recoveryTimeout: settings.recoveryTimeoutMs,

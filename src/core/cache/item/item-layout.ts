@@ -22,7 +22,6 @@ import {
   viewOf,
 } from "../../../base/byte-ranges.js";
 import { hashRange } from "../../../base/hash.js";
-import type { RareFields } from "../../../model/data-record.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 import type { PlainItem } from "../../../model/plain-item.js";
 import type { ReadResult } from "../../../model/shard-store.js";
@@ -569,6 +568,12 @@ export class ItemLayout implements SharedItems {
     }
   }
 
+  /** Like {@link locate}, but see {@link LargeItems.sample}. */
+  locateSample(item: Handle, seed: number): void {
+    if (this.#isLarge(item)) this.#setSource(this.#large.sample(item, seed));
+    else this.locate(item);
+  }
+
   key(item: Handle): Uint8Array {
     this.locateKey(item);
     return this.source.slice(this.start, this.start + this.length);
@@ -584,11 +589,6 @@ export class ItemLayout implements SharedItems {
   sourceView(item: Handle): DataView {
     const region = item >>> regionShift;
     return this.source === this.#bytes[region] ? this.#views[region]! : viewOf(this.source);
-  }
-
-  rareFields(item: Handle): RareFields {
-    const { tags, optionalFields } = this.extras(item);
-    return { expiresAt: this.expiresAt(item), tags, insync: this.insync(item), ...optionalFields };
   }
 
   /** The item's fields, for replication. The value is valid until any item changes. */

@@ -15,6 +15,9 @@ const valueStartWord = firstPieceWord + 2;
 /** Bytes of a large item's slot after its header. */
 export const largeBytes = 12;
 
+/** No slot is larger, so a sample does not depend on how a node stores the value. */
+export const sampleBytesMax = 64 * 1024;
+
 export type Contents = {
   /** See item-head.ts. */
   readonly head: Uint8Array;
@@ -64,6 +67,14 @@ export class LargeItems {
       this.#pieces.word(item, valueStartWord),
       this.#pieces.word(item, valueLengthWord),
     );
+  }
+
+  /** The part of the value that a seed selects, of at most {@link sampleBytesMax}. */
+  sample(item: Handle, seed: number): Uint8Array {
+    const length = this.valueLength(item);
+    const offset = (seed % Math.max(1, Math.ceil(length / sampleBytesMax))) * sampleBytesMax;
+    const start = this.#pieces.word(item, valueStartWord) + offset;
+    return this.#copy(item, start, Math.min(sampleBytesMax, length - offset));
   }
 
   key(item: Handle): Uint8Array {

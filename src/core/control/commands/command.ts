@@ -120,6 +120,7 @@ const settingsChange = struct({
   recoveryTimeoutMs: omittable(since(4, optional(counter()), undefined), undefined),
   links: omittable(since(4, optional(text()), undefined), undefined),
   redisEvents: omittable(since(5, optional(enumOf(eventScopes)), undefined), undefined),
+  autoVerify: omittable(since(9, optional(flag), undefined), undefined),
 });
 
 /** One change of the control state. Add new kinds at the end, with their version. */
@@ -390,7 +391,17 @@ const command = union({
   /** Adds or updates an incoming link, and removes those of the clusters that it replaces. */
   "put-incoming-link": kindSince(5, struct({ link: incomingLink, replaces: list(text()) })),
   /** Records who requested a change of leader or voters, since Raft's own entries name no user. */
-  "note-request": kindSince(6, struct({ reason })),
+  "note-request": kindSince(
+    6,
+    struct({
+      reason,
+      /** The replica that is rebuilt, if the request is a repair. */
+      repair: omittable(
+        since(9, optional(struct({ shard: counter<ShardId>(), node: text() })), undefined),
+        undefined,
+      ),
+    }),
+  ),
   /** A process has loaded these replicas. Once they may change, its checkpoint is outdated. */
   activate: kindSince(9, struct({ node: member, copies: sealedReplicas.fields.copies })),
   /** Nodes have returned from planned stops, so the missing ones were presumably stopped too. */

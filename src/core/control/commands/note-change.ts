@@ -44,7 +44,8 @@ export function applyNoteChange(draft: Draft, { of, to, reason }: NoteChange): C
 }
 
 /** Adds the row that names the user. The change itself gets its row once it has happened. */
-export function applyNoteRequest(draft: Draft, { reason }: NoteRequest): CommandResult {
-  draft.record({ kind: "raft-request", reason });
+export function applyNoteRequest(draft: Draft, { reason, repair }: NoteRequest): CommandResult {
+  if (repair === undefined) draft.record({ kind: "raft-request", reason });
+  else draft.record({ kind: "repair", shards: [repair.shard], to: repair.node, reason });
   return done(draft);
 }

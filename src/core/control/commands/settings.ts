@@ -14,7 +14,7 @@ import { placementRefusal, regionChange, withRegionTimeouts } from "./region-set
 /** Applies all given settings, or none. */
 export function applyChangeSettings(draft: Draft, command: ChangeSettings): CommandResult {
   const { leaseMs, leaseUsualMs, copies, returnWaitMs, links, ...others } = command.change;
-  const { autoUpgrade, autoVoters, autoBalance, autoSplit, ...rest } = others;
+  const { autoUpgrade, autoVoters, autoBalance, autoSplit, autoVerify, ...rest } = others;
   const { journal, recoveryTimeoutMs, redisEvents, ...regional } = rest;
   const refusal =
     leaseMs !== undefined && !isValidLease(leaseMs)
@@ -32,6 +32,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (autoVoters !== undefined) settings = { ...settings, autoVoters };
   if (autoBalance !== undefined) settings = { ...settings, autoBalance };
   if (autoSplit !== undefined) settings = { ...settings, autoSplit };
+  if (autoVerify !== undefined) settings = { ...settings, autoVerify };
   if (returnWaitMs !== undefined) settings = { ...settings, returnWaitMs };
   if (journal !== undefined) settings = { ...settings, journal };
   if (recoveryTimeoutMs !== undefined) settings = { ...settings, recoveryTimeoutMs };

@@ -30,6 +30,7 @@ export type HistoryKind =
   | "split-aborted"
   | "merge"
   | "merge-aborted"
+  | "repair"
   | "renumber"
   | "loss"
   | "recovery"

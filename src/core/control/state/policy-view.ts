@@ -17,7 +17,8 @@ import { type ControlState, type NamespaceRecord, readModeOf } from "./control-s
 export function policyOf({ settings, namespaces, users }: ControlState): Policy {
   const regionDefaults = settings.home === "" ? regionSettingTexts(defaultSettings) : {};
   return {
-    cluster: omitDefaults(regionDefaults, clusterTexts(settings)),
+    // Earlier releases reject a policy that mentions auto_verify.
+    cluster: omitDefaults({ ...regionDefaults, auto_verify: "on" }, clusterTexts(settings)),
     namespaces: Array.from(namespaces.values(), (record) => ({
       name: record.name,
       settings: omitDefaults(namespaceDefaults, namespaceTexts(record)),

@@ -1,0 +1,49 @@
+// Compares the replicas of real processes with `cachectl shard verify` (invariant I58).
+
+import { setTimeout as delay } from "node:timers/promises";
+import { demand } from "../../invariants/violation.js";
+import type { LiveCluster } from "../../world/live/live-cluster.js";
+
+/** A busy machine may still cause a failover. */
+const attemptsMax = 3;
+const pauseMs = 200;
+
+type Result = { readonly states: readonly string[]; readonly output: string };
+
+/** There are no states if no node responded. */
+async function verify({ operator }: LiveCluster): Promise<Result> {
+  const { output } = await operator.cachectl("shard", "verify", "-o", "json");
+  // Progress lines precede the JSON document.
+  const states = Array.from(output.matchAll(/"state": ?"(\w+)"/g), ([, state = ""]) => state);
+  return { states: states.slice(1), output };
+}
+
+/** @throws {Violation} unless every shard of a healthy cluster verifies as equal */
+export async function checkVerifiesAsEqual(cluster: LiveCluster): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const { states, output } = await verify(cluster);
+    if (states.length > 0 && states.every((state) => state === "equal")) return;
+    demand(attempt < attemptsMax && !states.includes("diverged"), "I58", () => output);
+  }
+}
+
+/**
+ * Verifies all shards repeatedly until the faults are over. Returns how many were equal.
+ * @throws {Violation} if one has diverged
+ */
+export async function verifyDuring(cluster: LiveCluster, faults: Promise<void>): Promise<number> {
+  let isOver = false;
+  const repeat = async (): Promise<number> => {
+    let equal = 0;
+    for (; !isOver; await delay(pauseMs)) {
+      const { states, output } = await verify(cluster);
+      demand(!states.includes("diverged"), "I58", () => output);
+      equal += states.filter((state) => state === "equal").length;
+    }
+    return equal;
+  };
+  const ended = faults.finally(() => {
+    isOver = true;
+  });
+  return (await Promise.all([repeat(), ended]))[0];
+}
