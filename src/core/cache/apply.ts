@@ -306,7 +306,7 @@ function applyDirty(state: ShardState, record: DirtyRecord, context: ApplyContex
   const namespace = requireNamespace(state, record.namespace, record.kind);
   cancelLoads(state, record, context.sequence);
   const { sequence, now } = context;
-  state.put(namespace, record.key, dirtyContent(record, sequence), sequence, now);
+  state.put(namespace, record.key, dirtyContent(record, sequence, now), sequence, now);
   state.dirty.record(namespace.id, dirtyRowOf(record, context));
 }
 

@@ -392,3 +392,12 @@ describe("a delete with an identity", () => {
     }
   });
 });
+
+it.each([0, 11])("keeps an unflushed delete in a shard that is %i years old", (years) => {
+  const shard = new WriteBehindShard();
+  shard.now += years * 365 * 24 * 3_600_000;
+  shard.send(remove("k"));
+  const now = shardTime(shard.now + 60_000);
+  shard.store.sweep(sequence(shard.log({ kind: "time", now })), 1000);
+  expect(shard.store.readStale(id, utf8("k"), now, emptyResult(), false)).toBe("negative");
+});

@@ -98,7 +98,7 @@ function planRecords(decision: Decision, { present }: Target, record: DirtyRecor
   if (value.length + pendingBytes(pending) > limits.valueBytesMax) {
     return refuse("ITEM_TOO_LARGE", `the row exceeds ${limits.valueBytesMax} bytes`);
   }
-  const item = dirtyContent(record, decision.last);
+  const item = dirtyContent(record, decision.last, decision.now);
   const evictions =
     backlogRefusal(decision, record) ?? planEvictions(decision, [{ key, item, replaced: present }]);
   return "kind" in evictions ? evictions : [...evictions, record];
@@ -187,8 +187,13 @@ function backlogRefusal(
   return refuse("ORIGIN_BUSY", `write-behind backlog is full: ${text}; check the origin worker`);
 }
 
-/** The maximum lifetime of a tombstone. It is flushed long before then. */
-const tombstoneMs = limits.ttlMsMax;
+/**
+ * The shard time at which a tombstone ends, long after it is flushed. For its first nine years a
+ * shard uses the constant of earlier releases, so that all replicas store the same item.
+ */
+function tombstoneEndOf(now: ShardTime): number {
+  return Math.max(limits.ttlMsMax, now + limits.ttlMsMax / 10);
+}
 
 function dirtyBytes({ key, value, isGone, pending }: DirtyRecord): number {
   const item = footprintOf({ key: key.length, value: value.length, tags: [], rare: isGone });
@@ -196,12 +201,16 @@ function dirtyBytes({ key, value, isGone, pending }: DirtyRecord): number {
 }
 
 /** The stored form of a dirty item, which neither expires nor predates any invalidation. */
-export function dirtyContent({ value, isGone }: DirtyRecord, stamp: Sequence): ItemContent {
+export function dirtyContent(
+  { value, isGone }: DirtyRecord,
+  stamp: Sequence,
+  now: ShardTime,
+): ItemContent {
   return {
     ...rareFields.usual,
     value,
     expiresAt: isGone ? neverFresh : (0 as ShardTime),
-    graceMs: isGone ? tombstoneMs : 0,
+    graceMs: isGone ? tombstoneEndOf(now) : 0,
     insync: true,
     stamp,
   };
