@@ -175,8 +175,11 @@ const calls: Readonly<Record<string, (context: CallContext) => Promise<void>>> =
   "an importer's streams": async ({ open }) => {
     await using client = await open();
     const opening = { namespace: "default", term: 0, configVersion: 0 };
-    await syncAllNodes(clusterOf(client), opening);
-    const connection = await clusterAsRedis(clusterOf(client), opening).dial("", 2);
+    // Opening a stream has a fixed timeout, after which an importer tries again.
+    await eventually(() => syncAllNodes(clusterOf(client), opening));
+    const connection = await eventually(() =>
+      clusterAsRedis(clusterOf(client), opening).dial("", 2),
+    );
     expect(await connection.call("PING")).toEqual(new TextEncoder().encode("PONG"));
     connection.close();
   },
