@@ -18,7 +18,7 @@ const computingFiles = [
   "jepsen-like/**/*.test.ts",
 ];
 
-/** Files that take about ten seconds or more on an idle machine. */
+/** Files that take several seconds on an idle machine. */
 const longFiles = {
   waiting: [
     // Clusters of real processes under faults, and third-party programs.
@@ -58,6 +58,19 @@ const longFiles = {
     "test/adapters/{keyv-suite,peers,next/differential}.test.ts",
     "test/adapters/query/{query-cache,query-differential,query-writes}.test.ts",
     "test/adapters/query/query-processes.test.ts",
+    // The same requests under many faults, limits and configurations.
+    "test/adapters/query/query-{outage,pitfalls,standby}.test.ts",
+    "test/api/http/rest-api.test.ts",
+    "test/api/resp/{client-limits,expiry-and-events,push/routing}.test.ts",
+    "test/cli/policy.test.ts",
+    "test/platform/level-log-store.test.ts",
+    "test/redis/{allocation,types/large-collections}.test.ts",
+    "test/sdk/{advertised-addresses,closing,failures,stream-faults}.test.ts",
+    "test/sdk/{fetch/fetch,load/page-costs,outage/replays}.test.ts",
+    "test/security/{command-line,relay}.test.ts",
+    "test/server/code-cache.test.ts",
+    "test/server/node/{bootstrap,changed-flags,join-cluster}.test.ts",
+    "test/workers/origin/{queries,sources/stored-values}.test.ts",
   ],
   computing: [
     // Many seeds of a simulation. Single scenarios with killed processes are in the short run.
@@ -71,6 +84,13 @@ const longFiles = {
     "test/core/control/leader/replanning.test.ts",
     "test/core/control/commands/random-commands.test.ts",
     "test/core/control/leader/placement/placement.test.ts",
+    "test/simulation/{catch-up,export-data,healthy-disks,mass-join}.test.ts",
+    "test/core/control/{lease,origin}/properties.test.ts",
+    "test/core/control/leader/{coordinator-regions,placement/newcomers}.test.ts",
+    "test/core/raft/bootstrap.test.ts",
+    "test/core/replication/{old-shard,rewind-dirty}.test.ts",
+    "test/driver/{large-messages,peer-calls}.test.ts",
+    "test/service/key-scan.test.ts",
     // Millions of items or requests.
     "test/core/cache/eviction/{eviction,order-large}.test.ts",
     "test/core/cache/{fuzz,hit-ratio,order-hit-ratio}.test.ts",
@@ -79,8 +99,10 @@ const longFiles = {
     "test/core/cache/eviction/{order.property,node-order}.test.ts",
     "test/core/cache/budget/shared-budget.test.ts",
     "test/driver/shard/reclaimer.test.ts",
+    "test/core/cache/{merge,page-edits,write-times,eviction/fresh-order}.test.ts",
+    "test/core/cache/item/{item-transfer,large-items.property}.test.ts",
     // Compilers and bundlers.
-    "test/house/{bundlers,client-package,prepare,proto,release,rules}.test.ts",
+    "test/house/{bundlers,client-package,prepare,proto,release,rules,summarize}.test.ts",
   ],
 };
 
@@ -125,7 +147,9 @@ const shared = {
 
 /** The simulator allocates many short-lived objects. */
 const engineOptions = ["--max-semi-space-size=32"];
-const execArgv = [...engineOptions, optimizeLate, ...importTypeScript];
+/** Many tests provoke these warnings. Listeners still receive them. */
+const quiet = "--disable-warning=HoldfastWarning";
+const execArgv = [...engineOptions, quiet, optimizeLate, ...importTypeScript];
 
 const longestFiles =
   /\/test\/(?:integration\/|compat\/stores|server\/(?:local|node)|simulation\/(?:live-|swarm|directed))/;
@@ -162,6 +186,7 @@ export default defineConfig(({ mode }) => {
   return {
     test: {
       projects: [{ test: waiting }, { test: computing }],
+      ...(mode === "short" && { reporters: ["dot"] }),
       // A long file's cluster fills a core by itself, and starved nodes fail over.
       maxWorkers: (included === undefined ? 2 : 1) * availableParallelism(),
       sequence: { sequencer: LongestFirst },
