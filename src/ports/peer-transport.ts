@@ -56,6 +56,13 @@ export type PeerProcess = {
  */
 export type Admission = "welcome" | "beside" | "later" | { readonly refusal: string };
 
+export type CallQueue = {
+  /** The bytes that can be added before the queue takes more than a round trip to drain. */
+  readonly roomBytes: number;
+  /** The age of the oldest message. */
+  readonly waitedMs: number;
+};
+
 /**
  * Sends and receives messages. Messages on one lane to one peer arrive in order, except that calls
  * and responses keep their order only among themselves.
@@ -90,6 +97,8 @@ export type PeerTransport = {
   setLease?(ms: number): void;
   /** Bytes sent to a node so far, as they crossed the network. */
   sentBytesTo?(node: NodeId): number;
+  /** The unsent calls and responses for a node; undefined without a connection. */
+  callQueue?(node: NodeId): CallQueue | undefined;
   /**
    * Sets the callback that decides whether to admit each connecting process. `others` are the
    * connected processes with the same node id. Call this once; without a callback, all are

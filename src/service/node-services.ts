@@ -23,6 +23,7 @@ import type { ClientCache } from "./client-cache.js";
 import { ClientConnection } from "./client-connection.js";
 import { dataNodeOf } from "./data-node.js";
 import { FastPath } from "./fast-path.js";
+import { ForwardPacer } from "./forward-pacer.js";
 import { ImportGate } from "./import/import-gate.js";
 import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
 import { InvalidationService } from "./invalidation/invalidation.js";
@@ -36,6 +37,7 @@ import { OrderedRequests } from "./ordered-requests.js";
 import { Flushes } from "./origin/flushes.js";
 import { OriginCache } from "./origin/origin-cache.js";
 import { OriginWorkers, type WorkerView } from "./origin/origin-workers.js";
+import { PacedCache } from "./paced-cache.js";
 import { MeteredCache, meteredInvalidations } from "./traffic/metered-cache.js";
 import { RequestMeter } from "./traffic/request-meter.js";
 
@@ -61,7 +63,7 @@ export function createNodeServices<Worker extends WorkerView>(
   { pid, splitAbove }: NodeServicesOptions,
 ) {
   useShapeCompiler(shapeCompiler);
-  const { clock, timers } = node.options.ports;
+  const { clock, timers, transport } = node.options.ports;
   const dataNode = dataNodeOf(node);
   const namespaces = () => node.state.namespaces;
   const map = () => node.map();
@@ -85,7 +87,8 @@ export function createNodeServices<Worker extends WorkerView>(
     linkLagMs: (name) => incomingLinks.lagMs(name),
     forwardsWrites: (name) => dataNode.state.namespaces.get(name)?.config.link === "writes",
   });
-  const ordered = new OrderedRequests(dataNode, shards, timers);
+  const pacer = new ForwardPacer(dataNode, transport);
+  const ordered = new OrderedRequests(dataNode, shards, pacer);
   const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
   node.onTick(() => withOrigins.tick());
@@ -102,10 +105,11 @@ export function createNodeServices<Worker extends WorkerView>(
   const policies = new Policies({ ...backend, hasKeys: (...query) => hasKeys(keys, ...query) });
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
+  const paced = new PacedCache(cache, { pacer, slots, clock });
   const invalidations = importedInvalidations(shardInvalidations, gate);
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));
   return {
-    forwarder: new RunForwarder(dataNode),
+    forwarder: new RunForwarder(dataNode, pacer),
     slots,
     shards,
     incomingLinks,
@@ -117,7 +121,7 @@ export function createNodeServices<Worker extends WorkerView>(
     connect: (): ClientConnection => new ClientConnection(shards, slots, admin.delays),
     /** `data.cache` and its fast path, with requests counted under the name of a listener. */
     cacheFor: (listener: string): ClientCache =>
-      new MeteredCache(cache, meter.forListener(listener), clock),
+      new MeteredCache(paced, meter.forListener(listener), clock),
     fastPathFor: (listener: string): FastPath =>
       new FastPath(dataNode, meter.forListener(listener)),
     invalidationsFor: (listener: string) =>

@@ -21,6 +21,7 @@ import type { Timers } from "../ports/timers.js";
 import type { ClientCache } from "./client-cache.js";
 import type { DataNode } from "./data-node.js";
 import { type CallFormat, formatAt, forwardFormatOf } from "./forward.js";
+import type { ForwardPacer } from "./forward-pacer.js";
 import type { ConnectionQueue, ExecuteOptions, QueuedRequest } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, hasPrimaryFailed, resendTimer } from "./resends.js";
@@ -48,12 +49,14 @@ export class OrderedRequests implements ClientCache {
   readonly #node: DataNode;
   readonly #cache: ClientCache;
   readonly #timers: Timers;
+  readonly #pacer: ForwardPacer;
   readonly #identities: IdentitySource;
 
-  constructor(node: DataNode, cache: ClientCache, timers: Timers) {
+  constructor(node: DataNode, cache: ClientCache, pacer: ForwardPacer) {
     this.#node = node;
     this.#cache = cache;
-    this.#timers = timers;
+    this.#timers = node.timers;
+    this.#pacer = pacer;
     this.#identities = new IdentitySource(clientId(`batch-${node.bootId}`));
     for (const { method, version } of formats) {
       const { decode } = message(batchRequest, undefined, version);
@@ -80,6 +83,7 @@ export class OrderedRequests implements ClientCache {
       this.#timers.soon(() => this.#start(queue, this.#node.clock.now()));
       return;
     }
+    if (this.#awaitsLink(queue, this.#remotePrimaryOf(queued), [queued])) return;
     try {
       this.#runFirst(queue, options, now);
     } catch (error) {
@@ -120,6 +124,7 @@ export class OrderedRequests implements ClientCache {
   }
 
   #advance(queue: ConnectionQueue, since: Instant): void {
+    this.#pacer.poll();
     if (queue.isClosed) {
       const error = new CacheError("INDETERMINATE", "the client has disconnected");
       for (const one of queue.waiting.splice(0)) this.#respond(one, { ok: false, error });
@@ -134,12 +139,31 @@ export class OrderedRequests implements ClientCache {
     this.#start(queue, since);
   }
 
-  /** Starts the first waiting request, in a batch if possible. */
-  #start(queue: ConnectionQueue, since: Instant): void {
+  /** Returns true if the link is saturated. The requests then start later. */
+  #awaitsLink(queue: ConnectionQueue, to: NodeId | undefined, next: QueuedRequest[]): boolean {
+    if (to === undefined) return false;
+    const { clock } = this.#node;
+    const bytes = next.reduce((sum, { request }) => sum + valueBytesOf(request), 0);
+    if (this.#pacer.admit(to, bytes)) return false;
+    const resume = (): void => {
+      if (queue.isClosed) this.#advance(queue, clock.now());
+      else this.#start(queue, clock.now(), next.length);
+    };
+    const deadline = after(clock.now(), limits.longDeadlineMs);
+    this.#pacer.wait(to, queue, { bytes, deadline, resume });
+    return true;
+  }
+
+  /**
+   * Starts the first waiting request, in a batch if possible.
+   * @param admitted the number of requests that have waited for their link
+   */
+  #start(queue: ConnectionQueue, since: Instant, admitted?: number): void {
     const [first] = queue.waiting;
     if (first === undefined) return;
     const to = this.#remotePrimaryOf(first);
-    const batch = to === undefined ? [] : this.#batchFor(to, queue.waiting);
+    const batch = to === undefined ? [] : this.#batchFor(to, queue.waiting).slice(0, admitted);
+    if (!admitted && this.#awaitsLink(queue, to, batch.length > 0 ? batch : [first])) return;
     if (to !== undefined && batch.length > 1) this.#send(to, batch, queue);
     else {
       const deadline = after(this.#node.clock.now(), first.timeoutMs);

@@ -7,6 +7,7 @@ import { countTraffic } from "../../base/buffer-traffic.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { CommandError } from "../../redis/types/args.js";
+import { smallRequestBytes } from "../../service/forward-pacer.js";
 import { authenticateRequest } from "../admission/caller.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
@@ -31,7 +32,7 @@ import { RequestError } from "./json-commands.js";
 export type RestApiOptions = {
   readonly redis: Pick<
     RedisListener,
-    "open" | "database" | "memory" | "hasCommand" | "isReadNearby"
+    "open" | "database" | "memory" | "hasCommand" | "isReadNearby" | "isPacing" | "checkLinks"
   >;
   readonly guard: AccessGuard;
   readonly limiters: RateLimiters;
@@ -191,6 +192,22 @@ export class RestApi {
     return selected;
   }
 
+  /**
+   * Delaying one request does not slow an HTTP client's others, so large writes are shed.
+   * @throws {CacheError} OVERLOADED
+   */
+  #checkLinks(database: string | undefined, commands: ParsedCommands["commands"]): void {
+    const { redis } = this.#options;
+    if (!areSheddable(commands)) return;
+    let number = database ?? "0";
+    for (const command of commands) {
+      number = [...selectedDatabases([command])][0] ?? number;
+      if (command.reduce((sum, { length }) => sum + length, 0) <= smallRequestBytes) continue;
+      const args = command.map((arg) => (typeof arg === "string" ? Buffer.from(arg) : arg));
+      redis.checkLinks(redis.database(number).namespace, args);
+    }
+  }
+
   /** @throws {CommandError | CacheError} before any command runs, if the database cannot be used */
   #run(
     request: IncomingMessage,
@@ -207,6 +224,7 @@ export class RestApi {
       send(response, 200, "[]");
       return;
     }
+    if (redis.isPacing) this.#checkLinks(database, commands);
     const { headers, socket } = request;
     const isRaw = wantsRawResp(request, form);
     const { remoteAddress = "" } = socket;

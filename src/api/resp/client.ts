@@ -20,7 +20,7 @@ import type { Caller } from "../admission/guard.js";
 import type { ClusterView } from "./cluster-view.js";
 import type { CommandStats } from "./command-stats.js";
 import type { Completion } from "./completion.js";
-import type { Data } from "./data.js";
+import type { Data, DataClient } from "./data.js";
 import type { Database, Databases } from "./databases.js";
 import type { Keyspace } from "./keyspace.js";
 import type { NodeInfo } from "./node-info.js";
@@ -72,6 +72,7 @@ export type Services = {
 };
 
 export type Client = Subscriber & {
+  saturatedPeer?: DataClient["saturatedPeer"];
   readonly id: number;
   readonly kind: "cluster" | "proxy";
   /** The client's and the listener's addresses, as "host:port". */

@@ -130,7 +130,12 @@ export class CommandPipeline {
     this.forwarded += run.commands.length;
     this.#queues.holdAll(run.commands);
     run.ended = (ms) => this.#endRun(run, pending, ms);
-    this.#deps.forwarder.send(run);
+    this.#send(run);
+  }
+
+  #send(run: PendingRun): void {
+    const saturated = this.#deps.forwarder.send(run);
+    if (saturated !== undefined) this.#client.saturatedPeer = saturated;
   }
 
   #endRun(run: PendingRun, last: ReplyEntry, ms: number): void {
@@ -417,7 +422,7 @@ export class CommandPipeline {
   };
 
   #execute(entry: SlotCommand, isLocal: boolean, onApplied: () => void): MaybeAsync<Reply> {
-    const { batch, forwarder } = this.#deps;
+    const { batch } = this.#deps;
     if (isClientCommand(entry.command)) return this.#request(entry);
     // An unsplit command on a local slot has been offered to the batch already.
     if (entry.retrySeq !== undefined || (isLocal && !entry.isPart))
@@ -425,7 +430,7 @@ export class CommandPipeline {
     if (isLocal) return batch.serveOne(this.#client, entry.args) ?? this.#request(entry, onApplied);
     const run = batch.createRun(this.#client, entry.args, entry.slot);
     if (run === undefined) return this.#request(entry);
-    forwarder.send(run);
+    this.#send(run);
     return new Promise<number>((resolve) => {
       run.ended = resolve;
     }).then(() => {

@@ -3,12 +3,14 @@
 
 import { performance } from "node:perf_hooks";
 import { countTraffic } from "../../base/buffer-traffic.js";
+import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import { errorReply, ok, type Reply } from "../../protocol/resp/reply.js";
 import { ProtocolError, RequestParser } from "../../protocol/resp/request-parser.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
+import { saturatedBytesMax } from "../../service/forward-pacer.js";
 import { admissionError, failureReply, rateLimitError } from "./admission.js";
 import {
   type Client,
@@ -58,6 +60,8 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
   /** The number of input chunks received. */
   chunksReceived = 0;
   heldBytes = 0;
+  isAborted = false;
+  saturatedPeer: NodeId | undefined;
   readonly isOneShot: boolean;
   readonly isImporter: boolean;
   readonly copiesKeys: boolean;
@@ -91,7 +95,6 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
   #isEnding = false;
   #hasEnded = false;
   #isClosed = false;
-  #isAborted = false;
   #isInputEnded = false;
   /** Whether the client has suppressed the reply to the current request. */
   #isSkipped = false;
@@ -205,7 +208,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
   /** Ends the connection at once, and drops the commands that have not started. */
   destroy(): void {
     this.#isEnding = true;
-    this.#isAborted = true;
+    this.isAborted = true;
     if (this.#scripts !== undefined) this.#scripts.queue.isClosed = true;
     this.#socket.destroy();
     this.#wake();
@@ -222,7 +225,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     if (!mayFinish) this.destroy();
     this.#endIfDone();
     this.#send();
-    if (this.#isEnding && (this.#isAborted || this.#output.length === 0)) return;
+    if (this.#isEnding && (this.isAborted || this.#output.length === 0)) return;
     // Commands run any later could overwrite what the client sends after reconnecting.
     setTimeout(() => this.destroy(), limits.defaultDeadlineMs).unref();
     this.#wake();
@@ -345,6 +348,12 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     if (this.waits.isWaiting && this.isOrdered) return false;
     if (this.#output.bytes + this.#producedBytes > pendingBytesMax) return false;
     const { bytes } = this.#output;
+    if (this.saturatedPeer !== undefined) {
+      const { pacer } = this.#options.forwarder;
+      if (!pacer.isSaturated(this.saturatedPeer)) this.saturatedPeer = undefined;
+      // One of the pending replies resumes reading.
+      else if (bytes >= saturatedBytesMax) return false;
+    }
     const length = this.#output.length + (this.#pipeline?.forwarded ?? 0);
     if (length < throttledMax.requests && bytes < throttledMax.bytes) return true;
     return length < limits.sessionOperationsMax && !this.services.data.options.isThrottled();
@@ -490,7 +499,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
       // The oldest reply is always admitted, since all later replies wait for it.
       hasRoomFor: (entry) =>
         !this.#isFull && (this.#output.isFirst(entry) || this.#output.bytes <= pendingBytesMax),
-      isAborted: () => this.#isAborted,
+      isAborted: () => this.isAborted,
       destroy: () => this.destroy(),
       wake: () => this.#wake(),
       hasMore: () => !this.#parser.isEmpty,
@@ -642,7 +651,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     let held =
       this.#parser.heldBytes + this.#output.bytes + this.#socket.writableLength + this.#retained;
     for (const chunk of this.#backlog) held += chunk.length;
-    memory.record(this, this.#isAborted || (this.#isClosed && this.#isEnding) ? 0 : held);
+    memory.record(this, this.isAborted || (this.#isClosed && this.#isEnding) ? 0 : held);
     this.#pipeline?.flush();
     this.#scripts?.queue.resume();
   }

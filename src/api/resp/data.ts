@@ -9,12 +9,13 @@ import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { assertValid, keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
-import type {
-  DataReply,
-  DataRequest,
-  ReplyFence,
-  RequestIdentity,
-  StepRequest,
+import {
+  type DataReply,
+  type DataRequest,
+  type ReplyFence,
+  type RequestIdentity,
+  type StepRequest,
+  valueBytesOf,
 } from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, Slot } from "../../model/ids.js";
@@ -35,6 +36,7 @@ import { itemCommand } from "../../redis/commands/item-commands.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import type { CacheService } from "../../service/cache-service.js";
+import type { ForwardPacer } from "../../service/forward-pacer.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
@@ -80,6 +82,10 @@ export type DataClient = Writer & {
   readonly copiesKeys?: boolean;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
   readonly queue?: ConnectionQueue | undefined;
+  /** A peer to which the client has sent requests while the link was saturated. */
+  saturatedPeer?: NodeId | undefined;
+  /** Whether commands that have not started should be dropped. */
+  readonly isAborted?: boolean;
 };
 
 export type DataOptions = {
@@ -89,6 +95,7 @@ export type DataOptions = {
   readonly cache: Pick<CacheService, "execute">;
   readonly databases: Pick<Databases, "create" | "isUnused" | "configOf">;
   readonly slots: OneSlots;
+  readonly pacer: ForwardPacer;
   readonly imports: ImportGate;
   readonly clock: Clock;
   readonly self: NodeId;
@@ -369,7 +376,8 @@ export class Data {
       call,
     };
     const { readYourWrites, queue } = client;
-    const response = this.execute(
+    const response = this.executePaced(
+      client,
       requestOf(client, key, options, call, meta),
       options.repeats === undefined
         ? { readYourWrites, caller: options.turn?.caller, queue, onApplied: options.onApplied }
@@ -412,6 +420,35 @@ export class Data {
     return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
+  /** Like {@link execute}, but a large request first waits for its link. Its timeout starts then. */
+  executePaced(
+    client: DataClient,
+    request: DataRequest,
+    routing: Routing,
+  ): MaybeAsync<DataReply | CacheError> {
+    const { pacer, slots, clock } = this.options;
+    // A queue paces itself. Retries, holds and imports depend on checks that would become outdated.
+    const isExempt =
+      routing.queue !== undefined ||
+      routing.isRepeated ||
+      client.isImporter ||
+      (request.kind === "step" && request.hold !== undefined);
+    if (isExempt || !("key" in request) || !request.key) return this.execute(request, routing);
+    const peer = pacer.peerOf(slots.slotsOf(request.namespace)(request.key));
+    if (peer === undefined) return this.execute(request, routing);
+    const bytes = valueBytesOf(request);
+    if (pacer.isSaturated(peer)) client.saturatedPeer = peer;
+    if (pacer.admit(peer, bytes)) return this.execute(request, routing);
+    return new Promise((resume) => {
+      // A late request is sent anyway, since it may be a delete, or the rest of an MSET.
+      const deadline = after(clock.now(), limits.longDeadlineMs);
+      pacer.wait(peer, client, { bytes, deadline, resume });
+    }).then(() => {
+      if (!client.isAborted) return this.execute(request, routing);
+      return new CacheError("DEADLINE_EXCEEDED", "the connection was closed");
+    });
+  }
+
   /** Sends a request to the shard that owns its key. */
   execute(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
     const { cache, clock } = this.options;
@@ -432,6 +469,7 @@ export class Data {
     let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
     const respond: Respond = (executed) => {
       response = executed.ok ? executed.reply : executed.error;
+      this.options.pacer.poll();
       resolveLater?.(response);
     };
     cache.execute(request, options, (executed) => {

@@ -14,13 +14,15 @@ import type { OnSocket } from "../../platform/tls-listener.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import { ReplyWriter } from "../../protocol/resp/reply-writer.js";
+import { keysOf } from "../../redis/commands/command.js";
 import { CommandIndex } from "../../redis/commands/command-index.js";
-import { bytesOf, textOf } from "../../redis/types/args.js";
+import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 import { type NamespaceStatistics, statsByRole } from "../../service/admin/namespace-statistics.js";
 import type { RunForwarder } from "../../service/batch/run-forwarder.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { FastPath } from "../../service/fast-path.js";
+import { saturatedError } from "../../service/forward-pacer.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import type { KeyScan } from "../../service/key-scan.js";
@@ -217,6 +219,23 @@ export class RedisListener {
     return this.#shared.index.find(bytes, 0, bytes.length) !== undefined;
   }
 
+  /** @throws {CacheError} OVERLOADED if a command that may write needs an overloaded link */
+  checkLinks(namespace: string, args: Args): void {
+    const { forwarder, slots } = this.#options;
+    const [name = bytesOf("")] = args;
+    const command = this.#shared.index.find(name, 0, name.length);
+    if (command?.writes !== true) return;
+    for (const key of keysOf(command, args)) {
+      const peer = forwarder.pacer.peerOf(slots.slotsOf(namespace)(key));
+      if (peer !== undefined && forwarder.pacer.isOverloaded(peer)) throw saturatedError(peer);
+    }
+  }
+
+  /** Whether any write is waiting for a link. */
+  get isPacing(): boolean {
+    return this.#options.forwarder.pacer.isPacing;
+  }
+
   /** The database with this number. @throws {CommandError} when there is none */
   database(number: string): Database {
     return this.#services.databases.parseIndex(bytesOf(number), "proxy");
@@ -330,6 +349,7 @@ export class RedisListener {
       slots,
       tracking,
       addressOf: (id) => peers.addressOf(id),
+      pacer: this.#options.forwarder.pacer,
       isThrottled: () => node.isThrottled,
       primaryOf: (slot) => {
         const { shards, slotTable } = map();

@@ -30,6 +30,10 @@ export class BulkWindow {
   #growthCredit = 0;
   #ackedAt = Number.NEGATIVE_INFINITY;
 
+  get size(): number {
+    return this.#size;
+  }
+
   /** Whether a queued frame of this size, or `stepBytes` of it, may be sent. */
   canSend(bytes: number): boolean {
     const isOpen = this.#unackedBytes < this.#size;

@@ -20,6 +20,7 @@ export const messageOverheadBytes = 16;
 
 type Frame = {
   readonly writer: FrameWriter;
+  readonly queuedAt: number;
   /** This frame's contribution to the queue's totals. */
   messages: number;
   bytes: number;
@@ -53,6 +54,16 @@ export class LaneQueue {
 
   get isEmpty(): boolean {
     return this.#frames.length === 0;
+  }
+
+  get queuedBytes(): number {
+    return this.#queuedBytes - this.#fragmentOffset;
+  }
+
+  /** The age of the oldest frame. */
+  get waitedMs(): number {
+    const first = this.#frames.at(0);
+    return first === undefined ? 0 : performance.now() - first.queuedAt;
   }
 
   /**
@@ -204,7 +215,13 @@ export class LaneQueue {
     const bytesMax = Math.min(frameBytesMax, this.#connection?.frameBytesMax ?? frameBytesMax);
     if (last !== undefined && !last.sealed && last.bytes + bytes <= bytesMax) return last;
     const writer = this.#writers.pop() ?? new FrameWriter();
-    const frame: Frame = { writer, messages: 0, bytes: 0, sealed: undefined };
+    const frame: Frame = {
+      writer,
+      queuedAt: performance.now(),
+      messages: 0,
+      bytes: 0,
+      sealed: undefined,
+    };
     this.#frames.push(frame);
     return frame;
   }

@@ -125,6 +125,11 @@ export class PeerConnection implements FrameListener {
     return this.supportsFragments ? 4 * this.#window.stepBytes : Number.POSITIVE_INFINITY;
   }
 
+  /** Roughly the bytes that the link transfers in a round trip. */
+  get windowBytes(): number {
+    return Math.max(this.frameBytesMax, this.#window.size);
+  }
+
   write(frame: Buffer, onWritten: () => void = ignore): void {
     if (this.supportsFragments) this.#window.onSent(frame.length, now);
     this.#stream.write(frame, onWritten);

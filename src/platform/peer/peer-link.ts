@@ -4,7 +4,7 @@
 import { status } from "@grpc/grpc-js";
 import { limits } from "../../model/limits.js";
 import type { Metrics } from "../../ports/metrics.js";
-import type { PeerInfo, PeerLane, PeerMessage } from "../../ports/peer-transport.js";
+import type { CallQueue, PeerInfo, PeerLane, PeerMessage } from "../../ports/peer-transport.js";
 import type { CloseStatus } from "../../protocol/stream/frame-stream.js";
 import { LaneQueue, messageOverheadBytes } from "./lane-queue.js";
 import type { PeerConnection } from "./peer-connection.js";
@@ -84,6 +84,12 @@ export class PeerLink {
   /** Total bytes sent to the peer, after compression. */
   get sentBytes(): number {
     return this.#control.sentBytes + this.#bulk.sentBytes + this.#calls.sentBytes;
+  }
+
+  get callQueue(): CallQueue | undefined {
+    if (this.#active === undefined) return undefined;
+    const { queuedBytes, waitedMs } = this.#calls;
+    return { roomBytes: this.#active.windowBytes - queuedBytes, waitedMs };
   }
 
   /** Sets the peer's possible addresses, the likeliest first. */

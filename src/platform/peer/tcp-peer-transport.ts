@@ -11,6 +11,7 @@ import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type {
   Admission,
+  CallQueue,
   ForeignPeer,
   PeerInfo,
   PeerLane,
@@ -139,6 +140,10 @@ export class TcpPeerTransport implements PeerTransport {
 
   sentBytesTo(node: NodeId): number {
     return this.#links.get(node)?.sentBytes ?? 0;
+  }
+
+  callQueue(node: NodeId): CallQueue | undefined {
+    return this.#links.get(node)?.callQueue;
   }
 
   peerInfo(node: NodeId): PeerInfo | undefined {

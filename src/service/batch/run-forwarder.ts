@@ -12,6 +12,7 @@ import { clientId, type NodeId, type Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard, ShardMap } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
+import { type ForwardPacer, smallRequestBytes } from "../forward-pacer.js";
 import {
   decodeResponse,
   encodeFrame,
@@ -32,10 +33,13 @@ type Frame = {
   readonly startedAt: Instant;
   readonly commands: RemoteCommand[];
   bytes: number;
+  /** The part of `bytes` that the pacer has counted. */
+  chargedBytes: number;
 };
 
 export class RunForwarder {
   readonly identities: IdentitySource;
+  readonly pacer: ForwardPacer;
   /** Runs the commands of peers. Until the Redis listener provides it, they are declined. */
   executor: FrameExecutor | undefined;
   readonly #node: DataNode;
@@ -48,7 +52,8 @@ export class RunForwarder {
   #isSendingEarly = false;
   #lastMap: ShardMap | undefined;
 
-  constructor(node: DataNode) {
+  constructor(node: DataNode, pacer: ForwardPacer) {
+    this.pacer = pacer;
     this.#node = node;
     this.identities = new IdentitySource(clientId(`commands-${node.bootId}`));
     node.calls.serve("runs", ({ payload, reply }) => reply(serveFrame(this.executor, payload)));
@@ -60,8 +65,8 @@ export class RunForwarder {
     return this.#node.state.clusterVersion >= introducedIn.forwardedRuns && !this.#node.isCutOff();
   }
 
-  /** The slot's shard, if its primary is another node that accepts runs. */
-  targetOf(slot: Slot): Shard | undefined {
+  /** The slot's shard, if its primary is another node that accepts a command of this size. */
+  targetOf(slot: Slot, bytes = 0): Shard | undefined {
     const { self } = this.#node;
     const { shards, slotTable, nodes } = this.#node.map();
     const shard = shards[slotTable[slot] ?? -1];
@@ -70,11 +75,13 @@ export class RunForwarder {
     if (this.#node.availability.isUnavailable(shard)) return undefined;
     // A declined command costs a round trip, which is too expensive between regions.
     if (nodes.get(to)?.region !== nodes.get(self)?.region) return undefined;
+    // Only the general path can wait for the link.
+    if (bytes > smallRequestBytes && this.pacer.isSlow(to)) return undefined;
     return (this.#inFlight.get(to) ?? 0) < limits.peerCallsMax ? shard : undefined;
   }
 
-  /** Calls the run's `ended` once, in a later callback. */
-  send(run: Run): void {
+  /** Calls the run's `ended` once, in a later callback. Returns a peer that it saturates. */
+  send(run: Run): NodeId | undefined {
     const isFirst = this.#unsent.length === 0;
     run.awaited = run.commands.length;
     for (const command of run.commands) {
@@ -83,7 +90,26 @@ export class RunForwarder {
       frame.commands.push(command);
       frame.bytes += command.end - command.at;
     }
-    if (!isFirst) return;
+    const first = run.commands[0]?.shard.primary?.node as NodeId;
+    const saturated = this.#charge() ?? (isFirst && this.pacer.isSlow(first) ? first : undefined);
+    if (isFirst) this.#schedule(run);
+    return saturated;
+  }
+
+  #charge(): NodeId | undefined {
+    let saturated: NodeId | undefined;
+    for (const frame of this.#unsent) {
+      const bytes = frame.bytes - frame.chargedBytes;
+      // Counting each short run would slow the common case.
+      if (bytes <= smallRequestBytes) continue;
+      frame.chargedBytes = frame.bytes;
+      this.pacer.charge(frame.to, bytes);
+      if (this.pacer.isSaturated(frame.to)) saturated = frame.to;
+    }
+    return saturated;
+  }
+
+  #schedule(run: Run): void {
     // The transport waits for the end of the turn too, so batching here costs a second turn.
     if (this.#isSerial && this.#pending.size === 0 && run.commands[0]?.isRead) {
       this.#isSendingEarly = true;
@@ -105,7 +131,14 @@ export class RunForwarder {
       if (hasRoom && frame.map === node.map()) return frame;
       break;
     }
-    const frame = { to, map: node.map(), startedAt: node.clock.now(), commands: [], bytes: 0 };
+    const frame = {
+      to,
+      map: node.map(),
+      startedAt: node.clock.now(),
+      commands: [],
+      bytes: 0,
+      chargedBytes: 0,
+    };
     unsent.push(frame);
     return frame;
   }

@@ -12,16 +12,19 @@ it.each([
   const shard = { id: 0, epoch: 1, primary: { node: "n2" } };
   let map = { shards: [shard] };
   const [call, soon, onProgress, ended] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()];
-  const forwarder = new RunForwarder({
-    availability: { isUnavailable: () => false },
-    bootId: "boot",
-    calls: { call, serve: vi.fn() },
-    clock: { now: () => 0 },
-    metrics: { count: vi.fn() },
-    timers: { soon },
-    map: () => map,
-    onProgress,
-  } as never);
+  const forwarder = new RunForwarder(
+    {
+      availability: { isUnavailable: () => false },
+      bootId: "boot",
+      calls: { call, serve: vi.fn() },
+      clock: { now: () => 0 },
+      metrics: { count: vi.fn() },
+      timers: { soon },
+      map: () => map,
+      onProgress,
+    } as never,
+    { isSlow: () => false } as never,
+  );
   const commands: RemoteCommand[] = [];
   const run = {
     namespace: "a",

@@ -18,6 +18,7 @@ import type { RequestParser } from "../../../protocol/resp/request-parser.js";
 import type { Args } from "../../../redis/types/args.js";
 import { bytesOf } from "../../../redis/types/args.js";
 import type { RunForwarder } from "../../../service/batch/run-forwarder.js";
+import { saturatedBytesMax } from "../../../service/forward-pacer.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
 import { type Client, isClientCommand } from "../client.js";
 import { callOf } from "../command-stats.js";
@@ -106,6 +107,7 @@ export class CommandBatch {
       if (!operation.isRead && executor.shard !== undefined) writesEnd = at;
       weight += operation.isPlain ? 1 : Math.max(commandWeight, operation.cost);
       if (weight >= weightMax || writer.length + at - start > bytesMax || executor.isSpent) break;
+      if (client.saturatedPeer !== undefined && at - start > saturatedBytesMax) break;
       if (!operation.decode(view, at, unreadEnd, item)) break;
     }
     let run = this.#run;
@@ -149,7 +151,7 @@ export class CommandBatch {
     for (const arg of args) bytes += arg.length;
     if (bytes > forwardedBytesMax || !this.#beginOne(client, args)) return undefined;
     const { operation, batch } = this.#executor;
-    const shard = this.#forwarder.targetOf(slot);
+    const shard = this.#forwarder.targetOf(slot, bytes);
     if (shard === undefined || !this.#mayForward(client)) return undefined;
     const run = new PendingRun(client, batch.mapVersion);
     this.#scratch.reply(args);
@@ -234,7 +236,7 @@ export class CommandBatch {
     // If the response were lost, the repeated read would see this write.
     // ⚑ forwarded-read-is-last
     const followsRead = !isRead && (this.#lastReadBySlot[slot] ?? 0) > this.#firstOperationId;
-    const shard = followsRead ? undefined : this.#forwarder.targetOf(slot);
+    const shard = followsRead ? undefined : this.#forwarder.targetOf(slot, end - at);
     if (shard === undefined || end - at > forwardedBytesMax) return false;
     if (!this.#mayForward(client)) return false;
     if (isRead) this.#lastReadBySlot[slot] = ++this.#operationId;

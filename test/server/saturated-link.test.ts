@@ -1,0 +1,67 @@
+// Requests of every protocol that cross a saturated link. The transport only reports the
+// saturation, so nothing depends on the machine's speed.
+
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { utf8 } from "../../src/base/bytes.js";
+import { slotOf } from "../../src/model/slot.js";
+import { ForwardPacer } from "../../src/service/forward-pacer.js";
+import { eventually } from "../eventually.js";
+import { startTwoNodes, type TwoNodes } from "../support/two-nodes.js";
+
+let nodes: TwoNodes;
+beforeAll(async () => {
+  nodes = await startTwoNodes();
+});
+afterAll(() => nodes[Symbol.asyncDispose]());
+
+const large = "x".repeat(50_000);
+
+function keysOn(node: string, prefix: string): string[] {
+  const { shards, slotTable } = nodes.first.running.node.map();
+  const keys = Array.from({ length: 60 }, (_, at) => `${prefix}${at}`);
+  return keys.filter((key) => shards[slotTable[slotOf(utf8(key))] ?? -1]?.primary?.node === node);
+}
+
+function saturate() {
+  const { transport } = nodes.first.running.node.options.ports;
+  const queue = vi.spyOn(transport as Required<typeof transport>, "callQueue");
+  queue.mockReturnValue({ roomBytes: 0, waitedMs: Number.POSITIVE_INFINITY });
+  const wait = vi.spyOn(ForwardPacer.prototype, "wait");
+  onTestFinished(() => void vi.restoreAllMocks());
+  return { waits: () => wait.mock.calls.length, end: () => queue.mockRestore() };
+}
+
+it("stops reading from a batch job, and serves other connections and primaries", async () => {
+  const [batch, script, web] = [nodes.first.client(), nodes.first.client(), nodes.first.client()];
+  const [small = "", scripted = "", ...keys] = keysOn("n2", "batch");
+  const link = saturate();
+  const writes: Promise<unknown>[] = keys.map((key) => batch.set(key, large));
+  writes.push(script.eval("return redis.call('set', KEYS[1], ARGV[1])", 1, scripted, large));
+  await eventually(() => expect(link.waits()).toBeGreaterThan(1));
+  await web.set(small, "1");
+  await web.set(keysOn("n1", "local")[0] ?? "", large);
+  expect(await web.del(small, scripted, ...keys)).toBe(1);
+  expect(link.waits()).toBeLessThan(keys.length);
+  link.end();
+  expect(new Set(await Promise.all(writes))).toEqual(new Set(["OK"]));
+});
+
+it("refuses an HTTP pipeline before its first command, unless it deletes", async () => {
+  const [first = "", second = "", third = ""] = keysOn("n2", "http");
+  const post = (...commands: string[][]) =>
+    fetch(`${nodes.first.url}/pipeline`, {
+      method: "POST",
+      headers: { authorization: "Bearer any" },
+      body: JSON.stringify(commands),
+    });
+  const link = saturate();
+  vi.spyOn(ForwardPacer.prototype, "isOverloaded").mockReturnValue(true);
+  const waiting = [post(["SET", first, large])];
+  await eventually(() => expect(link.waits()).toBe(1));
+  expect((await post(["SET", second, "1"], ["SET", third, large])).status).toBe(429);
+  waiting.push(post(["DEL", third], ["SET", third, large]));
+  await eventually(() => expect(link.waits()).toBe(2));
+  link.end();
+  expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([200, 200]);
+  expect(await nodes.first.client().exists(second)).toBe(0);
+});
