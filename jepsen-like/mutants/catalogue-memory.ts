@@ -76,6 +76,14 @@ export const memoryMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "idle-time-ignores-size",
+    rule: "§C2 a smaller namespace may stay idle longer",
+    at: "large-namespace-pays",
+    change: valued("1"),
+    scenarios: ["sessions-beside-pages"],
+    seedsMax: 3,
+  },
+  {
     name: "small-namespace-has-no-floor",
     rule: "§C2 a small namespace in use keeps its items",
     at: "small-namespace-stays",

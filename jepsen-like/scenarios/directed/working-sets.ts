@@ -1,6 +1,7 @@
 // Scenarios in which a needless miss is a failure: a full cache must keep what is in use
 // (PROTOCOL §C2).
 
+import { Random } from "../../../src/base/random.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { replicasOf } from "../../../src/model/shard-map.js";
 import { workloadNamespaces } from "../workload.js";
@@ -265,6 +266,59 @@ const smallItems: Directed = {
   },
 };
 
+/** Items of which the pool holds about 500, so that it turns over with few requests. */
+const page = { bytes: 1800, perPool: 500 };
+
+/** Returns a round of Zipf traffic, which loads about a tenth of the pool. */
+function pageCache(traffic: CacheAside): () => void {
+  traffic.create(["pages"]);
+  const [pages, random] = [traffic.newItems(["pages"], 15 * page.perPool), new Random(1)];
+  const draw = (): Item =>
+    pages[Math.floor((1 + random.float() * (pages.length ** 0.1 - 1)) ** 10)] as Item;
+  return () => void traffic.load([...new Set(Array.from({ length: page.perPool / 5 }, draw))]);
+}
+
+/** Each item is read once in three turnovers. @param share of the pool, for all namespaces */
+function besidePages(name: string, namespaces: number, share: number, eviction: string): Directed {
+  return {
+    name: `${name}-beside-pages`,
+    rule: "§C2 a page cache does not evict the rarely read items of smaller namespaces",
+    knobs: { ...knobs, shards: 1 },
+    script(stage) {
+      const traffic = new CacheAside(stage, page.bytes);
+      const [browse, names] = [pageCache(traffic), numbered(name, namespaces)];
+      traffic.create(names, { eviction });
+      const items = names.flatMap((one) =>
+        traffic.newItems([one], (share * page.perPool) / namespaces),
+      );
+      traffic.write(items);
+      let lost = 0;
+      for (let round = 0; round < 60; round++) {
+        browse();
+        const missed = traffic.load(items.filter((_, at) => at % 30 === round % 30));
+        if (round >= 30) lost += missed;
+      }
+      requireFewLost(stage, lost, 0.05 * items.length, `items of ${name}`);
+    },
+  };
+}
+
+const unreadJobs: Directed = {
+  name: "jobs-beside-pages",
+  rule: "§C2 a page cache does not evict a smaller namespace's items before their first read",
+  knobs: { ...knobs, shards: 1 },
+  script(stage) {
+    const traffic = new CacheAside(stage, page.bytes);
+    const browse = pageCache(traffic);
+    traffic.create(["jobs"]);
+    for (let round = 0; round < 20; round++) browse();
+    const jobs = traffic.newItems(["jobs"], 0.15 * page.perPool);
+    traffic.write(jobs);
+    for (let round = 0; round < 7; round++) browse();
+    requireFewLost(stage, traffic.missing(jobs).length, 0.05 * jobs.length, "jobs");
+  },
+};
+
 export const workingSetScenarios: readonly Directed[] = [
   workingSet("working-set-turnover-in-seconds", 100),
   workingSet("working-set-turnover-in-minutes", 35_000),
@@ -281,4 +335,7 @@ export const workingSetScenarios: readonly Directed[] = [
   freshWrites,
   hugeItems,
   smallItems,
+  besidePages("sessions", 1, 0.2, "lru"),
+  besidePages("tenants", 10, 0.5, "adaptive"),
+  unreadJobs,
 ];

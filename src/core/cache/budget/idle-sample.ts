@@ -7,7 +7,7 @@ import { getOrCreate } from "../../../base/maps.js";
 /** The number of items in the samples of a full node. */
 const sampleSize = 4096;
 /** Most items that nobody has read yet will never be read, so they age faster. */
-const unreadRate = 4;
+export const unreadRate = 4;
 
 /** The logical clock of a node. Ticks are whole numbers, which keeps the samples' sums exact. */
 export class IdleClock {

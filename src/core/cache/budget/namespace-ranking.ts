@@ -3,7 +3,13 @@
 
 import type { MemoryAccount } from "../../../model/memory/room.js";
 import type { ItemHolder, ShardState } from "../shard-state.js";
-import { emptyTotals, IdleClock, type IdleTotals, readFractionOf } from "./idle-sample.js";
+import {
+  emptyTotals,
+  IdleClock,
+  type IdleTotals,
+  readFractionOf,
+  unreadRate,
+} from "./idle-sample.js";
 import type { Budget } from "./shared-budget.js";
 
 /** The fraction of a node's memory for which one ranking stays valid. */
@@ -13,7 +19,7 @@ const rescoreFraction = 1 / 32;
 /** The fractions of the pool that one namespace in use keeps, and that all of them keep. */
 const floorFraction = { one: 1 / 16, all: 1 / 4 };
 /** A burst of writes can turn a cache over between two reads, so hot data counts as younger. */
-const hotDiscount = 3 / 4;
+const hotDiscount = 7 / 8;
 /** How many times longer small items may stay idle. Unbounded, abandoned ones would never go. */
 const densityMax = 16;
 
@@ -114,9 +120,11 @@ function isStale({ given, bytes, floor }: Donor): boolean {
  */
 function inEvictionOrder(donors: Donor[]): Donor[] {
   const [largest] = donors.filter(({ isInUse }) => isInUse).sort((a, b) => b.bytes - a.bytes);
-  const scoreOf = ({ score, meanItemBytes, idle, isInUse }: Donor): number => {
+  const scoreOf = ({ score, bytes, meanItemBytes, idle, isInUse }: Donor): number => {
     if (!isInUse || largest === undefined) return score;
-    const density = Math.min(densityMax, largest.meanItemBytes / meanItemBytes);
+    // The bound includes the advantage that its smaller size already gives it.
+    const max = (densityMax * bytes) / largest.bytes;
+    const density = Math.min(max, largest.meanItemBytes / meanItemBytes);
     return score / Math.max(1, density * readFractionOf(idle));
   };
   return donors.sort((a, b) => tierOf(a) - tierOf(b) || scoreOf(b) - scoreOf(a));
@@ -128,7 +136,7 @@ function tierOf({ budget, bytes, floor }: Donor): number {
   return bytes > floor ? 1 : 2;
 }
 
-/** The pool's namespaces rank by mean idle time per unit of weight, the others by utilization. */
+/** The pool's namespaces rank by idle time times size per weight, the others by utilization. */
 function measure(budget: Budget, account: MemoryAccount, state: ShardState): Donor | undefined {
   const idle = emptyTotals();
   let bytes = 0;
@@ -157,8 +165,13 @@ function measure(budget: Budget, account: MemoryAccount, state: ShardState): Don
   // ranks unread items first even if no time has passed.
   const age = (totalAge(idle, budgets.clock.now + 1) + unusedFor) / (idle.weight + 1);
   const discount = hotDiscount * Math.min(1, hot / bytes);
+  // Unread data counts as large even if it is spread over many small namespaces. That ends gradually
+  // with reads: a few must not protect junk, but sessions must survive until their first one.
+  const junkSize = (1 - readFractionOf(idle)) ** 4 / unreadRate;
+  // ⚑ large-namespace-pays
+  const size = Math.max(bytes / account.grant.capacity, junkSize);
   // ⚑ cold-namespace-pays
-  const score = weight === 0 ? bytes / share : (age * (1 - discount)) / weight;
+  const score = weight === 0 ? bytes / share : (age * size * (1 - discount)) / weight;
   const meanItemBytes = bytes / Math.max(1, items);
   return { holder, budget, bytes, meanItemBytes, idle, isInUse, score, floor: 0, given: 0 };
 }
