@@ -3,9 +3,9 @@
 
 import { DecodeError } from "../base/binary.js";
 import { CacheError, invalid } from "../model/cache-error.js";
-import { SessionToken } from "../model/session-token.js";
 import { bytes, type Codec } from "./codec.js";
 import { type ClientDeps, namespaceClient } from "./failover/failover-namespace.js";
+import { PortableToken } from "./map/portable-token.js";
 import { SeenSlots } from "./map/seen-slots.js";
 import type { NamespaceClient } from "./namespace-client.js";
 
@@ -13,6 +13,7 @@ import type { NamespaceClient } from "./namespace-client.js";
 export class Session {
   readonly #deps: ClientDeps;
   readonly #seen: SeenSlots;
+  readonly #token: PortableToken;
 
   /**
    * @param token the token of an earlier session of the user
@@ -21,15 +22,16 @@ export class Session {
    */
   constructor(deps: ClientDeps, token: string | undefined) {
     this.#deps = deps;
+    this.#token = tokenOf(token ?? "", deps);
     this.#seen = new SeenSlots(
-      tokenOf(token ?? ""),
+      this.#token,
       (slot) => deps.router.shardOf(slot) ?? { slots: { lo: slot, hi: slot } },
     );
   }
 
   /** The session's current state, for resuming it elsewhere. Base64url, so it is cookie-safe. */
   get token(): string {
-    return Buffer.from(this.#seen.token.bytes()).toString("base64url");
+    return Buffer.from(this.#token.bytes()).toString("base64url");
   }
 
   /**
@@ -49,7 +51,7 @@ export class Session {
   }
 }
 
-function tokenOf(text: string): SessionToken {
+function tokenOf(text: string, { router }: ClientDeps): PortableToken {
   if (typeof text !== "string") {
     throw invalid(`a session token must be a string, not ${typeof text}`);
   }
@@ -57,7 +59,7 @@ function tokenOf(text: string): SessionToken {
   try {
     // `Buffer.from` silently skips characters that are not base64url.
     if (read.toString("base64url") !== text) throw new DecodeError("invalid base64url");
-    return SessionToken.read(read);
+    return new PortableToken(read, () => router.map);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new CacheError(

@@ -73,7 +73,7 @@ export class ClusterClients<Value> {
       cluster === 0 || this.#seen === undefined
         ? this.#seen
         : new SeenSlots(
-            new SessionToken(),
+            { own: new SessionToken() },
             (slot) => parts.router.shardOf(slot) ?? { slots: { lo: slot, hi: slot } },
           );
     return new NamespaceClient(this.#name, this.#codec, parts, seen);

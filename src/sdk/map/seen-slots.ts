@@ -13,41 +13,43 @@ type ShardOf = (slot: Slot) => Pick<ShardView, "slots" | "mergedThrough">;
 /** The newest version that a session has seen, for each slot. */
 export class SeenSlots implements SessionPositions {
   readonly #shardOf: ShardOf;
-  token: SessionToken;
+  readonly #positions: { readonly own: SessionToken };
 
-  constructor(token: SessionToken, shardOf: ShardOf) {
-    this.token = token;
+  constructor(positions: { readonly own: SessionToken }, shardOf: ShardOf) {
+    this.#positions = positions;
     this.#shardOf = shardOf;
   }
 
   tokenOf(slot: Slot): Uint8Array {
     const slotToken = new SessionToken();
-    for (const one of this.token.sequencesFor(slot)) slotToken.observe({ lo: slot, hi: slot }, one);
+    for (const one of this.#positions.own.sequencesFor(slot))
+      slotToken.observe({ lo: slot, hi: slot }, one);
     return slotToken.bytes();
   }
 
   last(slot: Slot): number {
-    return this.token.latestFor(slot);
+    return this.#positions.own.latestFor(slot);
   }
 
   confirm(slot: Slot, upTo: number): void {
-    this.token.confirm(slot, upTo as Sequence);
+    this.#positions.own.confirm(slot, upTo as Sequence);
   }
 
   note(slot: Slot, sequence: number): void {
-    if (sequence <= this.token.latestFor(slot)) return;
+    if (sequence <= this.#positions.own.latestFor(slot)) return;
     const { slots, mergedThrough = 0 } = this.#shardOf(slot);
     // A version from before a merge could be mistaken for a lost write of the other part.
-    this.token.observe(slots, Math.max(sequence, mergedThrough) as Sequence);
+    this.#positions.own.observe(slots, Math.max(sequence, mergedThrough) as Sequence);
   }
 
   /** Records an invalidation: the session must not read anything older. */
   recordAll(parts: readonly { readonly slots: SlotRange; readonly sequence: number }[]): void {
-    for (const { slots, sequence } of parts) this.token.observe(slots, sequence as Sequence);
+    for (const { slots, sequence } of parts)
+      this.#positions.own.observe(slots, sequence as Sequence);
   }
 
   /** Clears the position of the slot's shard after the writes that the session saw were lost. */
   forget(slot: Slot): void {
-    this.token.discardLost(this.#shardOf(slot).slots);
+    this.#positions.own.discardLost(this.#shardOf(slot).slots);
   }
 }
