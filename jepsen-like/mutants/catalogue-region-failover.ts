@@ -6,6 +6,14 @@ import type { Mutant } from "./mutant.js";
 type Row = readonly [name: string, at: string, change: Change, rule: string];
 
 const byScenario: Readonly<Record<string, readonly Row[]>> = {
+  "client-replays-reach-third-region": [
+    [
+      "client-replays-locally",
+      "replay-reaches-other-regions",
+      valued("true"),
+      "links forward replayed invalidations",
+    ],
+  ],
   "client-repeats-changes": [
     ["client-reads-at-once", "failover-repeats-first", dropped, "a client replays before it reads"],
     [

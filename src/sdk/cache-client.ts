@@ -334,9 +334,10 @@ export class CacheClient implements AsyncDisposable {
     const { failover } = this.#deps;
     for (const { terms, entries } of this.#outages.replayer.queue.groups) {
       const kind = terms.kind === "tags" ? "tags" : "keys";
+      const [soft, isGlobal] = [terms.soft, terms.kind !== "sets" && !terms.local];
       for (const namespace of failover?.linkedNamespaces ?? []) {
         if (terms.namespace !== namespace && terms.namespace !== everyNamespace) continue;
-        failover?.recordUnsent({ namespace, kind, names: [...entries.keys()], soft: terms.soft });
+        failover?.recordUnsent({ namespace, kind, names: [...entries.keys()], soft, isGlobal });
       }
     }
   }

@@ -113,6 +113,31 @@ const scripts: readonly Directed[] = [
     script: underRandomFaults,
   },
   {
+    name: "client-replays-reach-third-region",
+    rule: "§20 replayed invalidations are forwarded once, and replayed sets never",
+    script(stage) {
+      const { links, client, change, failOver, movesTo } = setUp(stage, { regions: 3 });
+      const requireStatus = (region: number, key: string, expected: string): void => {
+        const status = links.statusOf(links.region(region), key);
+        stage.demand(status === expected, "I50", `${key} is a ${status} in r${region}`);
+      };
+      links.worker(links.region(0)).stop("killed");
+      change("a", "keys");
+      change("b", "tags");
+      change("c", "set");
+      failOver();
+      stage.runFor(1000);
+      for (const key of ["a", "b"]) requireStatus(2, key, "MISS");
+      requireStatus(2, "c", "HIT");
+      links.cache(links.region(1), "a");
+      client.unreachable.add(1);
+      movesTo(2, 8000);
+      stage.runFor(1000);
+      requireStatus(1, "a", "HIT");
+      client.isStopped = true;
+    },
+  },
+  {
     name: "client-repeats-changes",
     rule: "§20 after a failover, a client replays exactly the changes that no link has delivered",
     script(stage) {

@@ -154,6 +154,9 @@ export class FailoverMachine {
 
   onReplayDone(cluster: number, replay: ChangeReplay, isApplied: boolean, now: number): void {
     this.#clusterAt(cluster).missing.onReplayDone(replay, isApplied, now);
+    for (const { number, missing } of isApplied && !replay.isLocal ? this.#clusters : []) {
+      if (number !== cluster) missing.onForwarded(replay, cluster, now);
+    }
     const { namespace, kind, names, soft } = replay.change;
     if (!isApplied || kind !== "keys" || soft) return;
     this.recordRenewal(cluster, { namespace, keys: () => names }, replay.sentAt);
@@ -176,7 +179,8 @@ export class FailoverMachine {
       }
     }
     const { missing, number: cluster } = this.#active;
-    for (let replay = missing.take(now); replay; replay = missing.take(now)) {
+    const isDown = (source: number): boolean => this.#clusterAt(source).health.isSuspect;
+    for (let replay = missing.take(now, isDown); replay; replay = missing.take(now, isDown)) {
       tasks.push({ kind: "repeat", cluster, replay });
     }
     return tasks;

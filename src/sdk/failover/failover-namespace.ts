@@ -378,9 +378,10 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   }
 
   #invalidation(kind: Change["kind"], names: readonly string[], options: InvalidateOptions) {
-    const change = (): Change => ({ namespace: this.name, kind, names, soft: !!options.soft });
+    const [soft, isGlobal] = [!!options.soft, options.local !== true];
+    const change = (): Change => ({ namespace: this.name, kind, names, soft, isGlobal });
     const renewed = (): readonly string[] => (kind === "keys" && !options.soft ? names : []);
-    return { change, renewed, isForwarded: () => options.local !== true };
+    return { change, renewed, isForwarded: () => isGlobal };
   }
 
   /** With read-through, a read is a load, and a miss would mean that the row does not exist. */

@@ -116,12 +116,12 @@ export class LinkedCluster {
   }
 
   /** Applies a change of another cluster here, as an invalidation. */
-  async replay({ namespace, kind, names, soft }: Change): Promise<void> {
+  async replay({ namespace, kind, names, soft }: Change, local: boolean): Promise<void> {
     // An unlinked namespace may hold the only copy of its items.
     if (!this.isLinked(namespace)) return;
     const { parts } = this.access;
     const items = new NamespaceClient(namespace, bytes, parts);
-    const options = { soft, local: true, timeoutMs: requestMs, [neverReplayed]: true };
+    const options = { soft, local, timeoutMs: requestMs, [neverReplayed]: true };
     if (kind === "whole") await items.invalidateAll(options);
     else if (kind === "keys") {
       const keys = names.map((name) => Buffer.from(name, "latin1"));

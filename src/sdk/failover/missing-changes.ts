@@ -12,6 +12,8 @@ export type Change = {
   readonly kind: "keys" | "tags" | "whole" | "fence";
   readonly names: readonly string[];
   readonly soft: boolean;
+  /** Whether it is an explicit delete or invalidation that every region should get. */
+  readonly isGlobal?: boolean | undefined;
 };
 
 type Group = Omit<Change, "names"> & {
@@ -32,6 +34,8 @@ export type ChangeReplay = {
   readonly group: Group;
   readonly times: ReadonlyMap<string, number>;
   readonly sentAt: number;
+  /** Whether the cluster withholds it from its links. */
+  readonly isLocal: boolean;
 };
 
 const distantPast = Number.NEGATIVE_INFINITY;
@@ -126,7 +130,7 @@ export class MissingChanges {
   }
 
   /** The next invalidation to send, if any. Report its completion to {@link onReplayDone}. */
-  take(now: number): ChangeReplay | undefined {
+  take(now: number, isDown: (cluster: number) => boolean): ChangeReplay | undefined {
     const { size } = this.#replaying;
     if (this.#bytes === 0 || size >= urgentReplaysMax) return undefined;
     const due = this.#allGroups().filter(
@@ -142,9 +146,13 @@ export class MissingChanges {
       times.set(name, group.names.get(name) ?? now);
       this.#remove(group, name);
     }
-    const { namespace, kind, soft } = group;
-    const change = { namespace, kind, soft, names: [...times.keys()] };
-    const replay = { change, group, times, sentAt: now };
+    const { namespace, kind, soft, isGlobal } = group;
+    const change = { namespace, kind, soft, isGlobal, names: [...times.keys()] };
+    // A cluster that has logged the change and is still up delivers it to the other regions itself.
+    const isStranded = group.source === undefined || isDown(group.source);
+    // ⚑ replay-reaches-other-regions
+    const isLocal = !(isGlobal && isStranded);
+    const replay = { change, group, times, sentAt: now, isLocal };
     this.#replaying.add(replay);
     return replay;
   }
@@ -157,16 +165,28 @@ export class MissingChanges {
     this.add(replay.change, replay.group.source, now);
   }
 
+  /** Records that `source` has logged a replay for its links, so that it is not forwarded again. */
+  onForwarded({ change, group, sentAt }: ChangeReplay, source: number, now: number): void {
+    const own = this.#groupOf(change, group.source);
+    const names = change.names.filter(
+      (name) => (own.names.get(name) ?? Number.POSITIVE_INFINITY) <= sentAt,
+    );
+    for (const name of names) this.#remove(own, name);
+    if (names.length > 0) this.add({ ...change, names, isGlobal: false }, source, now);
+  }
+
   #allGroups(): Group[] {
     return [...this.#groups.values()].flat();
   }
 
-  #groupOf({ namespace, kind, soft }: Change, source: number | undefined): Group {
+  #groupOf({ namespace, kind, soft, isGlobal = false }: Change, source: number | undefined): Group {
     const groups = this.#groups.get(namespace) ?? [];
-    let group = groups.find((g) => g.kind === kind && g.soft === soft && g.source === source);
+    let group = groups.find(
+      (g) => g.kind === kind && g.soft === soft && g.isGlobal === isGlobal && g.source === source,
+    );
     if (group !== undefined) return group;
     const times = { droppedAt: distantPast, notBefore: distantPast };
-    group = { namespace, kind, soft, source, names: new Map(), bytes: 0, ...times };
+    group = { namespace, kind, soft, isGlobal, source, names: new Map(), bytes: 0, ...times };
     this.#groups.set(namespace, [...groups, group]);
     return group;
   }

@@ -166,7 +166,7 @@ export class RegionFailover {
         const { link } = this.cluster(cluster).map.rules.get(namespace) ?? {};
         this.#record(cluster, write.change(result), write.isForwarded(link, result));
         // Whatever the result, the abandoned attempt may take effect, even after a delivery.
-        if (hasMoved) this.#record(cluster, write.change(), false);
+        if (hasMoved) this.#record(cluster, { ...write.change(), isGlobal: false }, false);
         return result;
       }
     } catch (error) {
@@ -183,7 +183,7 @@ export class RegionFailover {
   recordFlush(namespace: string): void {
     if (!this.isLinked(namespace)) return;
     this.#usedNamespaces.add(namespace);
-    this.#record(0, { namespace, kind: "whole", names: [], soft: false }, true);
+    this.#record(0, { namespace, kind: "whole", names: [], soft: false, isGlobal: true }, true);
   }
 
   /** Records a change that failed before the client knew that its namespace is linked. */
@@ -356,7 +356,7 @@ export class RegionFailover {
   async #replay(cluster: number, replay: ChangeReplay): Promise<void> {
     const { change } = replay;
     try {
-      await this.cluster(cluster).replay(change);
+      await this.cluster(cluster).replay(change, replay.isLocal);
       this.#errors.delete(change.namespace);
       this.#machine.onReplayDone(cluster, replay, true, now());
     } catch (error) {

@@ -67,6 +67,7 @@ export class SimFailoverClient {
       kind: by === "set" ? "keys" : by,
       names: [key],
       soft: false,
+      isGlobal: by !== "set",
     };
     const call = { namespace, keys: () => [key] };
     this.#admit(call, (cluster) => {
@@ -138,7 +139,7 @@ export class SimFailoverClient {
       const { cluster, replay } = task;
       const onDone = (isOk = false) => machine.onReplayDone(cluster, replay, isOk, scheduler.now);
       if (this.losesReplays) scheduler.after(requestMs, () => onDone());
-      else this.#invalidate(cluster, replay.change, true, onDone);
+      else this.#invalidate(cluster, replay.change, replay.isLocal, onDone);
     } else if (task.kind === "measure") {
       const onDone = (lags?: LinkLag[]) => machine.onLagMeasured(task.cluster, lags);
       this.#call<LinkLag[]>(task.cluster, (at, reply) => this.#measure(at, reply), onDone);
