@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { redactUrl } from "../../src/base/redaction.js";
+import { missedFlushProblem } from "../../src/model/links.js";
 import {
   changeImportPhase,
   clusterOf,
@@ -359,6 +360,8 @@ async function setAllPhases(
         context.note(`cachectl: in ${namespaces.slice(0, index).join(", ")} ${outcome}`);
       throw error;
     });
+    const { hasMissedFlush } = await context.client.admin.namespace(namespace);
+    if (hasMissedFlush) context.note(`cachectl: warning: ${missedFlushProblem(namespace)}`);
     // A database may have joined the migration meanwhile.
     const current = await namespacesInProgress(context);
     namespaces.push(...current.filter((name) => !namespaces.includes(name)));

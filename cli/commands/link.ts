@@ -40,6 +40,15 @@ export function addLink(program: Command, register: RegisterVerb): void {
     await context.change("removing the link", context.client.admin.removeLink(name));
     return context.emit({ removed: name }, () => `removed link ${name}`);
   });
+  const dismiss = link
+    .command("dismiss")
+    .description("stop reporting a flush that was skipped during an import; keep the items")
+    .argument("<namespace>", "the namespace that `health` names");
+  register(dismiss, async (context, call) => {
+    const name = argument(call, 0);
+    await context.change("dismissing the flush", context.client.admin.dismissFlush(name));
+    return context.emit({ dismissed: name }, () => `namespace ${name} reports no skipped flush`);
+  });
 }
 
 function outgoingTable({ colours: { green, red } }: Context, links: readonly LinkView[]): string {

@@ -44,6 +44,12 @@ const rows: Readonly<Record<string, Row>> = {
     "link-rejected",
     "a position does not confirm a rejected namespace",
   ],
+  "link-confirms-skipped": [
+    "link-skipped-is-missing",
+    dropped,
+    "link-flush-during-import",
+    "a skipped flush completes no receipt",
+  ],
   "link-confirms-spared": [
     "link-spared-is-missing",
     dropped,

@@ -3168,6 +3168,9 @@ export namespace cache {
             /** `read_mode` was set before it was supported. Set it again to activate it. */
             readModeWaits: boolean;
 
+            /** It skipped a link's flush during its import, which was neither repeated nor dismissed. */
+            missedFlush: boolean;
+
             /** Only in the response of GetNamespace. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -3223,6 +3226,9 @@ export namespace cache {
 
                 /** `read_mode` was set before it was supported. Set it again to activate it. */
                 readModeWaits?: (boolean|null)|undefined;
+
+                /** It skipped a link's flush during its import, which was neither repeated nor dismissed. */
+                missedFlush?: (boolean|null)|undefined;
 
                 /** Only in the response of GetNamespace. */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;
@@ -4374,6 +4380,83 @@ export namespace cache {
 
             /** Shape of a FlushNamespaceRequest. */
             type $Shape = cache.v1.FlushNamespaceRequest.$Properties;
+        }
+
+        /**
+         * Properties of a DismissFlushRequest.
+         * @deprecated Use cache.v1.DismissFlushRequest.$Properties instead.
+         */
+        interface IDismissFlushRequest extends cache.v1.DismissFlushRequest.$Properties {
+        }
+
+        /** Represents a DismissFlushRequest. */
+        class DismissFlushRequest {
+
+            /**
+             * Constructs a new DismissFlushRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.DismissFlushRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The namespace. */
+            name: string;
+
+            /** DismissFlushRequest requestId. */
+            requestId: string;
+
+            /** DismissFlushRequest basisIndex. */
+            basisIndex: number;
+
+            /**
+             * Creates a new DismissFlushRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DismissFlushRequest instance
+             */
+            static create(properties: cache.v1.DismissFlushRequest.$Shape): cache.v1.DismissFlushRequest & cache.v1.DismissFlushRequest.$Shape;
+            static create(properties?: cache.v1.DismissFlushRequest.$Properties): cache.v1.DismissFlushRequest;
+
+            /**
+             * Encodes the specified DismissFlushRequest message. Does not implicitly {@link cache.v1.DismissFlushRequest.verify|verify} messages.
+             * @param message DismissFlushRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.DismissFlushRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DismissFlushRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.DismissFlushRequest & cache.v1.DismissFlushRequest.$Shape} DismissFlushRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.DismissFlushRequest & cache.v1.DismissFlushRequest.$Shape;
+        }
+
+        namespace DismissFlushRequest {
+
+            /** Properties of a DismissFlushRequest. */
+            interface $Properties {
+
+                /** The namespace. */
+                name?: (string|null)|undefined;
+
+                /** DismissFlushRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** DismissFlushRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DismissFlushRequest. */
+            type $Shape = cache.v1.DismissFlushRequest.$Properties;
         }
 
         /**
@@ -14400,6 +14483,9 @@ export namespace cache {
             /** For several keys with DROP_COPY or SOFTEN_COPY: those whose items are unevictable or unflushed. */
             kept: Uint8Array[];
 
+            /** A link's flush was not applied, because the namespace is being imported. Do not retry it. */
+            skipped: boolean;
+
             /**
              * Creates a new InvalidateResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -14449,6 +14535,9 @@ export namespace cache {
 
                 /** For several keys with DROP_COPY or SOFTEN_COPY: those whose items are unevictable or unflushed. */
                 kept?: (Uint8Array[]|null)|undefined;
+
+                /** A link's flush was not applied, because the namespace is being imported. Do not retry it. */
+                skipped?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -16597,6 +16686,12 @@ export namespace cache {
             sparingGaps: number;
 
             /**
+             * By namespace, how many of this worker's flushes the target has skipped. After each, `delivered`
+             * completes no receipt for an earlier flush of that namespace.
+             */
+            skippedFlushes: { [k: string]: number };
+
+            /**
              * Creates a new LinkReport instance using the specified properties.
              * @param [properties] Properties to set
              * @returns LinkReport instance
@@ -16648,6 +16743,12 @@ export namespace cache {
                  * receipt for an earlier invalidation.
                  */
                 sparingGaps?: (number|null)|undefined;
+
+                /**
+                 * By namespace, how many of this worker's flushes the target has skipped. After each, `delivered`
+                 * completes no receipt for an earlier flush of that namespace.
+                 */
+                skippedFlushes?: ({ [k: string]: number }|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

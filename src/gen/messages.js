@@ -4855,6 +4855,7 @@ export const cache = $root.cache = (() => {
             Namespace.prototype.config = null;
             Namespace.prototype.id = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Namespace.prototype.readModeWaits = false;
+            Namespace.prototype.missedFlush = false;
             Namespace.prototype.asOf = null;
 
             Namespace.create = function(properties) {
@@ -4882,6 +4883,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(48).uint64(message.id);
                 if (message.readModeWaits != null && $Object.hasOwnProperty.call(message, "readModeWaits") && message.readModeWaits !== false)
                     writer.uint32(56).bool(message.readModeWaits);
+                if (message.missedFlush != null && $Object.hasOwnProperty.call(message, "missedFlush") && message.missedFlush !== false)
+                    writer.uint32(64).bool(message.missedFlush);
                 if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf"))
                     $root.cache.v1.AsOf.encode(message.asOf, writer.uint32(122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -4975,6 +4978,15 @@ export const cache = $root.cache = (() => {
                                 message.readModeWaits = value;
                             else
                                 delete message.readModeWaits;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.missedFlush = value;
+                            else
+                                delete message.missedFlush;
                             continue;
                         }
                     case 15: {
@@ -6747,6 +6759,116 @@ export const cache = $root.cache = (() => {
             };
 
             return FlushNamespaceRequest;
+        })();
+
+        v1.DismissFlushRequest = (function() {
+
+            const DismissFlushRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            DismissFlushRequest.prototype.name = "";
+            DismissFlushRequest.prototype.requestId = "";
+            DismissFlushRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            DismissFlushRequest.create = function(properties) {
+                return new DismissFlushRequest(properties);
+            };
+
+            DismissFlushRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(10).string(message.name);
+                if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId") && message.requestId !== "")
+                    writer.uint32(18).string(message.requestId);
+                if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
+                    writer.uint32(24).uint64(message.basisIndex);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            DismissFlushRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.DismissFlushRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.requestId = value;
+                            else
+                                delete message.requestId;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.basisIndex = value;
+                            else
+                                delete message.basisIndex;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return DismissFlushRequest;
         })();
 
         v1.RecoverNamespaceRequest = (function() {
@@ -21080,6 +21202,7 @@ export const cache = $root.cache = (() => {
             InvalidateResponse.prototype.id = "";
             InvalidateResponse.prototype.namespaces = $util.emptyArray;
             InvalidateResponse.prototype.kept = $util.emptyArray;
+            InvalidateResponse.prototype.skipped = false;
 
             InvalidateResponse.create = function(properties) {
                 return new InvalidateResponse(properties);
@@ -21108,6 +21231,8 @@ export const cache = $root.cache = (() => {
                 if (message.kept != null && message.kept.length)
                     for (let i = 0; i < message.kept.length; ++i)
                         writer.uint32(66).bytes(message.kept[i]);
+                if (message.skipped != null && $Object.hasOwnProperty.call(message, "skipped") && message.skipped !== false)
+                    writer.uint32(72).bool(message.skipped);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -21217,6 +21342,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.kept && message.kept.length))
                                 message.kept = [];
                             message.kept.push(reader.bytes());
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.skipped = value;
+                            else
+                                delete message.skipped;
                             continue;
                         }
                     }
@@ -24308,6 +24442,7 @@ export const cache = $root.cache = (() => {
             const LinkReport = function (properties) {
                 this.delivered = [];
                 this.rejected = [];
+                this.skippedFlushes = {};
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -24320,6 +24455,7 @@ export const cache = $root.cache = (() => {
             LinkReport.prototype.error = "";
             LinkReport.prototype.rejected = $util.emptyArray;
             LinkReport.prototype.sparingGaps = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            LinkReport.prototype.skippedFlushes = $util.emptyObject;
 
             LinkReport.create = function(properties) {
                 return new LinkReport(properties);
@@ -24346,6 +24482,9 @@ export const cache = $root.cache = (() => {
                         writer.uint32(42).string(message.rejected[i]);
                 if (message.sparingGaps != null && $Object.hasOwnProperty.call(message, "sparingGaps") && (typeof message.sparingGaps === "object" ? message.sparingGaps.low || message.sparingGaps.high : message.sparingGaps !== 0))
                     writer.uint32(48).uint64(message.sparingGaps);
+                if (message.skippedFlushes != null && $Object.hasOwnProperty.call(message, "skippedFlushes"))
+                    for (let keys = $Object.keys(message.skippedFlushes), i = 0; i < keys.length; ++i)
+                        writer.uint32(58).fork().uint32(10).string(keys[i]).uint32(16).uint32(message.skippedFlushes[keys[i]]).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -24359,7 +24498,7 @@ export const cache = $root.cache = (() => {
                     _depth = 0;
                 if (_depth > $Reader.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message, value;
+                let end, message, key, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -24429,6 +24568,42 @@ export const cache = $root.cache = (() => {
                                 message.sparingGaps = value;
                             else
                                 delete message.sparingGaps;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if (message.skippedFlushes === $util.emptyObject)
+                                message.skippedFlushes = {};
+                            let end2 = reader.size() + reader.pos;
+                            if (end2 > reader.len)
+                                throw $RangeError("index out of range");
+                            reader.len = end2;
+                            key = "";
+                            value = 0;
+                            while (reader.pos < end2) {
+                                let tag2 = reader.tag();
+                                wireType = tag2 & 7;
+                                switch (tag2 >>>= 3) {
+                                case 1:
+                                    if (wireType !== 2)
+                                        break;
+                                    key = reader.stringVerify();
+                                    continue;
+                                case 2:
+                                    if (wireType !== 0)
+                                        break;
+                                    value = reader.uint32();
+                                    continue;
+                                }
+                                reader.skipType(wireType, _depth, tag2);
+                            }
+                            if (reader.pos !== end2)
+                                throw $RangeError("index out of range");
+                            reader.len = end;
+                            if (key === "__proto__")
+                                $util.makeProp(message.skippedFlushes, key);
+                            message.skippedFlushes[key] = value;
                             continue;
                         }
                     }

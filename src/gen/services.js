@@ -353,6 +353,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
   },
+  dismissFlush: {
+    path: "/cache.v1.AdminService/DismissFlush",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.DismissFlushRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.DismissFlushRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
+  },
   listRegions: {
     path: "/cache.v1.AdminService/ListRegions",
     requestStream: false,

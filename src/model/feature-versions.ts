@@ -168,4 +168,6 @@ export const introducedIn = {
   verification: 9,
   /** A checkpoint stays usable until its replicas are activated, and planned stops are awaited. */
   activation: 9,
+  /** An importing namespace records the flushes of links that it skips, and their waits fail. */
+  missedFlushes: 9,
 } as const;

@@ -116,3 +116,11 @@ export function linkProblems(views: readonly LinkHealth[]): string[] {
   }
   return [...problems.values()].sort();
 }
+
+export function missedFlushProblem(namespace: string): string {
+  return (
+    `namespace ${namespace} skipped a linked cluster's flush during its import, and may serve ` +
+    `old values: \`cachectl invalidate --all -n ${namespace}\` repeats it, also on the source ` +
+    `server, and \`cachectl link dismiss ${namespace}\` keeps the values`
+  );
+}

@@ -450,6 +450,7 @@ function mergeReceipts(receipts: readonly Receipt[]): Receipt {
   const kept = receipts.flatMap((receipt) => receipt.kept ?? []);
   return {
     ...(kept.length > 0 && { kept }),
+    ...(receipts.some(({ isSkipped }) => isSkipped) && { isSkipped: true }),
     id: receipts.at(-1)?.id ?? "",
     shards: receipts.flatMap((receipt) => receipt.shards),
     appliedMs,

@@ -42,6 +42,11 @@ export type Receipt = {
    * @internal
    */
   readonly kept?: readonly Uint8Array[];
+  /**
+   * Whether a link's flush was not applied.
+   * @internal
+   */
+  readonly isSkipped?: boolean;
   /** The version of the shard map at the responding node. */
   readonly mapVersion: number;
 };
@@ -65,6 +70,7 @@ export function receiptOf(reply: cache.v1.InvalidateResponse): Receipt {
     appliedMs: { ...reply.appliedMs },
     mapVersion: reply.mapVersion,
     ...(reply.kept?.length > 0 && { kept: reply.kept }),
+    ...(reply.skipped && { isSkipped: true }),
   };
 }
 

@@ -26,6 +26,7 @@ import { FastPath } from "./fast-path.js";
 import { ForwardPacer } from "./forward-pacer.js";
 import { ImportGate } from "./import/import-gate.js";
 import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
+import { withMissedFlushes } from "./import/missed-flushes.js";
 import { InvalidationService } from "./invalidation/invalidation.js";
 import { hasKeys, KeyScan } from "./key-scan.js";
 import { IncomingLinks } from "./link/incoming-links.js";
@@ -94,19 +95,14 @@ export function createNodeServices<Worker extends WorkerView>(
   node.onTick(() => withOrigins.tick());
   const backend = createAdminServices(node, admin, splitAbove);
   const keys: KeyScan = new KeyScan({ cache: shards, slots, clock, map, clusterVersion });
-  const gate = new ImportGate({
-    cache: new OneSlotCache(shards, slots),
-    clusterVersion,
-    workers: origins.workers,
-    clock,
-    timers,
-    namespaces,
-  });
+  const gateDeps = { clusterVersion, workers: origins.workers, clock, timers, namespaces };
+  const gate = new ImportGate({ cache: new OneSlotCache(shards, slots), ...gateDeps });
   const policies = new Policies({ ...backend, hasKeys: (...query) => hasKeys(keys, ...query) });
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
   const paced = new PacedCache(cache, { pacer, slots, clock });
-  const invalidations = importedInvalidations(shardInvalidations, gate);
+  const relayed = importedInvalidations(shardInvalidations, gate);
+  const invalidations = withMissedFlushes(relayed, { node, admin, gate });
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));
   return {
     forwarder: new RunForwarder(dataNode, pacer),

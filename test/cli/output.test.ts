@@ -46,7 +46,7 @@ const nodeCommands = linesOf(`namespace create users max-bytes=8mb write_policy=
   user revoke ana reader pages; user revoke ana writer pages; user list; user token ana;
   user delete ana; origin status; origin failed default; origin retry default --all;
   origin drop default --all; origin inspect default; link status; link remove us;
-  profile list; profile add local; profile remove local;
+  link dismiss default; profile list; profile add local; profile remove local;
   ~bench --seconds 1 --keys 10; ~replay DIR/trace; size --items 10m --value-bytes 1kb;
   ~raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1;
   raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1; completion tcsh`);

@@ -89,6 +89,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
   "change a namespace's settings, flush it": [
     ...["CreateNamespace", "SetNamespace", "FlushNamespace", "DeleteNamespace"],
     "RecoverNamespace",
+    "DismissFlush",
   ],
   "nodes, shards, voters, settings, history": [
     ...["SetNodeState", "FailoverShard", "MoveShard", "SplitShard", "Rebalance", "ChangeVoters"],

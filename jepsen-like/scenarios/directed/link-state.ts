@@ -178,6 +178,23 @@ export const linkStateScenarios: readonly Directed[] = [
     },
   },
   {
+    name: "link-flush-during-import",
+    rule: "§20 a flush that the target skips fails its own wait, and no other",
+    script(stage) {
+      const { links, source, target } = pair(stage);
+      links.configure(target, { import: "following" });
+      const outcomes = new Map<boolean, boolean>();
+      for (const wholeNamespace of [false, true]) {
+        const targets = { keys: [], tags: wholeNamespace ? [] : ["tag"], wholeNamespace };
+        const request = { namespace: "linked", soft: false, wait: "ALL", ...targets } as const;
+        links.world.invalidate(source, request, (isOk) => outcomes.set(wholeNamespace, isOk));
+      }
+      stage.eventually("both results", () => outcomes.size === 2);
+      stage.demand(!outcomes.get(true), "I49", "a receipt covers a flush that was skipped");
+      stage.demand(outcomes.get(false) === true, "I52", "a concurrent wait fails too");
+    },
+  },
+  {
     name: "link-rebuilt-source",
     rule: "§20 a new cluster that may replace a lost one is a gap",
     script(stage) {

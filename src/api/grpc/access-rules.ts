@@ -178,6 +178,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   CreateNamespace: settingsRule("operate"),
   SetNamespace: settingsRule("operate"),
   FlushNamespace: settingsRule("operate"),
+  DismissFlush: settingsRule("operate"),
   RecoverNamespace: settingsRule("operate"),
   DeleteNamespace: settingsRule("operate"),
   SetNodeState: cluster("operate"),

@@ -108,6 +108,7 @@ export function invalidateResponse(
     namespaces: [...namespaces],
     shards: parts.map(partMessage),
     kept: [...(receipt.kept ?? [])],
+    ...(receipt.isSkipped && { skipped: true }),
     appliedMs: Object.fromEntries(appliedMs),
     mapVersion,
   };

@@ -191,6 +191,7 @@ function applyRequest(subscription: SubscriptionHandle, request: cache.v1.Subscr
     const progress = fits ? { delivered: positions, rejected } : { delivered: [], rejected: [] };
     subscription.report({
       sparingGaps,
+      skippedFlushes: message.skippedFlushes,
       lagMs,
       pending,
       error: error.slice(0, errorLengthMax),

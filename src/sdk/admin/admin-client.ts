@@ -460,6 +460,11 @@ export class AdminClient {
     return this.#calls.change(admin.removeLink, { name }, options);
   }
 
+  /** Ends the report that a namespace skipped a link's flush during its import. Its items stay. */
+  async dismissFlush(name: string, options: AdminOptions = {}): Promise<ChangeView> {
+    return this.#calls.change(admin.dismissFlush, { name }, options);
+  }
+
   /**
    * Registers a link worker's targets in its source.
    * @internal

@@ -152,6 +152,8 @@ export type NamespaceView = {
   readonly config: NamespaceConfig;
   /** Whether `readMode` was set before it was supported. Set it again to activate it. */
   readonly readModeWaits: boolean;
+  /** Set if it skipped a link's flush during its import, until that is repeated or dismissed. */
+  readonly hasMissedFlush?: boolean;
 };
 
 /** The type, tags and size of a cached item. */
@@ -360,6 +362,7 @@ export function namespaceViewOf(namespace: cache.v1.Namespace.$Properties): Name
     effectiveVersion: namespace.effectiveVersion ?? 0,
     config: configOf(namespace.config ?? {}),
     readModeWaits: namespace.readModeWaits ?? false,
+    ...(namespace.missedFlush && { hasMissedFlush: true }),
   };
 }
 

@@ -6,7 +6,7 @@ import { recoveringNamespaces } from "../../core/control/state/recovery-source.j
 import { holdsItems } from "../../core/control/state/registry.js";
 import type { HealthInput } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { linkProblems } from "../../model/links.js";
+import { linkProblems, missedFlushProblem } from "../../model/links.js";
 import { excludedRegionsOf } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { NodeReport } from "./node-report.js";
@@ -80,7 +80,10 @@ export function healthFacts(sources: HealthSources): HealthInput {
         setAside: disk?.setAside ?? [],
       }))
       .filter(({ problem, setAside }) => problem !== "" || setAside.length > 0),
-    linkProblems: linkProblems(reports.flatMap(({ links }) => links ?? [])),
+    linkProblems: [
+      ...linkProblems(reports.flatMap(({ links }) => links ?? [])),
+      ...missedFlushes(state),
+    ],
     warnings: [...new Set(reports.flatMap(({ warnings }) => warnings ?? []))],
     members: members.map(({ id }) => id),
     silent: members.filter(({ id }) => !isResponsive(id)).map(({ id }) => id),
@@ -94,4 +97,9 @@ export function healthFacts(sources: HealthSources): HealthInput {
     ),
     copies: settings.copies,
   };
+}
+
+function missedFlushes({ namespaces }: HealthSources["state"]): string[] {
+  const missed = [...namespaces.values()].filter((one) => one.missedFlushAt !== undefined);
+  return missed.map(({ name }) => missedFlushProblem(name));
 }

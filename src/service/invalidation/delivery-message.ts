@@ -35,6 +35,8 @@ export type DeliveryRequest = ValueOf<typeof requestShape> & {
   readonly isKeysOnly?: boolean;
   /** Whether it was withheld from linked clusters. Sent from cluster version 4. */
   readonly isLocal?: boolean;
+  /** Whether the whole namespace was invalidated. Older nodes ignore this flag. */
+  readonly isFlush?: boolean;
 };
 export type InvalidationScope = Pick<DeliveryRequest, "namespace" | "isKeysOnly">;
 export const deliveryRequest = message(requestShape);
@@ -50,7 +52,8 @@ export function encodeRequest(request: DeliveryRequest, clusterVersion: number):
   const bytes = (
     clusterVersion < introducedIn.thirdDeliveryFormat ? deliveryRequest : deliveryRequestV3
   ).encode(request);
-  const flags = (request.isKeysOnly ? 1 : 0) | (request.isLocal ? 2 : 0);
+  const flags =
+    (request.isKeysOnly ? 1 : 0) | (request.isLocal ? 2 : 0) | (request.isFlush ? 4 : 0);
   if (clusterVersion < introducedIn.deliveryFlags || flags === 0) return bytes;
   // A second leading 0 announces the flags.
   return concatBytes([Uint8Array.of(0, 0, flags), bytes]);
@@ -60,7 +63,7 @@ export function decodeRequest(bytes: Uint8Array): DeliveryRequest {
   if (bytes[0] === 0 && bytes[1] === 0) {
     const [, , flags = 0] = bytes;
     const scope = { isKeysOnly: (flags & 1) !== 0, isLocal: (flags & 2) !== 0 };
-    return { ...scope, ...deliveryRequestV3.decode(bytes.subarray(3)) };
+    return { isFlush: (flags & 4) !== 0, ...scope, ...deliveryRequestV3.decode(bytes.subarray(3)) };
   }
   return (bytes[0] === 0 ? deliveryRequestV3 : deliveryRequest).decode(bytes);
 }

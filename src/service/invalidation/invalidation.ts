@@ -67,6 +67,8 @@ export type InvalidationReceipt = {
   readonly namespaces?: readonly string[];
   /** With `copyOnly`: the keys of a list whose items were kept. */
   readonly kept?: readonly Uint8Array[];
+  /** Whether a link's flush was not applied; see import/missed-flushes.ts. */
+  readonly isSkipped?: boolean;
 };
 
 /** An incomplete invalidation returns a receipt. An invalid request returns an error. */
@@ -287,6 +289,7 @@ export class InvalidationService {
     const details = {
       namespace,
       isKeysOnly,
+      isFlush: invalidation.wholeNamespace,
       isLocal: Boolean(invalidation.local),
       startedAt,
       parts: applied,

@@ -121,6 +121,7 @@ class Observation {
   readonly #node: DataNode;
   readonly #links: LinkProgress;
   readonly #namespace: string;
+  readonly #isFlush: boolean;
   readonly #startedAt: Instant;
   readonly #shards: readonly ObservedShard[];
   /** Whether all replicas are awaited, including partitioned ones. */
@@ -141,6 +142,7 @@ class Observation {
     this.#node = node;
     this.#links = links;
     this.#namespace = request.namespace ?? "";
+    this.#isFlush = request.isFlush === true;
     this.#startedAt = node.clock.now();
     this.#completion = completion;
     const includesAll = request.region === undefined || isPartitioned(node, request.region);
@@ -179,6 +181,9 @@ class Observation {
 
   #countPendingLinks({ driver, sequence, links }: ObservedShard): number {
     for (const link of links) {
+      const skippedThrough = this.#links.skippedThrough(link.name, this.#namespace, driver.shard);
+      // ⚑ link-skipped-is-missing
+      if (this.#isFlush && sequence <= skippedThrough) continue;
       if (this.#links.hasDelivered(link.name, this.#namespace, driver, sequence)) {
         link.ms ??= this.#elapsed();
       }

@@ -50,6 +50,7 @@ export const traceResponse = message(optional(trace));
 export type TrackedInvalidation = {
   readonly namespace: string;
   readonly isKeysOnly: boolean;
+  readonly isFlush: boolean;
   readonly isLocal: boolean;
   readonly startedAt: Instant;
   readonly parts: readonly (Pick<TracedPart, "shard" | "epoch" | "sequence"> & {
@@ -210,13 +211,14 @@ export class Receipts {
     const { clock, calls, self } = this.#node;
     const requestedAt = clock.now();
     const deadline = earlier(receipt.tracked.deadline, after(requestedAt, requestMs));
-    const { region, isAwaited, namespace, isKeysOnly, isLocal } = receipt.tracked;
+    const { region, isAwaited, namespace, isKeysOnly, isFlush, isLocal } = receipt.tracked;
     const request = {
       positions: receipt.positions(shards),
       region,
       isAwaited,
       namespace,
       isKeysOnly,
+      isFlush,
       isLocal,
     };
     receipt.inFlight++;

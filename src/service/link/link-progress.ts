@@ -21,6 +21,8 @@ export type LinkReport = {
   readonly rejected: readonly string[];
   /** How many of the worker's gaps may have spared unevictable items in the target. */
   readonly sparingGaps: number;
+  /** By namespace, how many of the worker's flushes the target has skipped. */
+  readonly skippedFlushes: Readonly<Record<string, number>>;
   /** The age of the oldest invalidation that the target has not confirmed. */
   readonly lagMs: number;
   readonly pending: number;
@@ -52,6 +54,8 @@ type Link = {
   readonly workers: Map<LinkReader, Worker>;
   /** Invalidations up to here may have been replaced by a gap that spared their items. */
   readonly sparedThrough: Map<ShardId, number>;
+  /** By namespace and shard: flushes up to here may have been skipped. */
+  readonly skippedThrough: Map<string, readonly number[]>;
   last: LastReport;
 };
 
@@ -89,6 +93,14 @@ export class LinkProgress {
         link.sparedThrough.set(id, this.#node.shard(id)?.replica.last() ?? 0);
       }
     }
+    for (const [namespace, count] of Object.entries(report.skippedFlushes)) {
+      const isNew = count !== before?.report?.skippedFlushes[namespace];
+      if (!isNew || !this.#node.state.namespaces.has(namespace)) continue;
+      const ends = this.#node
+        .map()
+        .shards.map(({ id }) => this.#node.shard(id)?.replica.last() ?? 0);
+      link.skippedThrough.set(namespace, ends);
+    }
     const delivered: Worker["delivered"] = before?.delivered ?? new Map();
     const { rejected } = report;
     for (const position of report.delivered)
@@ -103,6 +115,11 @@ export class LinkProgress {
   removeWorker(reader: LinkReader): void {
     this.#storePositions();
     this.#links.get(reader.name)?.workers.delete(reader);
+  }
+
+  /** The sequence up to which the link's target may have skipped a namespace's flushes. */
+  skippedThrough(name: string, namespace: string, shard: ShardId): number {
+    return this.#links.get(name)?.skippedThrough.get(namespace)?.[shard] ?? -1;
   }
 
   /** Whether the link's target has confirmed a namespace's invalidations up to a sequence. */
@@ -191,6 +208,7 @@ export class LinkProgress {
       this.#links.set(name, {
         workers: new Map(),
         sparedThrough: new Map(),
+        skippedThrough: new Map(),
         last: { report: undefined, lastContactAt: clock.now() },
       });
     }

@@ -17,8 +17,11 @@ import type { NearUpdate } from "../../protocol/near/near-table.js";
 import { type SavedPositions, ShardPositions } from "../../protocol/near/shard-positions.js";
 import { type FeedSource, InvalidationFeed } from "../../sdk/near/invalidation-feed.js";
 
-/** `sparing`: the names were sent as a gap, to a namespace that may have unevictable items. */
-export type Delivery = "complete" | "sparing";
+/**
+ * `sparing`: unknown items may have survived a gap. `skipped`: the target is importing the
+ * namespace, and has not applied its flush. Neither is retried.
+ */
+export type Delivery = "complete" | "sparing" | "skipped";
 
 /** Each operation calls `done` once, asynchronously, and has its own deadline. */
 export type LinkPorts = {
@@ -92,6 +95,7 @@ export class Link {
   #heartbeats: Heartbeats | undefined;
   #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
   #sparingGaps = 0;
+  readonly #skippedFlushes = new Map<string, number>();
   #isClosed = false;
 
   constructor(options: LinkOptions, ports: LinkPorts) {
@@ -256,6 +260,10 @@ export class Link {
   #send(batch: Batch, done: (error: Error | undefined) => void): void {
     this.#ports.invalidate(batch, (result) => {
       if (result === "sparing") this.#sparingGaps++;
+      else if (result === "skipped") {
+        const count = this.#skippedFlushes.get(batch.namespace) ?? 0;
+        this.#skippedFlushes.set(batch.namespace, count + 1);
+      }
       done(result instanceof Error ? result : undefined);
     });
   }
@@ -320,11 +328,14 @@ export class Link {
     const [error = ""] = this.#errors.values();
     const rejected = this.#rejected.namespaces;
     const state = { error, rejected, sparingGaps: this.#sparingGaps, ...this.#backlog() };
+    const skippedFlushes = Object.fromEntries(this.#skippedFlushes);
     this.#feed.send((isSubscribed) => {
       const delivered = shards
         .filter(({ id }) => isSubscribed(id))
         .map(({ id, epoch, sequence }) => ({ shard: id, epoch, sequence }));
-      return delivered.length === 0 ? undefined : { report: { delivered, ...state } };
+      return delivered.length === 0
+        ? undefined
+        : { report: { delivered, skippedFlushes, ...state } };
     });
   }
 }

@@ -88,6 +88,12 @@ export class TargetCluster {
     throw new CacheError("CONFLICT", `${text} in the target; upgrade that cluster`);
   }
 
+  /** An older source can only fail all of its current waits. */
+  async #skipped(): Promise<Delivery> {
+    const source = await this.#source.admin.cluster({ timeoutMs }).catch(() => undefined);
+    return (source?.version ?? 0) < introducedIn.missedFlushes ? "sparing" : "skipped";
+  }
+
   #check(namespace: string): void {
     this.#checkIdentity();
     if (this.#client.map.rules.get(namespace)?.droppable !== false) return;
@@ -109,8 +115,10 @@ export class TargetCluster {
       [linkFields]: { fromLink: true, gap },
     };
     const delivery = gap ? await this.#checkGap(namespace) : "complete";
-    if (gap || kind === "whole") await items.invalidateAll(options);
-    else if (kind === "tags") await items.invalidateTags(names, options);
+    if (gap || kind === "whole") {
+      const { isSkipped } = await items.invalidateAll(options);
+      if (isSkipped) return gap ? "sparing" : this.#skipped();
+    } else if (kind === "tags") await items.invalidateTags(names, options);
     else {
       const keys = names.map((name) => Buffer.from(name, "latin1"));
       await items.invalidateKeys(keys, options);

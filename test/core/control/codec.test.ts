@@ -194,6 +194,8 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
   "raise-lock-ttl": { name: fc.string(), ttlMs: fc.nat() },
   "end-lock-wait": { since: fc.nat(), ttlMs: fc.nat() },
   "add-links": { names: texts },
+  "miss-flush": { name: text },
+  "dismiss-flush": { name: text, through: fc.option(fc.nat(), { nil: undefined }) },
   "remove-link": { name: text },
   "put-incoming-link": { link: fc.record(incomingLink), replaces: texts },
   "report-stale": {

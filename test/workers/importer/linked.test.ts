@@ -13,6 +13,7 @@ import {
   listImports,
 } from "../../../src/workers/importer/index.js";
 import { finishImport } from "../../../src/workers/importer/operations.js";
+import { cachectl } from "../../cli/run-cachectl.js";
 import { eventually } from "../../eventually.js";
 import { hasRedis7, RedisProcess } from "../../support/redis-server.js";
 import { startLinkedPair } from "../link/linked-pair.js";
@@ -99,3 +100,29 @@ it.skipIf(!hasRedis7())(
     expect(left).toEqual(["set"]);
   },
 );
+
+it.skipIf(!hasRedis7())("reports a link's flush that an importing region skips", async () => {
+  await using pair = await startLinkedPair({ default: { link: "deletes" } });
+  await using source = await RedisProcess.start();
+  await using _importer = await follow(pair.us, source);
+  const [eu, us] = [pair.eu.namespace("default"), pair.us.namespace("default", { codec: text })];
+  const run = (line: string) =>
+    cachectl([...line.split(" "), "--endpoints", pair.us.endpoints.join(), "--timeout", "60s"]);
+  const report = "namespace default skipped a linked cluster's flush";
+  await eu.invalidateAll();
+  await eu.invalidateKeys(["deleted"], { wait: "all" });
+  await pair.awaitDelivery();
+  expect((await run("health")).out).toContain(report);
+  await run("link dismiss default");
+  expect((await run("health")).out).not.toContain(report);
+
+  await eu.invalidateAll();
+  await expect(eu.invalidateAll({ wait: "all", timeoutMs: 500 })).rejects.toThrow();
+  await pair.awaitDelivery();
+  expect((await run("import switch --force")).err).toContain(report);
+  expect(await us.getMany(["set", "deleted"])).toEqual(["1", undefined]);
+  await eu.invalidateAll({ wait: "all" });
+  expect(await us.get("set")).toBeUndefined();
+  await eventually(async () => expect((await run("health")).out).not.toContain(report));
+  expect(await source.client().get("set")).toBe("1");
+});

@@ -58,7 +58,7 @@ export class LinkedWorld {
   invalidate(
     at: LinkedRegion,
     invalidation: Omit<Invalidation, "deadline">,
-    done: (isComplete: boolean) => void,
+    done: (isComplete: boolean, isSkipped: boolean) => void,
   ): void {
     const ask: Extract<SimRequest, { kind: "admin" }>["ask"] = (node, deadline, respond) => {
       node.invalidation.invalidate({ ...invalidation, deadline }, (result) => {
@@ -66,7 +66,7 @@ export class LinkedWorld {
       });
     };
     this.send(at, { kind: "admin", ask }, invalidateMs, (attempt) => {
-      done(attempt.kind === "receipt" && attempt.complete);
+      done(attempt.kind === "receipt" && attempt.complete, "isSkipped" in attempt);
     });
   }
 

@@ -205,11 +205,13 @@ export class SimLinkWorker {
       wholeNamespace: names.length === 0,
       soft,
       local,
+      fromLink: true,
     } as const;
     const { eviction } = target.cluster.control.newest.namespaces.get(namespace)?.config ?? {};
     const delivery = kind === "gap" && eviction?.startsWith("volatile") ? "sparing" : "complete";
-    this.#world.invalidate(target, { ...what, wait: "IN_SYNC" }, (isComplete) => {
-      reply(isComplete ? delivery : new Error("the target did not confirm"));
+    this.#world.invalidate(target, { ...what, wait: "IN_SYNC" }, (isComplete, isSkipped) => {
+      if (isSkipped) reply(kind === "gap" ? "sparing" : "skipped");
+      else reply(isComplete ? delivery : new Error("the target did not confirm"));
     });
   }
 }

@@ -159,6 +159,7 @@ export function namespaceMessage(record: NamespaceRecord): cache.v1.Namespace.$P
     generation: record.generation,
     effectiveVersion: record.effectiveVersion,
     config: configToMessage(record.config),
+    missedFlush: record.missedFlushAt !== undefined,
     readModeWaits: readModeOf(record) !== record.config.readMode,
   };
 }

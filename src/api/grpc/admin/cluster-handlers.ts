@@ -43,6 +43,9 @@ export function clusterHandlers(
     removeLink: changeHandler<cache.v1.RemoveLinkRequest>(context, ({ name }, options, respond) => {
       admin.change({ kind: "remove-link", name: linkName(name) }, options, respond);
     }),
+    dismissFlush: changeHandler<cache.v1.DismissFlushRequest>(context, ({ name }, ...rest) => {
+      admin.change({ kind: "dismiss-flush", name, through: undefined }, ...rest);
+    }),
     upgradeCluster: changeHandler<cache.v1.UpgradeClusterRequest>(
       context,
       ({ reason }, options, respond) => {

@@ -28,8 +28,10 @@ import { applyBeginDrain, applyBeginMoves, applyCancelOperation } from "./moves.
 import {
   applyCreateNamespace,
   applyDeleteNamespace,
+  applyDismissFlush,
   applyEffective,
   applyFlushNamespace,
+  applyMissFlush,
   applySetNamespace,
 } from "./namespaces.js";
 import { applySettleNewcomers } from "./newcomers.js";
@@ -156,6 +158,10 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyReportLoss(draft, command);
     case "add-links":
       return applyAddLinks(draft, command);
+    case "miss-flush":
+      return applyMissFlush(draft, command);
+    case "dismiss-flush":
+      return applyDismissFlush(draft, command);
     case "remove-link":
       return applyRemoveLink(draft, command);
     case "put-incoming-link":

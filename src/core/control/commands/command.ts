@@ -406,6 +406,10 @@ const command = union({
   activate: kindSince(9, struct({ node: member, copies: sealedReplicas.fields.copies })),
   /** Nodes have returned from planned stops, so the missing ones were presumably stopped too. */
   "settle-returns": kindSince(9, struct({ returned: list(member), missing: list(member) })),
+  /** A namespace has skipped a link's flush. */
+  "miss-flush": kindSince(9, struct({ name: text() })),
+  /** Ends the report of skipped flushes, unless one is later than the index `through`. */
+  "dismiss-flush": kindSince(9, struct({ name: text(), through: optional(counter()) })),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -459,6 +463,8 @@ export type NoteChange = CommandOf<"note-change">;
 export type NoteRequest = CommandOf<"note-request">;
 export type ApplyPolicy = CommandOf<"apply-policy">;
 export type AddLinks = CommandOf<"add-links">;
+export type MissFlush = CommandOf<"miss-flush">;
+export type DismissFlush = CommandOf<"dismiss-flush">;
 export type RemoveLink = CommandOf<"remove-link">;
 export type PutIncomingLink = CommandOf<"put-incoming-link">;
 export type CreateUser = CommandOf<"create-user">;

@@ -12,8 +12,10 @@ import type {
   CommandResult,
   CreateNamespace,
   DeleteNamespace,
+  DismissFlush,
   Effective,
   FlushNamespace,
+  MissFlush,
   SetNamespace,
 } from "./command.js";
 import { creationText, hasDetailedHistory, namespaceChangeText } from "./history-details.js";
@@ -132,8 +134,34 @@ export function applyFlushNamespace(draft: Draft, command: FlushNamespace): Comm
   const namespace = draft.namespaces.get(command.name);
   if (namespace === undefined) return unknownNamespace(draft, command.name);
   const generation = namespace.generation + 1;
-  draft.putNamespace({ ...namespace, version: draft.index, generation });
+  // This flush does not reach an authoritative source server either.
+  const isRelayed = ["following", "returning"].includes(namespace.config.import);
+  const cleared = !isRelayed &&
+    namespace.missedFlushAt !== undefined && { missedFlushAt: undefined };
+  draft.putNamespace({ ...namespace, version: draft.index, generation, ...cleared });
   draft.record({ kind: "namespace-flush", to: command.name });
+  return done(draft, namespace.id);
+}
+
+export function applyMissFlush(draft: Draft, { name }: MissFlush): CommandResult {
+  const namespace = draft.namespaces.get(name);
+  if (namespace === undefined) return unknownNamespace(draft, name);
+  draft.putNamespace({ ...namespace, missedFlushAt: draft.index });
+  if (namespace.missedFlushAt === undefined) {
+    draft.record({ kind: "namespace-set", to: name, reason: "skipped a linked cluster's flush" });
+  }
+  return done(draft, namespace.id);
+}
+
+export function applyDismissFlush(draft: Draft, { name, through }: DismissFlush): CommandResult {
+  const namespace = draft.namespaces.get(name);
+  if (namespace === undefined) return unknownNamespace(draft, name);
+  const { missedFlushAt } = namespace;
+  if (missedFlushAt !== undefined && missedFlushAt <= (through ?? draft.index)) {
+    draft.putNamespace({ ...namespace, missedFlushAt: undefined });
+    const reason = `skipped flush ${through === undefined ? "dismissed" : "repeated"}`;
+    draft.record({ kind: "namespace-set", to: name, reason });
+  }
   return done(draft, namespace.id);
 }
 

@@ -113,6 +113,8 @@ const namespace = struct({
   overridden: omittable(since(5, optional(list(override)), undefined), undefined),
   /** Set from the end of write-behind until no primary has dirty items. */
   mayHaveBacklog: omittable(since(7, optional(flag), undefined), undefined),
+  /** The log index of the last flush of a link that was skipped, until an operator acts. */
+  missedFlushAt: omittable(since(9, optional(counter()), undefined), undefined),
 });
 export type NamespaceRecord = ValueOf<typeof namespace>;
 

@@ -33,6 +33,8 @@ type SimulatorOnlyKind =
   | "offer"
   | "add-links"
   | "remove-link"
+  | "miss-flush"
+  | "dismiss-flush"
   | "put-incoming-link"
   | "restore"
   | "recover-namespace";
