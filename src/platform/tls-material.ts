@@ -6,6 +6,7 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import { decodeTextFile } from "../base/saved-text.js";
 import {
   type CertificateIdentity,
+  coversNodeId,
   parseCertificateIdentity,
 } from "../model/certificate-identity.js";
 import type { Logger } from "../ports/logger.js";
@@ -96,8 +97,11 @@ export class TlsMaterial implements Disposable {
     this.#listeners.add(listener);
   }
 
-  /** Watches the files until this object is disposed of. */
-  watch({ logger, metrics }: { readonly logger: Logger; readonly metrics: Metrics }): void {
+  /** Watches the files of node `id` until this object is disposed of. */
+  watch(
+    id: string,
+    { logger, metrics }: { readonly logger: Logger; readonly metrics: Metrics },
+  ): void {
     // Repeated every day: a node may run for years after its start.
     const report = (): void => {
       const { notBefore, expiresAt, isLimitedByCa } = this.#loaded;
@@ -116,7 +120,7 @@ export class TlsMaterial implements Disposable {
     };
     const check = async (): Promise<void> => {
       try {
-        if (await this.#reload()) {
+        if (await this.#reload(id)) {
           logger.info("certificates reloaded");
           this.#daysAtWarning = undefined;
         }
@@ -142,7 +146,7 @@ export class TlsMaterial implements Disposable {
   }
 
   /** Reloads the files. Returns whether they had changed. */
-  async #reload(): Promise<boolean> {
+  async #reload(id: string): Promise<boolean> {
     const texts = await readFiles(this.#paths);
     if (texts.every((text, at) => text === this.#loaded.texts[at])) return false;
     const loaded = await load(this.#paths);
@@ -151,6 +155,10 @@ export class TlsMaterial implements Disposable {
       loaded.name?.name !== this.#loaded.name?.name
     ) {
       throw new TlsFileError(`cannot reload ${this.#paths.cert}: it names another node`);
+    }
+    if (loaded.name?.kind === "node" && !coversNodeId(loaded.name, id)) {
+      const fix = "keeping the previous certificate; issue it again with a higher --processes";
+      throw new TlsFileError(`${this.#paths.cert} does not cover node ${id}; ${fix}`);
     }
     if (loaded.peerProblem !== undefined && this.peerProblem === undefined)
       throw new TlsFileError(loaded.peerProblem);

@@ -31,12 +31,12 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-const issue = (days: number) => {
-  const subject = { kind: "node", name: "n1", hosts: [] } as const;
+const issue = (days: number, processes = 1) => {
+  const subject = { kind: "node", name: "n1", hosts: [], processes } as const;
   return writeCertificate(folder, subject, { days, file: "node" });
 };
 
-async function watchMaterial(): Promise<TlsMaterial> {
+async function watchMaterial(id = "n1"): Promise<TlsMaterial> {
   const log = (text: string, fields = {}): void => void lines.push({ text, fields });
   const logger: Logger = { debug: log, info: log, warn: log, error: log };
   const material = await TlsMaterial.open(paths);
@@ -44,7 +44,7 @@ async function watchMaterial(): Promise<TlsMaterial> {
     gauge = value;
   };
   const none = (): void => undefined;
-  material.watch({ logger, metrics: { count: none, gauge: setGauge } });
+  material.watch(id, { logger, metrics: { count: none, gauge: setGauge } });
   return material;
 }
 
@@ -98,4 +98,14 @@ it("warns daily before the CA expires, however long it has been running", async 
   await eventually(() => expect(output(warning)).toHaveLength(2));
   vi.setSystemTime(now + 21 * dayMs);
   await eventually(() => expect(output("the CA certificate has expired")).toHaveLength(1));
+});
+
+it("keeps its certificate if the new one does not cover its ID", async () => {
+  await initAuthority(folder, 100);
+  await issue(50, 3);
+  using material = await watchMaterial("n1-3");
+  const { cert } = material.options;
+  await issue(50, 2);
+  await eventually(() => expect(lines.at(-1)?.fields["why"]).toContain("does not cover node n1-3"));
+  expect(material.options.cert).toBe(cert);
 });

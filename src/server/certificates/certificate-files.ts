@@ -2,10 +2,12 @@
 // readable only by their owner.
 
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import { decodeTextFile } from "../../base/saved-text.js";
+import { parseCertificateIdentity } from "../../model/certificate-identity.js";
 import { makeDirectory } from "../../platform/make-directory.js";
-import { PemError, parseKeyPair } from "../../protocol/tls/pem.js";
+import { PemError, parseCertificates, parseKeyPair } from "../../protocol/tls/pem.js";
 import { UsageError } from "../config/flags.js";
 import { issue, type KeyPair, makeAuthority, type Subject } from "./authority.js";
 
@@ -64,6 +66,29 @@ export async function writeCertificate(
   writeSecret(join(to, `${file}.key`), key);
   writeAtomically(path, cert, worldReadable);
   return path;
+}
+
+/**
+ * What an existing node certificate covers; undefined if there is no such file.
+ * @throws {UsageError} when it is unreadable
+ */
+export function readCoverage(path: string): { hosts: string[]; processes: number } | undefined {
+  if (!existsSync(path)) return undefined;
+  try {
+    const [leaf] = parseCertificates({ text: readPem(path), source: path });
+    const names = leaf?.subjectAltName ?? "";
+    const identity = parseCertificateIdentity(names, 0);
+    const hosts = names.split(", ").flatMap((one) => {
+      const host = /^(?:DNS|IP Address):(.+)$/.exec(one)?.[1];
+      if (host === undefined) return [];
+      // OpenSSL prints ::1 as 0:0:0:0:0:0:0:1.
+      return isIPv6(host) ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host;
+    });
+    return { hosts, processes: identity?.kind === "node" ? identity.processes : 1 };
+  } catch (error) {
+    if (!(error instanceof PemError)) throw error;
+    throw new UsageError(`${error.message}; to replace it, give both --hosts and --processes`);
+  }
 }
 
 /** Writes a file that only its owner can read. */

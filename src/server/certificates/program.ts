@@ -1,6 +1,6 @@
 // `holdfast cert …`: creates a private CA and issues certificates. It needs no running node.
 
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { isNodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -16,6 +16,7 @@ import {
 import {
   defaultDays,
   initAuthority,
+  readCoverage,
   renewAuthority,
   retireAuthorities,
   writeCertificate,
@@ -39,7 +40,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   },
   node: {
     usage: "cert node NAME",
-    summary: "Create node-NAME.pem and node-NAME.key.",
+    summary: "Create node-NAME.pem and node-NAME.key. A renewal keeps --hosts and --processes.",
     flags: {
       dir,
       hosts: {
@@ -99,10 +100,12 @@ export async function runCertificates(args: readonly string[]): Promise<string> 
   }
   if (!isNodeId(name))
     throw new UsageError(`node ID "${name}" is not 1-64 characters of a-z 0-9 -`);
-  const hosts = hostsOf(flags.get("hosts") ?? "");
+  const isExplicit = flags.has("hosts") && flags.has("processes");
+  const replaced = isExplicit ? undefined : readCoverage(join(folder, `${options.file}.pem`));
+  const hosts = hostsOf(flags.get("hosts") ?? replaced?.hosts.join(",") ?? "");
   const processes = integerFlag(
     "--processes",
-    flags.get("processes") ?? "1",
+    flags.get("processes") ?? String(replaced?.processes ?? 1),
     1,
     limits.processesMax,
   );

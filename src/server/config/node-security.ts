@@ -59,7 +59,7 @@ export async function openTls(
     deps.logger.warn("certificate is unusable for connections between nodes", {
       flaw: peerProblem,
     });
-  material.watch(deps);
+  material.watch(config.id, deps);
   const allowPlaintext = config.tls.optional;
   return {
     material,
