@@ -15,6 +15,7 @@ import {
   isCalledByRead,
   ReturnedEntries,
   unlessExpired,
+  unreadable,
 } from "./keyv-expiry.js";
 
 export type { CacheSource } from "./item-source.js";
@@ -52,7 +53,12 @@ export type KeyvItem = {
 /** The result of `setMany`, typed to satisfy both Keyv 5 (void) and Keyv 6 (booleans). */
 export type SetManyResult = Promise<void> & Promise<boolean[]>;
 
-type Deletion = { readonly name: string; readonly hasExpired: boolean; readonly call: Error };
+type Deletion = {
+  readonly name: string;
+  readonly hasExpiredInThisTurn: boolean;
+  readonly hasExpiredRecently: boolean;
+  readonly call: Error;
+};
 
 /**
  * A Keyv storage adapter: `new Keyv({ store: new KeyvHoldfast(cache) })`. Each Keyv instance needs
@@ -71,6 +77,7 @@ export class KeyvHoldfast extends EventEmitter {
   readonly #returned = new ReturnedEntries();
   readonly #wantsKeyv5Keys: boolean;
   #keyv6Instances = 0;
+  #hasWarnedOfExpiry = false;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option has the wrong type */
   constructor(cache: CacheSource, options: KeyvHoldfastOptions = {}) {
@@ -246,12 +253,23 @@ export class KeyvHoldfast extends EventEmitter {
     const name = this.#prefixKey(key);
     // Keyv 5's `getManyRaw` prefixes the keys that it deletes twice.
     const once = name.slice(prefixOf(this.namespace).length);
-    return { name, call, hasExpired: [name, once].some((one) => this.#returned.hasExpired(one)) };
+    return {
+      name,
+      call,
+      hasExpiredInThisTurn: [name, once].some((one) => this.#returned.hasExpiredInThisTurn(one)),
+      hasExpiredRecently: [name, once].some((one) => this.#returned.hasExpiredRecently(one)),
+    };
   }
 
-  #delete({ name, hasExpired, call }: Deletion): Promise<boolean> {
+  #delete({ name, hasExpiredInThisTurn, hasExpiredRecently, call }: Deletion): Promise<boolean> {
     return this.#run(async (items) => {
-      if (deletesRows(items) && (hasExpired || isCalledByRead(call))) return false;
+      if (!deletesRows(items)) return items.delete(name);
+      if (hasExpiredInThisTurn || isCalledByRead(call)) return false;
+      if (hasExpiredRecently) {
+        // The application may have written the key again, and must be able to delete that entry.
+        const current = await items.getMany([name], { readMode: "linearizable" });
+        if ((await this.#withoutExpired(items, [name], current))[0] === undefined) return false;
+      }
       return items.delete(name);
     });
   }
@@ -273,6 +291,7 @@ export class KeyvHoldfast extends EventEmitter {
       deserialize === undefined
         ? entries.map(expiryOf)
         : await Promise.all(entries.map((stored) => customExpiryOf(stored, deserialize)));
+    if (deletesRows(items) && expiries.includes(unreadable)) this.#warnOfExpiry(items.name);
     return names.map((name, index) => {
       const expires = expiries[index];
       const value = unlessExpired<Value>(entries[index], expires);
@@ -281,6 +300,16 @@ export class KeyvHoldfast extends EventEmitter {
       }
       return value;
     });
+  }
+
+  #warnOfExpiry(namespace: string): void {
+    if (this.#hasWarnedOfExpiry) return;
+    this.#hasWarnedOfExpiry = true;
+    process.emitWarning(
+      `cannot read the expiry of a Keyv entry in namespace ${namespace}, so reading an expired ` +
+        "one may delete its database row; pass a matching `deserialize` to KeyvHoldfast",
+      "HoldfastWarning",
+    );
   }
 
   /** Keyv 5 adds the prefix itself, unless configured not to. */

@@ -153,7 +153,7 @@ describe("with write-through", () => {
     const cache = new FakeCache();
     const store = new KeyvHoldfast(cache);
     const keyv = new Keyv({ store, namespace: "n", ...serializer(JSON.stringify, parse) });
-    return { keyv, clock, deletes, items: cache.namespace("default", { codec: text }) };
+    return { keyv, store, clock, deletes, items: cache.namespace("default", { codec: text }) };
   }
 
   it("clears the untagged entries of its namespace, and deletes no row", async () => {
@@ -163,6 +163,34 @@ describe("with write-through", () => {
     await keyv.clear();
     expect(await items.getMany(keys)).toEqual([undefined, "{}"]);
     expect(deletes).not.toHaveBeenCalled();
+  });
+
+  it.each([
+    ["is still live", 900, false, true],
+    ["has just expired", 1100, false, false],
+    ["has just expired, and was rewritten", 1100, true, true],
+    ["expired long ago", 6100, false, true],
+  ])("needs no call stack for an entry that %s", async (_state, ms, isRewritten, isDeleted) => {
+    const { keyv, store, clock, deletes } = start();
+    await keyv.set("a", 1, 1000);
+    await keyv.get("a");
+    await new Promise(setImmediate);
+    clock.now += ms;
+    if (isRewritten) await keyv.set("a", 2);
+    expect(await store.delete(keyIn("n", "a"))).toBe(isDeleted);
+    expect(deletes).toHaveBeenCalledTimes(Number(isDeleted));
+  });
+
+  it("warns once if it cannot read an expiry", async () => {
+    const { keyv, store } = start();
+    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    await keyv.set("a", 1);
+    await keyv.set("b", undefined, 10_000);
+    await keyv.getMany(["a", "b", "absent"]);
+    expect(warn).not.toHaveBeenCalled();
+    await store.set("c", "compressed");
+    await Promise.all([store.get("c"), store.get("c")]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining("deserialize"), "HoldfastWarning"]]);
   });
 
   describe.each([false, true])("and a decoder that yields: %s", (mayYield) => {
