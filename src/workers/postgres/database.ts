@@ -285,7 +285,7 @@ export class Database implements AsyncDisposable {
   async #setUp(client: ClientBase): Promise<void> {
     // The pool does not listen while the connection is checked out, and its query fails anyway.
     client.on("error", () => undefined);
-    const facts = await inspectSession(client);
+    const facts = await (this.#role?.inspect(client) ?? inspectSession(client));
     this.#role?.admit(facts);
     if (!facts.isPooled) await client.query(sessionSettingsSql(timeoutSetting()));
     this.#sessions.set(client, { openedAt: performance.now(), ...facts });

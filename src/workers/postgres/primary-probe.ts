@@ -4,7 +4,6 @@
 import { connectionConfig } from "./database.js";
 import { loadPg } from "./packages.js";
 import type { ServerRole } from "./server-role.js";
-import { inspectSession } from "./session-settings.js";
 
 export const probeEveryMs = 5000;
 /** How long probes continue after a use, since the name may lag behind a failover. */
@@ -20,7 +19,8 @@ export function probeWhileUsed(
   let last = { uses: 0, until: 0 };
   const timer = setInterval(() => {
     if (uses() !== last.uses) last = { uses: uses(), until: performance.now() + afterUseMs };
-    if (performance.now() < last.until) probePrimary(url, role).catch(() => undefined);
+    const isNeeded = performance.now() < last.until || role.isAlternating;
+    if (isNeeded) probePrimary(url, role).catch(() => undefined);
   }, probeEveryMs);
   signal.addEventListener("abort", () => clearInterval(timer));
 }
@@ -32,7 +32,7 @@ export async function probePrimary(url: string, role: ServerRole): Promise<void>
   client.on("error", () => undefined);
   try {
     await client.connect();
-    const reached = await inspectSession(client);
+    const reached = await role.inspect(client);
     if (!reached.isStandby && !role.isDemoted(reached)) role.admit(reached);
   } finally {
     await client.end();

@@ -1,14 +1,19 @@
 // Tracks whether a database URL leads to a primary or a standby. After a failover, its host name
 // may lead to the demoted server for a while, which rejects writes and may return old rows.
 
-import type { SessionFacts } from "./session-settings.js";
+import type { ClientBase } from "pg";
+import { KnownPrimaries } from "./known-primaries.js";
+import {
+  inspectHistory,
+  inspectSession,
+  type ServerHistory,
+  type SessionFacts,
+} from "./session-settings.js";
 
-type Reached = Pick<SessionFacts, "isStandby" | "isReadOnly" | "server" | "time">;
+type Reached = Pick<SessionFacts, "isStandby" | "isReadOnly" | "server" | "time"> & ServerHistory;
 
 /** How long a demoted server is refused. Afterwards, the change counts as intended. */
 const refusalMs = 30_000;
-/** A name that leads elsewhere this often, without such a pause, balances over equal servers. */
-const balancing = { moves: 8, pauseMs: 300_000 };
 
 /** Shared by all connections to one URL, so that loads and the WAL stream use the same server. */
 export class ServerRole {
@@ -20,12 +25,24 @@ export class ServerRole {
   #primary: Reached | undefined;
   /** Whether connections have reached two running primaries since the latest WAL stream began. */
   #hasSwitched = false;
-  /** The recent changes of primary without a WAL stream, and the time of the last one. */
-  #moves = { count: 0, at: 0 };
+  readonly #known = new KnownPrimaries();
   readonly #events = new EventTarget();
 
   get isPrimary(): boolean {
     return this.#role === "primary";
+  }
+
+  /** Whether only further connections can distinguish load balancing from a failover. */
+  get isAlternating(): boolean {
+    return this.#stream === undefined && this.#known.isAlternating;
+  }
+
+  /** Inspects a new connection. A running primary keeps its history, so that is read only once. */
+  async inspect(client: ClientBase): Promise<SessionFacts & ServerHistory> {
+    const facts = await inspectSession(client);
+    if (facts.isStandby || this.#stream !== undefined || this.#known.has(facts.server))
+      return facts;
+    return { ...facts, ...(await inspectHistory(client, facts.server)) };
   }
 
   /** Whether this is a standby in place of a primary, or read-only beside a writable one. */
@@ -61,15 +78,11 @@ export class ServerRole {
     const isOther = this.#isOther(reached);
     this.#primary = reached;
     if (this.#stream !== undefined) this.#hasSwitched ||= isOther;
-    else if (isOther) this.#moveWithoutStream(now);
+    else if (this.#known.record(reached, isOther, now)) {
+      this.#events.dispatchEvent(new Event("primary"));
+    }
     const isStreamed = this.#stream?.server === server && !this.#stream.isStandby;
     if (!isStreamed) this.#events.dispatchEvent(new Event("moved"));
-  }
-
-  #moveWithoutStream(now: number): void {
-    const { count, at } = this.#moves;
-    this.#moves = { count: now - at < balancing.pauseMs ? count + 1 : 1, at: now };
-    if (this.#moves.count < balancing.moves) this.#events.dispatchEvent(new Event("primary"));
   }
 
   /**
@@ -79,6 +92,7 @@ export class ServerRole {
    */
   admitStream(reached: Reached, onMoved: () => void, signal: AbortSignal): void {
     this.admit(reached);
+    this.#hasSwitched ||= this.isAlternating;
     this.#stream = { since: performance.now(), ...reached };
     const leave = (): void => {
       // A restart would have ended the stream, so this is another server, even if it just started.
@@ -96,7 +110,7 @@ export class ServerRole {
     if (isStandby) return this.isPrimary;
     const stream = this.#stream;
     if (stream !== undefined) return stream.server !== server && openedAt < stream.since;
-    return this.#moves.count < balancing.moves && this.#primary?.server !== server;
+    return !this.#known.isBalanced && this.#primary?.server !== server;
   }
 
   /** Calls back whenever a primary replaces another server, until the signal is aborted. */

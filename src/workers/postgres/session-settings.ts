@@ -70,3 +70,33 @@ export async function inspectSession(client: ClientBase): Promise<SessionFacts> 
     time: Number(time),
   };
 }
+
+/** A replacement changes the system identifier, and a point-in-time recovery the timeline. */
+export type ServerHistory = {
+  readonly system?: string | undefined;
+  readonly timeline?: string | undefined;
+};
+
+/** Reads what the primary `server` reveals. Hosted databases may forbid or lack the functions. */
+export async function inspectHistory(client: ClientBase, server: string): Promise<ServerHistory> {
+  const read = async (expression: string): Promise<string | undefined> => {
+    try {
+      const { rows } = await client.query<{ value: string; server: string }>(
+        `SELECT ${expression}::text AS value,
+           extract(epoch FROM pg_postmaster_start_time())::text AS server`,
+      );
+      // A pooler may send each query to another server.
+      return rows[0]?.server === server ? rows[0].value : undefined;
+    } catch (error) {
+      // If the connection itself is lost, the next one must try again.
+      const { severity, code = "" } = error as { severity?: string; code?: string };
+      if (severity === undefined || /^(?:08|57P)/.test(code)) throw error;
+      return undefined;
+    }
+  };
+  return {
+    system: await read("(pg_control_system()).system_identifier"),
+    // The control file has the former timeline until the next checkpoint.
+    timeline: await read("left(pg_walfile_name(pg_current_wal_lsn()), 8)"),
+  };
+}

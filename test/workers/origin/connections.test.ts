@@ -58,14 +58,48 @@ it.each([
 
 it.each([
   ["a restart", ["21"], 0],
-  ["a switchover with a flapping name", ["15", "10", "15"], 3],
-  ["load balancing", Array.from({ length: 100 }, (_, at) => (at % 2 ? "10" : "15")), 7],
+  ["a switchover with a flapping name", ["15", "10", "15"], 1],
+  ["load balancing", Array.from({ length: 100 }, (_, at) => (at % 2 ? "10" : "15")), 1],
 ])("bounds the invalidations for %s without a WAL stream", (_event, servers, calls) => {
   const role = new ServerRole();
   const listener = vi.fn();
   role.onPrimary(listener, new AbortController().signal);
   for (const server of ["10", ...servers]) role.admit({ ...writable, server, time: 20 });
   expect(listener).toHaveBeenCalledTimes(calls);
+});
+
+it.each([
+  ["a restart", [{ system: "a", timeline: "1" }], 0],
+  ["a point-in-time recovery", [{ system: "a", timeline: "2" }], 1],
+  ["a replacement", [{ system: "b", timeline: "1" }], 1],
+  ["unreadable identifiers", [{}, { system: "a", timeline: "1" }], 0],
+  ["a recovery after unreadable identifiers", [{}, { timeline: "2" }], 1],
+])("compares the history of a server that started later: %s", (_event, histories, calls) => {
+  const role = new ServerRole();
+  const listener = vi.fn();
+  role.onPrimary(listener, new AbortController().signal);
+  for (const [at, history] of [{ system: "a", timeline: "1" }, ...histories].entries()) {
+    role.admit({ ...writable, ...history, server: `${at}`, time: at + 0.5 });
+  }
+  expect(listener).toHaveBeenCalledTimes(calls);
+});
+
+it.each([
+  ["flapping ends", `1212${"2".repeat(100)}`, [1, 9]],
+  ["balancing ends", `${"12".repeat(20)}${"1".repeat(100)}`, [1, 46]],
+  ["a balancer has long runs", `${"1".repeat(12)}${"2".repeat(12)}`.repeat(20), [12, 30]],
+  ["the former primary returns much later", `1${"2".repeat(70)}1`, [1, 71]],
+])("invalidates once more when %s", (_event, servers, expected) => {
+  const role = new ServerRole();
+  const invalidations: number[] = [];
+  let probe = 0;
+  role.onPrimary(() => invalidations.push(probe), new AbortController().signal);
+  for (; probe < servers.length; probe++) {
+    role.admit({ ...writable, server: servers.charAt(probe), time: 20 }, probe * 5000);
+  }
+  expect(invalidations).toEqual(expected);
+  const other = { ...writable, server: servers.endsWith("1") ? "2" : "1", time: 20 };
+  expect(role.isSuperseded(other, 0)).toBe(!role.isAlternating);
 });
 
 describe.skipIf(isPostgresMissing)("a worker's connections", () => {
@@ -83,6 +117,23 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     await cache?.close();
     await node?.[Symbol.asyncDispose]();
     await postgres?.[Symbol.asyncDispose]();
+  });
+
+  it("reads those identifiers of a server that its user may read", async () => {
+    const client = new (await loadPg()).Client(postgres.url);
+    await client.connect();
+    try {
+      const history = { system: expect.stringMatching(/^-?\d+$/), timeline: "00000001" };
+      expect(await new ServerRole().inspect(client)).toMatchObject(history);
+      await client.query(`REVOKE EXECUTE ON FUNCTION pg_control_system FROM PUBLIC;
+        CREATE ROLE restricted; SET ROLE restricted`);
+      expect(await new ServerRole().inspect(client)).toMatchObject({
+        ...history,
+        system: undefined,
+      });
+    } finally {
+      await client.end();
+    }
   });
 
   /** Creates a write-through table with one row. */
