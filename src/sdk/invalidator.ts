@@ -42,7 +42,7 @@ const waitForAllTimeoutMs = 4000;
 /** Up to this many keys go to one node, which forwards them. More go directly to each primary. */
 const forwardedKeysMax = 16;
 
-const { Mode, Wait } = cache.v1.InvalidateRequest;
+const { Mode, Scope, Wait } = cache.v1.InvalidateRequest;
 const waits: Readonly<Record<InvalidateWait, cache.v1.InvalidateRequest.Wait>> = {
   primary: Wait.PRIMARY,
   "in-sync": Wait.IN_SYNC,
@@ -249,6 +249,7 @@ export class Invalidator {
       namespaces: [...((options as SharedOptions)[sharedRound]?.namespaces ?? [])],
       wait: waits[options.wait ?? "in-sync"],
       mode: options.soft ? soft : hard,
+      ...(request.keys.length + request.tags.length === 0 && { scope: Scope.NAMESPACE }),
       // The receiving node may be in another region.
       region: options.wait === "region" ? this.#parts.router.region : "",
       local: options.local === true,

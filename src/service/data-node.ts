@@ -15,6 +15,7 @@ import { TagFilterBuilder } from "../driver/shard/tag-skipping.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import type { ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
+import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
 import type { Timers } from "../ports/timers.js";
 import { ShardAvailability } from "./shard-availability.js";
@@ -23,6 +24,7 @@ import { TracedRequests } from "./traced-requests.js";
 export type DataNode = {
   readonly self: NodeId;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly background: Pick<Background, "recordRequest">;
   readonly tagFilters: TagFilterBuilder;
   readonly timers: Timers;
@@ -69,6 +71,7 @@ export function dataNodeOf(node: NodeDriver): DataNode {
     self: node.self,
     availability,
     clock,
+    logger,
     timers,
     background: node.background,
     tagFilters: new TagFilterBuilder(node.background),

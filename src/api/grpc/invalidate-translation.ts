@@ -41,6 +41,7 @@ export function parseInvalidation(
     keys: keys.map(keyField),
     tags: tagsField(tags, limits.invalidateTargetsMax),
     wholeNamespace: isWholeNamespace(message),
+    lacksScope: message.scope === Scope.SCOPE_UNSPECIFIED,
     soft,
     copyOnly,
     slots: message.slots.length === 0 ? undefined : slotsOf(message),

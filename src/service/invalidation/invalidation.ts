@@ -35,6 +35,8 @@ export type Invalidation = WaitOptions & {
   readonly keys: readonly Uint8Array[];
   readonly tags: readonly string[];
   readonly wholeNamespace: boolean;
+  /** Whether the caller named no scope, so that an empty list means the whole namespace. */
+  readonly lacksScope?: boolean;
   /** Whether the items may still be served as stale, within their grace period. */
   readonly soft: boolean;
   /** For keys and tags: affects only items that can be loaded again. */
@@ -82,6 +84,7 @@ type Start = { readonly startedAt: Instant; readonly shards: ShardMap["shards"] 
 const traceMs = 10_000;
 /** Milliseconds of the caller's time that are reserved for the response. */
 const responseReserveMs = 50;
+const scopeWarningEveryMs = 60_000;
 
 export class InvalidationService {
   readonly #node: DataNode;
@@ -93,6 +96,7 @@ export class InvalidationService {
    */
   readonly #slowRounds: Rounds<Invalidation, InvalidationResult>;
   #isStopped = false;
+  #warnedOfScopeAt = Number.NEGATIVE_INFINITY;
   readonly #slots: OneSlots;
   /** The near caches that subscribe to this node's shards. */
   readonly subscriptions: Subscriptions;
@@ -122,11 +126,20 @@ export class InvalidationService {
 
   /** Invalidates the targets. Calls `respond` once, by the deadline at the latest. */
   invalidate(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
-    const { trace } = invalidation;
+    const { trace, wholeNamespace, lacksScope, fromLink } = invalidation;
+    if (wholeNamespace && lacksScope && !fromLink) this.#warnOfScope(invalidation.namespace);
     this.#begin(
       invalidation,
       trace === undefined ? respond : this.#withTraceLog(trace, invalidation, respond),
     );
+  }
+
+  #warnOfScope(namespace: string): void {
+    const { clock, logger } = this.#node;
+    if (clock.now() - this.#warnedOfScopeAt < scopeWarningEveryMs) return;
+    this.#warnedOfScopeAt = clock.now();
+    const hint = "set scope to KEYS, TAGS or NAMESPACE, or upgrade the SDK";
+    logger.warn("Invalidate without keys, tags or scope flushes a namespace", { namespace, hint });
   }
 
   /** Wraps `respond` to log the invalidation with its trace. */
