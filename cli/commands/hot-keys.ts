@@ -1,6 +1,7 @@
 // `cachectl hotkeys`: lists the keys that account for a large share of their node's load.
 
 import { type Command, Option } from "commander";
+import { limits } from "../../src/model/limits.js";
 import type { HotKeyView, NamespaceView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import type { ExitCode } from "../exit-code.js";
@@ -11,6 +12,7 @@ import type { RegisterVerb } from "../verb.js";
 
 /** The refresh interval of --watch. Nodes measure once a second. */
 const pollMs = 1000;
+const busiestRowsMax = 10;
 
 export function addHotKeys(program: Command, register: RegisterVerb): void {
   const hotKeys = program
@@ -48,12 +50,29 @@ async function show(context: Context): Promise<ExitCode> {
   const needsSettings = keys.length > 0 && context.options.output === "table";
   // The settings only explain the report, so it does not fail for lack of them.
   const namespaces = needsSettings ? await context.client.admin.namespaces().catch(() => []) : [];
+  const needsBusiest = keys.length === 0 && context.options.output === "table";
+  const busiest = needsBusiest ? await context.client.admin.busiestKeys().catch(() => []) : [];
   return context.emit(value, () => {
-    const shown = keys.length === 0 ? "no hot keys" : hotKeysTable(keys, namespaces);
+    const shown = keys.length === 0 ? noHotKeysText(busiest) : hotKeysTable(keys, namespaces);
     if (silentNodes.length === 0) return shown;
     const missing = `No response from ${silentNodes.join(", ")}; their hot keys are not shown.`;
     return `${context.colours.red(missing)}\n\n${shown}`;
   });
+}
+
+function noHotKeysText(busiest: readonly HotKeyView[]): string {
+  const threshold = `${limits.hotKeyPct} % of its node's capacity`;
+  const text = `no hot keys: none reaches the threshold of ${threshold}`;
+  if (busiest.length === 0) return text;
+  const columns = [
+    ...["BUSIEST KEYS", "NAMESPACE", "NODE"].map((head) => ({ head })),
+    ...["NODE LOAD", "READS/S", "WRITES/S"].map((head) => ({ head, align: "right" }) as const),
+  ];
+  const rows = busiest.slice(0, busiestRowsMax).map((one) => {
+    const load = `${(100 * one.weight).toFixed(1)} %`;
+    return [keyText(one.key), one.namespace, one.node, load, one.reads, one.writes];
+  });
+  return `${text}\n\n${table(columns, rows)}`;
 }
 
 function keyFields({ key }: HotKeyView) {

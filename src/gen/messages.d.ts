@@ -3874,6 +3874,12 @@ export namespace cache {
             $unknowns?: Uint8Array[];
 
             /**
+             * Lists each node's five busiest keys of the last second, hot or not. Ignored below cluster
+             * version 9.
+             */
+            busiest: boolean;
+
+            /**
              * Creates a new ListHotKeysRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns ListHotKeysRequest instance
@@ -3904,6 +3910,12 @@ export namespace cache {
 
             /** Properties of a ListHotKeysRequest. */
             interface $Properties {
+
+                /**
+                 * Lists each node's five busiest keys of the last second, hot or not. Ignored below cluster
+                 * version 9.
+                 */
+                busiest?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -5960,6 +5960,8 @@ export const cache = $root.cache = (() => {
                             this[keys[i]] = properties[keys[i]];
             };
 
+            ListHotKeysRequest.prototype.busiest = false;
+
             ListHotKeysRequest.create = function(properties) {
                 return new ListHotKeysRequest(properties);
             };
@@ -5971,6 +5973,8 @@ export const cache = $root.cache = (() => {
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
+                if (message.busiest != null && $Object.hasOwnProperty.call(message, "busiest") && message.busiest !== false)
+                    writer.uint32(8).bool(message.busiest);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5984,7 +5988,7 @@ export const cache = $root.cache = (() => {
                     _depth = 0;
                 if (_depth > $Reader.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message;
+                let end, message, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -6002,7 +6006,19 @@ export const cache = $root.cache = (() => {
                         _end = $undefined;
                         break;
                     }
-                    reader.skipType(tag & 7, _depth, tag);
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.busiest = value;
+                            else
+                                delete message.busiest;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
                         $util.makeProp(message, "$unknowns", false);
                         (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));

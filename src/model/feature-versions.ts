@@ -170,4 +170,6 @@ export const introducedIn = {
   activation: 9,
   /** An importing namespace records the flushes of links that it skips, and their waits fail. */
   missedFlushes: 9,
+  /** A request for hot keys that has a payload gets the busiest keys instead. */
+  busiestKeys: 9,
 } as const;

@@ -34,7 +34,12 @@ async function makeHot(): Promise<void> {
 
 it("is listed, counted without its name, and hinted to clients that opt in", async () => {
   const endpointFlags = ["--endpoints", node.address];
-  expect((await cachectl([...endpointFlags, "hotkeys"])).out).toBe("no hot keys\n");
+  expect((await cachectl([...endpointFlags, "hotkeys"])).out).toMatch(/^no hot keys: .* 10 % /);
+  await eventually(async () => {
+    await Promise.all([1, 2].map(() => client.namespace("default").get("warm")));
+    const { out } = await cachectl([...endpointFlags, "hotkeys"]);
+    expect(out).toMatch(/^no hot keys.*\n\nBUSIEST KEYS.*\nwarm +default +n1/);
+  }, 100);
   await makeHot();
 
   const { json } = await cachectlJson([...endpointFlags, "hotkeys"]);

@@ -26,9 +26,9 @@ export type HotKey = {
 };
 
 const windowMs = 1000;
-/** A key becomes hot at this fraction of the node's capacity, and stays hot above half of it. */
-const hotThreshold = 0.1;
-const coolThreshold = 0.05;
+const hotThreshold = limits.hotKeyPct / 100;
+const coolThreshold = hotThreshold / 2;
+const busiestKeysMax = 5;
 /** How long clients keep mitigating a key after it was last hot. */
 const hintMs = 30_000;
 /** The reads per write needed to start caching a value locally, and to continue. */
@@ -56,6 +56,7 @@ export class HotKeys {
   #capacity: number;
   #windowStart: Instant | undefined;
   #busy = 0;
+  #lastWindow: { uses: readonly KeyUsage[]; seconds: number } = { uses: [], seconds: 1 };
 
   readonly #capacityMin: number;
 
@@ -73,6 +74,19 @@ export class HotKeys {
   /** The keys that are hot now, heaviest first. */
   get list(): readonly HotKey[] {
     return this.#hot;
+  }
+
+  /** The heaviest keys of the last window, whether or not they are hot. */
+  busiest(now: Instant): readonly HotKey[] {
+    const { uses, seconds } = this.#lastWindow;
+    const capacity = seconds * this.#capacity;
+    const keys = uses.map((use): HotKey => {
+      const [weight, load] = [(use.cost + use.nearReads) / capacity, use.cost / capacity];
+      const stats = { previous: undefined, weight, load, seconds, now, until: now };
+      const hot = this.#hot.find((one) => isSameKey(one, use));
+      return hot ?? { ...toMitigatedKey(use, stats), isKept: false };
+    });
+    return keys.sort((a, b) => b.weight - a.weight).slice(0, busiestKeysMax);
   }
 
   /** The process's utilization over the last second. */
@@ -101,6 +115,7 @@ export class HotKeys {
     const seconds = (now - from) / 1000;
     const measured = busy > 0 ? cost / seconds / busy : 0;
     this.#capacity = Math.max(this.#capacityMin, this.#capacity * capacityDecay, measured);
+    this.#lastWindow = { uses, seconds };
     this.#evaluate(uses, seconds, now);
   }
 

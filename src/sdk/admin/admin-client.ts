@@ -329,6 +329,15 @@ export class AdminClient {
     return { keys: keys.map(hotKeyViewOf), silentNodes };
   }
 
+  /**
+   * Like {@link hotKeys}, for each node's busiest keys of the last second.
+   * @internal
+   */
+  async busiestKeys(options: AdminOptions = {}): Promise<HotKeysReport["keys"]> {
+    const { keys } = await this.#calls.query(admin.listHotKeys, { busiest: true }, options);
+    return keys.map(hotKeyViewOf);
+  }
+
   /** Creates a namespace. `config` has the settings that differ from the defaults. */
   async createNamespace(
     name: string,

@@ -69,14 +69,18 @@ export class HotKeyReports {
   }) {
     this.#node = options.node;
     this.#admin = options.admin;
-    this.#node.calls.serve("hot-keys", ({ reply }) => {
+    this.#node.calls.serve("hot-keys", ({ payload, reply }) => {
       const busyPermille = Math.round(1000 * this.#node.hotKeys.busy);
-      reply(hotKeysResponse.encode({ busyPermille, keys: this.#localReport() }));
+      reply(hotKeysResponse.encode({ busyPermille, keys: this.#localReport(payload.length > 0) }));
     });
   }
 
   /** Queries all nodes and responds within about a second. */
-  query(deadline: Instant, respond: (response: ClusterHotKeys | CacheError) => void): void {
+  query(
+    deadline: Instant,
+    respond: (response: ClusterHotKeys | CacheError) => void,
+    wantsBusiest = false,
+  ): void {
     this.#admin.read(deadline, (state, asOf) => {
       const { self, calls, options } = this.#node;
       const others = [...state.nodes.values()]
@@ -91,11 +95,12 @@ export class HotKeyReports {
         respond(flagIfUnconfirmed(error, asOf));
         return;
       }
-      const keys = [...this.#localReport()];
+      const isBusiest = wantsBusiest && present >= introducedIn.busiestKeys;
+      const keys = [...this.#localReport(isBusiest)];
       const busy = new Map([[self, this.#node.hotKeys.busy]]);
       const request = {
         method: "hot-keys",
-        payload: new Uint8Array(0),
+        payload: new Uint8Array(isBusiest ? 1 : 0),
         deadline: earlier(deadline, after(options.ports.clock.now(), responseTimeoutMs)),
         decode: hotKeysResponse.decode,
       } as const;
@@ -112,12 +117,12 @@ export class HotKeyReports {
     });
   }
 
-  #localReport(): readonly HotKeyReport[] {
+  #localReport(isBusiest: boolean): readonly HotKeyReport[] {
     const { self, hotKeys, options } = this.#node;
     const now = options.ports.clock.now();
     const map = this.#node.map();
     const slots = new OneSlots(() => this.#node.state.namespaces);
-    return hotKeys.list.map((one) => ({
+    return (isBusiest ? hotKeys.busiest(now) : hotKeys.list).map((one) => ({
       namespace: one.namespace,
       key: slots.clientKey(one.namespace, one.key),
       shard: map.shards[map.slotTable[slotOf(one.key)] ?? -1]?.id ?? (0 as ShardId),

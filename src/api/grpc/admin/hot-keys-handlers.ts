@@ -3,7 +3,7 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";
 import { CacheError } from "../../../model/cache-error.js";
-import type { HotKeyReports } from "../../../service/admin/hot-key-reports.js";
+import type { ClusterHotKeys, HotKeyReports } from "../../../service/admin/hot-key-reports.js";
 import { type CallContext, unary } from "../unary.js";
 import { asOfMessage } from "./admin-messages.js";
 
@@ -14,14 +14,15 @@ export function hotKeysHandlers(
   return {
     listHotKeys: unary<cache.v1.ListHotKeysRequest, cache.v1.ListHotKeysResponse.$Properties>(
       context,
-      (_request, deadline, reply) => {
-        hotKeys.query(deadline, (response) => {
+      ({ busiest }, deadline, reply) => {
+        const respond = (response: ClusterHotKeys | CacheError): void => {
           if (response instanceof CacheError) reply.fail(response);
           else {
             const { keys, silent, asOf } = response;
             reply.ok({ keys: [...keys], silentNodes: [...silent], asOf: asOfMessage(asOf, self) });
           }
-        });
+        };
+        hotKeys.query(deadline, respond, busiest);
       },
     ),
   };
