@@ -1,8 +1,14 @@
 // Suggests the next step after an error, or after a command line that probably meant something
 // else. A hint never changes what a command does, its exit code or its JSON result.
 
-import { CommanderError } from "commander";
-import { assignmentProblems, namespaceNameProblem } from "../src/model/namespace-schema.js";
+import { type Command, CommanderError } from "commander";
+import {
+  assignmentProblems,
+  canonicalName,
+  namespaceFieldNames,
+  namespaceNameProblem,
+} from "../src/model/namespace-schema.js";
+import type { Context } from "./context.js";
 import { type Failure, UsageError } from "./exit-code.js";
 
 /** Our commands, each with the names that Redis, etcdctl and kubectl have for it. */
@@ -84,6 +90,7 @@ export function nextStep({ code, outcome, message }: Failure): string | undefine
     return undefined;
   if (outcome === "indeterminate") return `any change may have been applied; ${checkHealth}`;
   if (/^no node (?:can be reached|responded)/.test(message)) {
+    if (message.endsWith("?")) return "If so, check --endpoints or --profile";
     return "check that the cluster is running, and --endpoints or --profile";
   }
   if (/ is not (?:active|an eligible voter)$/.test(message)) return "see `cachectl node list`";
@@ -101,20 +108,60 @@ export function fencedAdvice(node: string): string {
   return `the leader has lost contact with ${node}: ${advice}, which abandons any last replicas`;
 }
 
-/**
- * Adds our equivalent to the error for another tool's command line.
- * @param args the arguments without the global options
- */
-export function withEquivalent(error: unknown, args: readonly string[]): unknown {
+/** Adds our equivalent to the error for another tool's command line. */
+export function withEquivalent(error: unknown, program: Command): unknown {
   if (!(error instanceof CommanderError)) return error;
-  const [verb = "", ...rest] = args;
+  const [verb = "", ...rest] = program.args;
   if (error.code === "commander.excessArguments") {
-    const hint = resourceHint(verb, rest);
-    return hint === undefined ? error : new UsageError(`too many arguments: ${hint}`);
+    const hint = resourceHint(verb, rest) ?? redisSetHint(verb, rest) ?? usageOf(program);
+    return new UsageError(`too many arguments: ${hint}`);
+  }
+  if (error.code === "commander.unknownOption") {
+    const hint = settingHint(program.args);
+    return hint === undefined ? error : new UsageError(hint);
   }
   if (error.code !== "commander.unknownCommand") return error;
   const advice = equivalents.find(([, names]) => names.split(" ").includes(verb))?.[0];
   return advice ? new UsageError(`unknown command \`cachectl ${verb}\`; try ${advice}`) : error;
+}
+
+/** The usage line of the subcommand that the arguments name. */
+function usageOf(command: Command, path = "usage:"): string {
+  const [word = ""] = command.args;
+  const next = command.commands.find((one) => [one.name(), ...one.aliases()].includes(word));
+  const own = `${path} ${command.name()}`;
+  return next === undefined ? `${own} ${command.usage()}` : usageOf(next, own);
+}
+
+/** Translates the options of Redis' SET. */
+function redisSetHint(verb: string, args: readonly string[]): string | undefined {
+  const options = `${args.slice(2).join(" ").toLowerCase()} `;
+  if (verb !== "set" || !/^(?:[ep]x \d+ |[nx]x )+$/.test(options)) return undefined;
+  const flags = options
+    .replace(/ex (\d+)/, "--ttl $1s")
+    .replace(/px (\d+)/, "--ttl $1ms")
+    .replace("nx", "--if-absent")
+    .replace("xx", "--if-present");
+  return `did you mean ${flags.trimEnd()}?`;
+}
+
+/** Recognizes a namespace setting that was written as an option. */
+function settingHint(args: readonly string[]): string | undefined {
+  if (!/^(?:namespace|ns) (?:create|set) /.test(args.join(" "))) return undefined;
+  for (const [at, arg] of args.entries()) {
+    const [, flag = "", inline] = /^--([\w-]+)(?:=(.*))?$/.exec(arg) ?? [];
+    const name = canonicalName(flag === "ttl" ? "ttl_default" : flag.replaceAll("-", "_"));
+    if (!namespaceFieldNames.some((one) => one === name)) continue;
+    const value = inline ?? /^[^-=][^=]*$/.exec(args[at + 1] ?? "")?.[0] ?? "VALUE";
+    return `unknown option '--${flag}'; write settings as ${name}=${value}`;
+  }
+  return undefined;
+}
+
+/** A tag may contain commas, so this only prints a note. */
+export function noteTagList(context: Context, tags: readonly string[] = []): void {
+  if (!tags.some((tag) => tag.includes(","))) return;
+  context.note("cachectl: a comma is part of the tag; repeat --tag for several tags");
 }
 
 /** Recognizes an item command whose keys look like a resource, as in `delete namespace users`. */

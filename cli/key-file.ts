@@ -15,7 +15,7 @@ export const keyFileHelp = "treat each <key> as a file containing the key; `-` r
  * trailing whitespace.
  */
 export async function readKeys(
-  { terminal }: Context,
+  context: Context,
   args: readonly string[],
   { keyFile = false }: KeyFileFlag,
 ): Promise<readonly string[]> {
@@ -24,7 +24,16 @@ export async function readKeys(
     throw new UsageError("only one key can be read from stdin (`-`)");
   }
   return Promise.all(
-    args.map(async (path) => withoutTrailingBlanks(await readText(terminal, path))),
+    args.map(async (path) => {
+      const key = withoutTrailingBlanks(await readText(context.terminal, path));
+      if (/[\r\n]/.test(key)) {
+        context.note(
+          `cachectl: ${path === "-" ? "stdin" : path} has several lines, which --key-file reads ` +
+            "as one key; for a list, use --keys-from of `invalidate` or `delete`",
+        );
+      }
+      return key;
+    }),
   );
 }
 

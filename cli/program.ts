@@ -89,7 +89,7 @@ export async function runCachectl(args: readonly string[], terminal: Terminal): 
     await program.parseAsync([...args], { from: "user" });
     return code;
   } catch (error) {
-    const reported = reportFailure(withEquivalent(error, program.args), args, terminal);
+    const reported = reportFailure(withEquivalent(error, program), args, terminal);
     return reported === exitCodes.failed ? failureCode : reported;
   }
 }
@@ -179,7 +179,8 @@ function reportFailure(error: unknown, args: readonly string[], terminal: Termin
   const line = oneLine(redactInput(failure.message, secret));
   const code = failure.code === "USAGE" ? "" : ` [${failure.code}]`;
   const next = nextStep(failure);
-  if (!printedHelp) terminal.err(`cachectl: ${red(line)}${next ? `; ${next}` : ""}${code}\n`);
+  const advice = next ? `${line.endsWith("?") ? "" : ";"} ${next}` : "";
+  if (!printedHelp) terminal.err(`cachectl: ${red(line)}${advice}${code}\n`);
   const format = outputFormats.find((one) => one !== "table" && requestsFormat(one, args));
   if (format !== undefined) {
     const { outcome } = failure;

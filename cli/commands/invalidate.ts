@@ -3,19 +3,26 @@
 
 import type { Command } from "commander";
 import { rangesText } from "../../src/model/id-ranges.js";
-import type { InvalidationTrace, ReachedView, Receipt } from "../../src/sdk/index.js";
+import { limits } from "../../src/model/limits.js";
+import type { InvalidationTrace, Key, ReachedView, Receipt } from "../../src/sdk/index.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import type { Context } from "../context.js";
-import { UsageError } from "../exit-code.js";
-import { hasPattern } from "../hints.js";
-import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
+import { type ExitCode, UsageError } from "../exit-code.js";
+import { hasPattern, noteTagList } from "../hints.js";
+import { keyFileHelp } from "../key-file.js";
+import {
+  changeInBatches,
+  type KeyListFlags,
+  readKeyList,
+  withKeyListOptions,
+} from "../key-list.js";
 import { namesText } from "../output/key-text.js";
 import { countText, durationText, propertyTable, table } from "../output/table.js";
-import { argument, choiceOption, collect, type RegisterVerb } from "../verb.js";
+import { argument, type Call, choiceOption, collect, type RegisterVerb } from "../verb.js";
 
 const waitLevels = ["primary", "in-sync", "region", "all"] as const;
 
-type Flags = KeyFileFlag & {
+type Flags = KeyListFlags & {
   tag?: readonly string[];
   all?: boolean;
   allNamespaces?: boolean;
@@ -38,34 +45,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
       choiceOption(waitLevels),
     )
     .option("--key-file", keyFileHelp);
-  register<Flags>(
-    invalidate,
-    async (context, call) => {
-      const { tag = [], all = false, soft = false, wait } = call.options;
-      const kinds = [call.args.length > 0, tag.length > 0, all].filter(Boolean).length;
-      if (kinds !== 1) throw new UsageError("specify exactly one of: keys, --tag, --all");
-      const allNamespaces = call.options.allNamespaces ?? false;
-      if (allNamespaces) checkAllNamespaces(context, tag);
-      const keys = await readKeys(context, call.args, call.options);
-      const client = await context.connected();
-      if (all) await confirmRemoval(context, "Flush", context.namespace);
-      const items = client.namespace(context.namespace);
-      const options = { wait, soft };
-      const requested = all
-        ? items.invalidateAll(options)
-        : tag.length > 0
-          ? (allNamespaces ? client : items).invalidateTags(tag, options)
-          : items.invalidateKeys(keys, options);
-      const receipt = await context.change("invalidating", requested);
-      const namespace = allNamespaces ? null : context.namespace;
-      const record = { ...receiptRecord(receipt), namespace };
-      return context.emit(
-        record,
-        () => `${resultText(keys, call.options, namespace)}; ${receiptText(receipt)}`,
-      );
-    },
-    { namespace: true },
-  );
+  register<Flags>(withKeyListOptions(invalidate), runInvalidate, { namespace: true });
   const trace = program
     .command("invalidation")
     .description("inspect past invalidations")
@@ -77,6 +57,45 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     const trace = await context.withProgress("tracing the invalidation", pending);
     return context.emit(trace, () => traceText(trace));
   });
+}
+
+async function runInvalidate(context: Context, call: Call<Flags>): Promise<ExitCode> {
+  const { tag = [], all = false, allNamespaces = false, soft = false, wait } = call.options;
+  const isList = call.options.keysFrom !== undefined;
+  const kinds = [call.args.length > 0 || isList, tag.length > 0, all].filter(Boolean).length;
+  if (kinds !== 1) throw new UsageError("specify exactly one of: keys, --tag, --all, --keys-from");
+  if (allNamespaces) checkAllNamespaces(context, tag);
+  const keys = await readKeyList(context, call);
+  const client = await context.connected();
+  if (all) await confirmRemoval(context, "Flush", context.namespace);
+  noteTagList(context, tag);
+  const items = client.namespace(context.namespace);
+  const options = { wait, soft };
+  const request = (batch: readonly Key[]): Promise<Receipt> => {
+    if (all) return items.invalidateAll(options);
+    if (tag.length === 0) return items.invalidateKeys(batch, options);
+    return (allNamespaces ? client : items).invalidateTags(tag, options);
+  };
+  const list = { what: "invalidating", keys, batchKeysMax: limits.invalidateTargetsMax };
+  const receipt = isList
+    ? combined(await changeInBatches(context, list, request), client.map.mapVersion)
+    : await context.change(list.what, request(keys));
+  const namespace = allNamespaces ? null : context.namespace;
+  const record = { ...receiptRecord(receipt), namespace, ...(isList && { keyCount: keys.length }) };
+  return context.emit(record, () => {
+    if (isList && keys.length === 0) return "the list has no keys; nothing was invalidated";
+    return `${resultText(keys.map(String), call.options, namespace)}; ${receiptText(receipt)}`;
+  });
+}
+
+/** The last batch's receipt, with the shards of all batches and their fewest replicas. */
+function combined(receipts: readonly Receipt[], mapVersion: number): Receipt {
+  const shards = new Map<number, Receipt["shards"][number]>();
+  for (const part of receipts.flatMap((receipt) => receipt.shards)) {
+    const achieved = Math.min(part.achieved, (shards.get(part.shard) ?? part).achieved);
+    shards.set(part.shard, { ...part, achieved });
+  }
+  return { id: "", appliedMs: {}, mapVersion, ...receipts.at(-1), shards: [...shards.values()] };
 }
 
 function checkAllNamespaces(context: Context, tags: readonly string[]): void {
@@ -118,8 +137,9 @@ function receiptRecord(receipt: Receipt) {
 
 /** @param namespace null means all namespaces */
 function resultText(keys: readonly string[], flags: Flags, namespace: string | null): string {
-  const { tag: tags = [], all, soft, keyFile } = flags;
-  const named = tags.length > 0 ? namesText("tag", tags) : namesText("key", keys, keyFile);
+  const { tag: tags = [], all, soft, keyFile, keysFrom } = flags;
+  const isSecret = keyFile || keysFrom !== undefined;
+  const named = tags.length > 0 ? namesText("tag", tags) : namesText("key", keys, isSecret);
   const what = all ? "all items" : named;
   const where = namespace === null ? "all namespaces" : `namespace ${namespace}`;
   const result = soft ? `marked ${what} as stale in ${where}` : `invalidated ${what} in ${where}`;

@@ -7,8 +7,15 @@ import { parseDuration } from "../../src/model/quantity.js";
 import type { SetOptions } from "../../src/sdk/index.js";
 import type { Context, DurationArgument } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
-import { hasPattern, isResourceWord, resourceHint } from "../hints.js";
+import { hasPattern, isResourceWord, noteTagList, resourceHint } from "../hints.js";
 import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
+import {
+  changeInBatches,
+  type KeyListFlags,
+  keyRecord,
+  readKeyList,
+  withKeyListOptions,
+} from "../key-list.js";
 import { keyText, namesText } from "../output/key-text.js";
 import { countText, durationText } from "../output/table.js";
 import {
@@ -127,9 +134,11 @@ function setOptions(context: Context, flags: SetFlags): SetOptions {
   if (tags.length > limits.tagsPerItemMax) {
     throw new UsageError(`at most ${limits.tagsPerItemMax} tags are allowed, got ${tags.length}`);
   }
+  noteTagList(context, tags);
   return {
     tags,
-    ttl: flags.ttl === false ? "none" : flags.ttl && context.toMillis("--ttl ", flags.ttl),
+    ttl:
+      flags.ttl === false ? "none" : flags.ttl && withUnit(context.toMillis("--ttl ", flags.ttl)),
     ifAbsent: flags.ifAbsent,
     ifPresent: flags.ifPresent,
     ifVersion: flags.ifVersion,
@@ -142,29 +151,65 @@ function addDelete(program: Command, register: RegisterVerb): void {
     .command("delete")
     .alias("del")
     .description("delete items, and with a write policy also their rows in the origin database")
-    .argument("<key...>")
+    .argument("[key...]")
     .option("--key-file", keyFileHelp);
-  register<KeyFileFlag>(
-    remove,
-    async (context, call) => {
-      const requested = await readKeys(context, call.args, call.options);
-      if (!call.options.keyFile) await confirmIfResource(context, requested);
-      const items = await context.items();
-      // The settings only affect the output, so a delete does not fail for lack of them.
-      const view = context.client.admin.namespace(context.namespace).catch(() => undefined);
-      const work = Promise.all(requested.map((key) => items.delete(key)));
-      const existed = await context.change(writingInto(context), work);
-      const keys = requested.map((key, index) => ({ key, existed: existed[index] ?? false }));
-      const deleted = existed.filter(Boolean).length;
-      const config = (await view)?.config;
-      const writePolicy = config?.writePolicy === "cache" ? undefined : config?.writePolicy;
-      const result = { deleted, keys, ...(writePolicy && { writePolicy }) };
-      context.emit(result, () => deletionText(context, deleted, keys.length, config));
-      if (deleted < keys.length) noteMistake(context, "delete", call);
-      return exitCodes.ok;
-    },
-    inNamespace,
+  withKeyListOptions(remove).option("--yes", "confirm that --keys-from may delete database rows");
+  register<DeleteFlags>(remove, runDelete, inNamespace);
+}
+
+type DeleteFlags = KeyListFlags & { readonly yes?: boolean };
+
+/** Concurrent deletes. Under a write policy, each one is a database statement. */
+const deleteBatchMax = 128;
+
+async function runDelete(context: Context, call: Call<DeleteFlags>): Promise<ExitCode> {
+  const { keysFrom, keyFile, yes } = call.options;
+  if (keysFrom === undefined && call.args.length === 0) {
+    throw new UsageError("missing required argument 'key', or --keys-from");
+  }
+  const requested = await readKeyList(context, call);
+  if (!keyFile) await confirmIfResource(context, call.args);
+  const items = await context.items();
+  // A delete does not fail for lack of the settings.
+  const view = context.client.admin.namespace(context.namespace).catch(() => undefined);
+  if (keysFrom !== undefined && !yes && requested.length > 0) {
+    await confirmRows(context, requested.length, (await view)?.config, keysFrom.includes("-"));
+  }
+  const list = { what: writingInto(context), keys: requested, batchKeysMax: deleteBatchMax };
+  const results = await changeInBatches(context, list, (batch) =>
+    Promise.all(batch.map((key) => items.delete(key))),
   );
+  const existed = results.flat();
+  const keys = requested.map((key, index) => ({
+    ...(typeof key === "string" ? { key } : keyRecord(key)),
+    existed: existed[index] ?? false,
+  }));
+  const deleted = existed.filter(Boolean).length;
+  const config = (await view)?.config;
+  const writePolicy = config?.writePolicy === "cache" ? undefined : config?.writePolicy;
+  const result = { deleted, keys, ...(writePolicy && { writePolicy }) };
+  context.emit(result, () => deletionText(context, deleted, keys.length, config));
+  if (deleted < keys.length) noteMistake(context, "delete", call);
+  return exitCodes.ok;
+}
+
+/** Unlike other prompts, this one also stops a script: one pipeline could empty a table. */
+async function confirmRows(
+  context: Context,
+  count: number,
+  known: NamespaceConfig | undefined,
+  hasReadStdin: boolean,
+): Promise<void> {
+  const { namespace, terminal, client } = context;
+  const { writePolicy } = known ?? (await client.admin.namespace(namespace)).config;
+  if (writePolicy === "cache") return;
+  const risk =
+    `${namespace} has write_policy=${writePolicy}, so this deletes up to ` +
+    `${countText(count, "database row")}; \`cachectl invalidate\` removes only cached copies`;
+  if (terminal.ask === undefined || hasReadStdin) {
+    throw new UsageError(`namespace ${risk}. To delete the rows, add --yes`);
+  }
+  await context.confirm(`Namespace ${risk}. Delete the rows?`);
 }
 
 /** `delete namespace users`, in the word order of kubectl, would delete two keys and their rows. */
@@ -254,11 +299,16 @@ function writingInto({ namespace }: Context): string {
   return `writing to namespace ${namespace}`;
 }
 
-function ttlArgument(context: Context, text: string): number | "none" | "default" {
+/** The SDK would add its own warning about a small number without a unit. */
+function withUnit(ms: number): `${number}ms` {
+  return `${ms}ms`;
+}
+
+function ttlArgument(context: Context, text: string): `${number}ms` | "none" | "default" {
   if (text === "none" || text === "default") return text;
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) {
-    return context.toMillis("", { ms, text });
+    return withUnit(context.toMillis("", { ms, text }));
   }
   throw new UsageError(`invalid TTL "${text}": expected a duration such as 10m, none or default`);
 }

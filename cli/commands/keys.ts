@@ -1,28 +1,43 @@
 // `cachectl keys`: lists the keys of a namespace, filtered by glob pattern or prefix.
 
 import type { Command } from "commander";
-import { CacheError, type KeysOptions } from "../../src/sdk/index.js";
-import { exitCodes } from "../exit-code.js";
-import { jsonBytes } from "../output/json.js";
-import { integerOption, type RegisterVerb } from "../verb.js";
+import { CacheError, type Key, type KeysOptions } from "../../src/sdk/index.js";
+import type { Context } from "../context.js";
+import { exitCodes, UsageError } from "../exit-code.js";
+import { type KeyFormat, keyFormats, keyLine, keyRecord } from "../key-list.js";
+import { choiceOption, integerOption, type RegisterVerb } from "../verb.js";
 
-type Flags = { readonly prefix?: string; readonly limit: number };
+type Flags = { readonly prefix?: string; readonly limit: number; readonly keyFormat?: KeyFormat };
 
 const limitDefault = 1000;
+const chunkLength = 65_536;
 
 export function addKeys(program: Command, register: RegisterVerb): void {
-  const keys = program
+  const command = program
     .command("keys")
     .description("list keys, optionally matching a glob pattern (*, ?, [a-c])")
     .argument("[pattern]")
     .option("--prefix <text>", "list only keys with this prefix")
-    .option("--limit <n>", "maximum number of keys", integerOption(1, 1_000_000), limitDefault);
+    .option("--limit <n>", "maximum number of keys", integerOption(1, 1_000_000), limitDefault)
+    .option(
+      "--key-format <format>",
+      "write a list for --keys-from, without the default limit: lines, or json for any key",
+      choiceOption(keyFormats),
+    );
   register<Flags>(
-    keys,
+    command,
     async (context, call) => {
-      const { prefix, limit } = call.options;
+      const { prefix, limit, keyFormat } = call.options;
+      if (keyFormat !== undefined && context.options.output !== "table") {
+        throw new UsageError("--key-format cannot be combined with --output");
+      }
       const items = await context.items();
       const options: KeysOptions = { pattern: call.args[0], prefix };
+      if (keyFormat !== undefined) {
+        const max = command.getOptionValueSource("limit") === "default" ? undefined : limit;
+        await writeList(context, items.keys(options), keyFormat, max).catch(throwAsRefused);
+        return exitCodes.ok;
+      }
       const list = async () => {
         const keys: (string | Uint8Array)[] = [];
         for await (const key of items.keys(options)) {
@@ -40,10 +55,7 @@ export function addKeys(program: Command, register: RegisterVerb): void {
         const what = (options.pattern ?? prefix) === undefined ? "keys" : "matching keys";
         context.note(`cachectl: no ${what} in namespace ${context.namespace}`);
       }
-      const rows = keys.map((key) => {
-        const { value, encoding } = jsonBytes(typeof key === "string" ? Buffer.from(key) : key);
-        return { key: value, encoding };
-      });
+      const rows = keys.map(keyRecord);
       context.emit({ keys: rows, complete: !isTruncated }, () =>
         // Control characters could manipulate the terminal.
         rows
@@ -56,6 +68,30 @@ export function addKeys(program: Command, register: RegisterVerb): void {
     },
     { namespace: true },
   );
+}
+
+/** Streams the list in whole lines, at the pace of its reader. */
+async function writeList(
+  context: Context,
+  keys: AsyncIterable<Key>,
+  format: KeyFormat,
+  limit: number | undefined,
+): Promise<void> {
+  const { out, drained } = context.terminal;
+  let [count, chunk] = [0, ""];
+  for await (const key of keys) {
+    if (count++ === limit) {
+      context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
+      break;
+    }
+    chunk += `${keyLine(key, format)}\n`;
+    if (chunk.length < chunkLength) continue;
+    out(chunk);
+    chunk = "";
+    // A pager may pause for any time, and Ctrl-C ends the process.
+    await drained?.(new AbortController().signal);
+  }
+  out(chunk);
 }
 
 /** Listing changes nothing, so its outcome is known even after a timeout. */

@@ -28,6 +28,7 @@ import { committedText, dryRunText } from "../output/changes.js";
 import { helpSection } from "../output/help.js";
 import { durationText, propertyTable, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
+import { warnOfFewItems } from "./few-items-warning.js";
 import { addNamespaceRecover } from "./namespace-recover.js";
 import { addNamespaceStats } from "./namespace-stats.js";
 import { warnOfInheritedOutage } from "./outage-warning.js";
@@ -88,7 +89,7 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     await warnOfBareNumbers(context, assignments);
     const work = admin.createNamespace(name, parseFields(assignments), { dryRun });
     const change = await context.change(`creating ${name}`, work);
-    await warnOfFewItems(context, config);
+    await warnOfFewItems(context, name, config);
     warnOfInheritedOutage(context, name, parseFields(assignments)["trusted_outage"]);
     if (dryRun) return showPlan(context, name, config);
     return showCommitted(context, { name, change, wait: call.options.wait ?? false });
@@ -116,7 +117,7 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     await warnOfBareNumbers(context, assignments);
     const work = admin.setNamespace(name, parseFields(assignments), { dryRun });
     const change = await context.change(`changing ${name}`, work);
-    await warnOfFewItems(context, config);
+    await warnOfFewItems(context, name, config);
     warnOfInheritedOutage(context, name, parseFields(assignments)["trusted_outage"]);
     if (dryRun) return showPlan(context, name, config, before.config);
     return showCommitted(context, {
@@ -164,15 +165,6 @@ function addDelete(namespace: Command, register: RegisterVerb): void {
   });
 }
 
-/** A node's share of max_items is divided among its primaries, so a small limit is spread thin. */
-async function warnOfFewItems(context: Context, { maxItems }: NamespaceConfig): Promise<void> {
-  if (maxItems === 0) return;
-  const { total } = (await context.client.admin.status()).shards;
-  if (maxItems >= total) return;
-  const text = "some shards cannot store an item until another shard frees one";
-  context.note(`max_items=${maxItems} is below the shard count (${total}): ${text}`);
-}
-
 type CommittedChange = {
   readonly name: string;
   readonly change: ChangeView;
@@ -190,8 +182,20 @@ async function showCommitted(
   const namespace = await awaitApplied(context, name, change);
   return context.emit(namespaceRecord(namespace), () => {
     warnOfInactiveReadMode(context, namespace);
-    return committedText(changeOf(name, namespace.config, before));
+    const committed = changeOf(name, namespace.config, before);
+    return committedText(before ? committed : withLimits(committed, namespace.config));
   });
+}
+
+/** Adds the defaults that decide which items a new namespace keeps. */
+function withLimits(change: PolicyChange, config: NamespaceConfig): PolicyChange {
+  const defaults = Object.entries({
+    max_bytes: sizeText(config.maxBytes),
+    eviction: config.eviction,
+  })
+    .filter(([name]) => !change.fields.some((field) => field.name.startsWith(name)))
+    .map(([name, value]) => ({ name, from: "", to: `${value} (default)` }));
+  return { ...change, fields: [...change.fields, ...defaults] };
 }
 
 function warnOfInactiveReadMode(context: Context, { readModeWaits }: NamespaceView): void {

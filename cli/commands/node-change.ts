@@ -152,6 +152,7 @@ export async function findNode(context: Context, name: string): Promise<NodeView
 /** Waits for a newly started node to join the cluster. */
 async function awaitRegistration(context: Context, name: string): Promise<NodeView> {
   const deadline = performance.now() + (context.options.timeout ?? registrationMs);
+  let hasAdvised = false;
   for (;;) {
     try {
       const node = await findNode(context, name);
@@ -159,10 +160,22 @@ async function awaitRegistration(context: Context, name: string): Promise<NodeVi
       if (node.pid !== null && isResponsive) return node;
       if (performance.now() > deadline) throw new CacheError("CONFLICT", unavailableReason(node));
     } catch (error) {
-      if (!(error instanceof NotFoundError) || performance.now() > deadline) throw error;
+      if (!(error instanceof NotFoundError)) throw error;
+      if (!hasAdvised) context.note(await joinAdvice(context, name));
+      hasAdvised = true;
+      if (performance.now() > deadline) throw error;
     }
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
+}
+
+async function joinAdvice(context: Context, name: string): Promise<string> {
+  const nodes = await context.client.admin.nodes();
+  const seed = nodes.find(({ pid }) => pid !== null)?.address ?? "HOST:PORT";
+  return (
+    `waiting for ${name} to join; if it is not running yet, start it with\n` +
+    `  holdfast --id ${name} --data DIR --listen HOST:PORT --http HOST:PORT --join ${seed}`
+  );
 }
 
 /** Explains why a node cannot accept shards. */

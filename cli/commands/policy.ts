@@ -9,6 +9,7 @@ import { changesText, dryRunText } from "../output/changes.js";
 import { readText } from "../saved-file.js";
 import type { Call, RegisterVerb } from "../verb.js";
 import { addExportRdb } from "./export-rdb.js";
+import { warnOfChangedItemLimit } from "./few-items-warning.js";
 import { warnOfInheritedOutage } from "./outage-warning.js";
 
 type FileFlags = { readonly file: string; readonly prune?: boolean; readonly force?: boolean };
@@ -74,6 +75,7 @@ async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Pro
   for (const { name, fields } of changes) {
     warnOfInheritedOutage(context, name, fields.find((one) => one.name === "trusted_outage")?.to);
   }
+  for (const change of changes) await warnOfChangedItemLimit(context, change);
   if (options.dryRun) {
     return context.emit({ dryRun: true, changes }, () => dryRunText(colours, changes));
   }

@@ -40,8 +40,12 @@ export function addReplay(program: Command, register: RegisterVerb): void {
     .description("get each key of a trace, and set it on a miss; by default in a scratch namespace")
     .argument("<file>", "one key per line, plain or gzip; `-` is stdin")
     .option("--create", "create --namespace first, or reconfigure and flush it if it exists")
-    .option("--eviction <policy>", "with --create: eviction policy", choiceOption(evictions))
-    .option("--items <n>", "with --create: maximum number of items", integerOption(1, 2 ** 40))
+    .option(
+      "--eviction <policy>",
+      "eviction policy of a scratch or --create namespace",
+      choiceOption(evictions),
+    )
+    .option("--items <n>", "its maximum number of items", integerOption(1, 2 ** 40))
     .option("--value-bytes <size>", "size of each value", sizeOption, 100)
     .option("--concurrency <n>", "concurrent requests", integerOption(1, 65_536), 256)
     .option("--write-origin", writeOriginHelp);
@@ -49,7 +53,7 @@ export function addReplay(program: Command, register: RegisterVerb): void {
     replay,
     async (context, call): Promise<ExitCode> => {
       const { options } = call;
-      checkFlags(options);
+      checkFlags(context, options);
       await using trace = await TraceReader.open(argument(call, 0));
       await context.connected();
       const run = new Replay();
@@ -117,13 +121,15 @@ function printResults(context: Context, run: Replay): ExitCode {
   return errors === 0 ? exitCodes.ok : exitCodes.failed;
 }
 
-function checkFlags(flags: Flags): void {
+function checkFlags(context: Context, flags: Flags): void {
   if (flags.valueBytes > limits.valueBytesMax) {
     throw new UsageError(`--value-bytes must be at most ${limits.valueBytesMax}`);
   }
-  if (flags.create) return;
-  if (flags.eviction !== undefined) throw new UsageError("--eviction requires --create");
-  if (flags.items !== undefined) throw new UsageError("--items requires --create");
+  if (flags.create || context.options.namespace === undefined) return;
+  if (flags.eviction !== undefined)
+    throw new UsageError("--eviction requires --create, or no --namespace");
+  if (flags.items !== undefined)
+    throw new UsageError("--items requires --create, or no --namespace");
 }
 
 async function targetOf(context: Context, flags: Flags): Promise<LoadTarget> {

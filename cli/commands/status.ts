@@ -157,7 +157,8 @@ function memoryText({ nodes, itemBytes, version }: ClusterStatus): [string, stri
   const usable = Math.max(itemBytes, Math.floor(total * itemsFraction * poolFractionAt(version)));
   const reserved = Math.max(0, Math.round(100 * (1 - usable / total)));
   const used = `${itemBytes === 0 ? 0 : bytesText(itemBytes)} of ${sizeText(usable)} used`;
-  return [["memory", `${used} (${sizeText(total)} in total, ${reserved}% reserved)`]];
+  const whole = `${sizeText(total)} in total, ${reserved}% reserved`;
+  return [["memory", `${used} (${whole}), including backups`]];
 }
 
 /** The verdict, followed by one problem per line. */

@@ -110,7 +110,7 @@ function Totals({ capacity, traffic }: Pick<ClusterPageProps, "capacity" | "traf
         {...{ stepMs }}
       />
       <Chart
-        title={`Memory used, of ${bytesText(capacity)}`}
+        title={`Memory used, of ${bytesText(capacity)}, excluding backups`}
         values={bytes}
         text={(one) => bytesText(one ?? 0)}
         {...{ stepMs }}

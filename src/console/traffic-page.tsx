@@ -99,7 +99,7 @@ function NamespaceCard({
           {...{ stepMs }}
         />
         <Chart
-          title={`Memory used (of ${bytesText(maxBytes)})`}
+          title={`Memory used (of ${bytesText(maxBytes)}), excluding backups`}
           values={bytes}
           max={maxBytes / 1.08}
           text={(one) => bytesText(one ?? 0)}

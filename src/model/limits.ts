@@ -23,7 +23,7 @@ export const limits = {
   clientIdMax: 64,
   /** Keys that a node treats as hot. Each causes, or recently caused, a tenth of its load. */
   hotKeysMax: 32,
-  /** A key becomes hot at this percentage of its node's capacity, and stays hot above half of it. */
+  /** A key becomes hot at this percentage of its node's capacity, and cools at half of it. */
   hotKeyPct: 10,
   /** Limits on the count and size of remote primaries' responses that a node caches briefly. */
   rememberedReadsMax: 256,

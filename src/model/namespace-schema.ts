@@ -315,8 +315,9 @@ function unknownField(name: string): string {
       nearest = candidate;
     }
   }
-  const hint = nearest === "" ? "" : ` (did you mean ${nearest}?)`;
-  return `unknown field ${quote(name)}${hint}; valid fields are ${namespaceFieldNames.join(", ")}`;
+  nearest = namespaceFieldNames.find((one) => one.startsWith(`${name}_`)) ?? nearest;
+  if (nearest !== "") return `unknown field ${quote(name)} (did you mean ${nearest}?)`;
+  return `unknown field ${quote(name)}; valid fields are ${namespaceFieldNames.join(", ")}`;
 }
 
 /** The Levenshtein distance between two strings. */

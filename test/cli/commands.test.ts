@@ -206,9 +206,9 @@ describe("namespace", () => {
     expect(cluster.namespaces.has("users")).toBe(true);
   });
 
-  it("warns when some shards can store nothing", async () => {
+  it("warns that a small item limit is approximate", async () => {
     const { code, err } = await cachectl([...at, "namespace", "create", "tiny", "max_items=1"]);
-    expect([code, err]).toEqual([0, expect.stringMatching(/some shards cannot store an item/)]);
+    expect([code, err]).toEqual([0, expect.stringMatching(/one_slot=true/)]);
   });
 
   it.each([

@@ -95,7 +95,10 @@ function masked(text: string): string {
     .replaceAll(folder, "DIR")
     .replace(/^Possibly stale: the leader did not confirm in time.*\n\n/, "")
     .replace(/ \((?:after \d+ attempts|not yet applied by every shard)\)/g, "")
-    .replace(/(?<=can be reached|cannot be reached|no node responded).*?(?=; check|$)/gm, "…")
+    .replace(
+      /(?<=can be reached|cannot be reached|no node responded).*?(?=; check| If so|$)/gm,
+      "…",
+    )
     .replace(/(?<=127\.0\.0\.1:)\d+/g, "#####")
     .replace(/\d{4}-\d\d-\d\d [\d:]{8}[+-][\d:]{5}/g, "YYYY-MM-DD hh:mm:ss+00:00")
     .replace(/^cachectl \d.*/, "cachectl VERSION")

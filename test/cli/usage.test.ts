@@ -12,7 +12,7 @@ describe("an invalid command line", () => {
     ["incr k", /^cachectl: unknown command `cachectl incr`; try .*use the SDK's `increment`/],
     ["node ls", /^cachectl: unknown command 'ls'/],
     ["get", /^cachectl: missing required argument 'key'\n$/],
-    ["get a b", /^cachectl: too many arguments for 'get'/],
+    ["get a b", /^cachectl: too many arguments: usage: cachectl get/],
     [
       "status --endpoint x:1",
       /^cachectl: unknown option '--endpoint' \(did you mean --endpoints\?\)/,
@@ -39,7 +39,7 @@ describe("an invalid command line", () => {
     ["namespace create x lru", /"lru" is not of the form field=value/],
     ["namespace set x", /missing required argument 'field=value'/],
     ["replay /no/such/file", /no such file/],
-    ["replay package.json --items 5", /--items requires --create/],
+    ["replay package.json -n a --items 5", /--items requires --create/],
     ["bench --reads 2", /Expected a number from 0 to 1/],
     ["bench --seconds 0", /positive number of seconds/],
     ["bench --concurrency many", /integer from 1/],

@@ -125,7 +125,7 @@ describe.skipIf(lacksServers)("the examples", () => {
       /^(grpcurl|kill -9|npx cachectl|npx holdfast|redis-cli -p|psql \$DATABASE_URL) /,
     );
     const command = line
-      .replace("npx cachectl", `"${process.execPath}" "${programs.cachectl}" --timeout 60s`)
+      .replaceAll("npx cachectl", `"${process.execPath}" "${programs.cachectl}" --timeout 60s`)
       .replace("npx holdfast", `"${process.execPath}" "${programs.node}"`)
       .replace(/^redis-cli/, "redis-cli --no-raw")
       .replace(/^psql/, `"${postgresBinDir()}/psql"`);

@@ -120,10 +120,10 @@ describe("assignments", () => {
     expect(problems("write_concern=quorum")).toMatch(/use async, coherent, insync$/);
   });
 
-  it("suggest the closest field name and list all fields", () => {
+  it("suggest the closest field name, or list all fields", () => {
     const text = problems("evction=lru");
     expect(text).toContain('unknown field "evction" (did you mean eviction?)');
-    for (const name of namespaceFieldNames) expect(text).toContain(name);
+    for (const name of namespaceFieldNames) expect(problems("colour=blue")).toContain(name);
     expect(problems("colour=blue")).not.toContain("did you mean");
   });
 

@@ -3,7 +3,11 @@
 
 import { after, type Instant } from "../../base/time.js";
 import { applyCommand } from "../../core/control/commands/apply.js";
-import { budgetSites, largestFittingSize } from "../../core/control/commands/budget.js";
+import {
+  automaticBytesMin,
+  budgetSites,
+  largestFittingSize,
+} from "../../core/control/commands/budget.js";
 import type { Command, CommandResult, SetNamespace } from "../../core/control/commands/command.js";
 import { firstVersionOf } from "../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
@@ -542,6 +546,11 @@ function withHint(
     availableBytes === 0
       ? "no memory is left"
       : `at most max_bytes=${mibText(availableBytes)} fits`;
+  if (config.maxBytesPct > 0) {
+    const need = `max_bytes=auto of ${name} needs a pool of ${mibText(automaticBytesMin)}`;
+    const fix = "raise the nodes' --memory, or lower a fixed max_bytes";
+    return `${need}, which does not fit: ${max} (${replicas}); ${fix}`;
+  }
   const requested = `max_bytes=${mibText(config.maxBytes)} of ${name}`;
   const why = "does not fit into the memory that the other namespaces leave";
   return `${requested} ${why}: ${max} (${replicas})`;
