@@ -1,7 +1,8 @@
 // `npm start` and `holdfast dev`: runs a local cluster with one process per node. It reports when
-// the cluster is ready and when a node exits, and stops all nodes on exit. It does not restart
-// them.
+// the cluster is ready and when a node exits, and stops all nodes on exit. It restarts a node
+// only when the command is repeated.
 
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { CacheError } from "../model/cache-error.js";
@@ -36,9 +37,28 @@ import { runDetached } from "./local/detach.js";
 import { isLauncherChild, onStop, reportReady } from "./local/launcher-process.js";
 import { runLinkedRegions } from "./local/linked-regions.js";
 import { adminCredentials, ensureToken, prepareCredentials } from "./local/local-credentials.js";
+import {
+  awaitJoined,
+  configuredNodes,
+  missingNodes,
+  removedNodes,
+  runningNodes,
+} from "./local/missing-nodes.js";
 import { NodeProcess } from "./local/node-process.js";
 import { regionsOf, setHomeRegion } from "./local/regions.js";
-import { acceptStopRequests, exitAfterStop, stopCluster } from "./local/stop-request.js";
+import {
+  acceptStartRequests,
+  reportStart,
+  requestStart,
+  type StartReply,
+} from "./local/start-request.js";
+import {
+  acceptStopRequests,
+  exitAfterStop,
+  markLocalCluster,
+  ownerOf,
+  stopCluster,
+} from "./local/stop-request.js";
 import { planLaunch } from "./local-members.js";
 
 const flagSpecs: FlagSpecs = {
@@ -61,7 +81,7 @@ const flagSpecs: FlagSpecs = {
   "lease-ms": { value: "MS", help: "lease duration of a new cluster (default: 1000)" },
   secure: { help: "enable TLS and authentication; credentials are written to DATA/credentials" },
   detach: { help: "run in the background, and return once the cluster is ready" },
-  stop: { help: "stop the cluster that runs in the data directory, and wait until it has ended" },
+  stop: { help: "stop all nodes that run in the data directory, and wait until they have ended" },
   help: helpFlag,
 };
 
@@ -114,24 +134,49 @@ async function run(args: readonly string[]): Promise<void> {
       printFailure(`some nodes could not save their data; see their node.log files in ${data}`);
       process.exitCode = 1;
     }
-  } else if (flags.has("detach") && !isLauncherChild) {
+    return;
+  }
+  const reply = isLauncherChild ? undefined : await requestStart(data);
+  if (reply !== undefined) process.exitCode = reportStart(data, reply);
+  else if (flags.has("detach") && !isLauncherChild) {
     process.exitCode = await runDetached(args, data);
   } else if (flags.has("linked")) await runLinkedRegions(flags, options);
   else await runCluster(flags, options);
 }
 
+/** Becomes the launcher of a cluster in which only nodes that were started by hand remain. */
+async function resumeCluster(
+  options: ClusterSpec,
+  possible: readonly PlannedNode[],
+): Promise<void> {
+  const nodes = configuredNodes(possible);
+  const running = await runningNodes(nodes);
+  const missing = await missingNodes(options, nodes, running);
+  const started = missing.map(({ id }) => id);
+  if (reportStart(options.data, { started, failures: [] }) !== 0) process.exit(1);
+  const members = nodes.filter((node) => running.includes(node) || missing.includes(node));
+  await new LocalCluster({ ...options, regions: undefined }, members).run(missing);
+}
+
 async function runCluster(flags: Flags, requested: ClusterSpec): Promise<void> {
+  const possible = planCluster({ ...requested, nodes: nodesMax });
+  const byHand = possible.filter((one) => existsSync(one.config) && ownerOf(one.directory));
+  if ((await runningNodes(byHand)).length > 0) return resumeCluster(requested, possible);
   const name = ["nodes", "regions"].find((one) => flags.has(one));
-  const { count, skipped, warning } = await planLaunch(
-    planCluster({ ...requested, nodes: nodesMax }),
-    {
-      count: requested.nodes,
-      flag: name && `--${name} ${flags.get(name)}`,
-    },
-  );
+  const { count, skipped, warning } = await planLaunch(possible, {
+    count: requested.nodes,
+    flag: name && `--${name} ${flags.get(name)}`,
+  });
   if (warning !== undefined) process.stderr.write(`holdfast: ${warning}\n`);
   const options = { ...requested, nodes: count };
-  const plan = planCluster(options).filter(({ id }) => !skipped.includes(id));
+  const wanted = planCluster(options).filter(({ id }) => !skipped.includes(id));
+  const removed = await removedNodes(wanted);
+  for (const id of removed) {
+    const advice = "to add it again, delete its directory";
+    process.stderr.write(`holdfast: ${id} was removed, and is not started; ${advice}\n`);
+  }
+  const plan = wanted.filter(({ id }) => !removed.includes(id));
+  if (plan.length === 0) throw new UsageError("all requested nodes were removed; omit --nodes");
   const busy = await busyAddresses(plan.flatMap((node) => [node.address, node.httpAddress]));
   if (busy.length > 0) {
     throw new AddressInUseError(
@@ -149,7 +194,7 @@ async function runCluster(flags: Flags, requested: ClusterSpec): Promise<void> {
   const ignored = await prepareCluster(options, planned);
   if (options.secure) await prepareCredentials(options.data, planned);
   for (const line of ignored) process.stderr.write(`holdfast: ${line}\n`);
-  await new LocalCluster(options, planned).run();
+  await new LocalCluster(options, planned).run(planned);
 }
 
 function optionsOf(flags: Flags): ClusterSpec {
@@ -194,18 +239,14 @@ class LocalCluster {
     this.#nodes = nodes;
   }
 
-  /** Starts all nodes. Returns once the cluster is healthy, or cannot become so. */
-  async run(): Promise<void> {
+  /** Starts these nodes. Returns once the cluster is healthy, or cannot become so. */
+  async run(missing: readonly PlannedNode[]): Promise<void> {
     const startedAt = Date.now();
     const stopOnce = onStop(() => this.#stop());
     acceptStopRequests(this.#options.data, stopOnce);
-    this.#processes = this.#nodes.map((node) => new NodeProcess(node));
-    for (const one of this.#processes) {
-      one.exited.then(
-        (reason) => this.#onNodeExit(one, reason),
-        () => undefined,
-      );
-    }
+    acceptStartRequests(this.#options.data, () => this.#startMissing());
+    markLocalCluster(this.#options.data);
+    for (const node of missing) this.#start(node);
     const timeout = setTimeout(() => this.#reportUnhealthy(), timeoutMs);
     const credentials = this.#options.secure
       ? await adminCredentials(this.#options.data)
@@ -232,9 +273,34 @@ class LocalCluster {
     this.#isHealthy = true;
     const shards = status.shards?.total ?? 0;
     const seconds = (Date.now() - startedAt) / 1000;
-    const nodes = this.#processes.filter((one) => one.alive).map((one) => one.node);
+    const nodes = this.#nodes.filter((node) => !missing.includes(node) || this.#runs(node));
     const started = this.#nodes.length;
     reportReady(banner({ nodes, started, shards, seconds, data, basePort, secure }), data);
+  }
+
+  #start(node: PlannedNode): NodeProcess {
+    const one = new NodeProcess(node);
+    this.#processes = [...this.#processes.filter((other) => other.node !== node), one];
+    void one.exited.then((reason) => this.#onNodeExit(one, reason));
+    return one;
+  }
+
+  #runs(node: PlannedNode): boolean {
+    return this.#processes.some((one) => one.node === node && one.alive);
+  }
+
+  async #startMissing(): Promise<StartReply> {
+    const own = this.#nodes.filter((node) => this.#runs(node));
+    const byHand = await runningNodes(this.#nodes.filter((node) => !own.includes(node)));
+    const missing = await missingNodes(this.#options, this.#nodes, [...own, ...byHand]);
+    if (this.#stopping) return { started: [], failures: ["the cluster is stopping; try again"] };
+    const results = await Promise.all(
+      missing.map((node) => awaitJoined(this.#options, this.#start(node))),
+    );
+    return {
+      started: missing.filter((_, at) => results[at] === undefined).map(({ id }) => id),
+      failures: results.filter((failure) => failure !== undefined),
+    };
   }
 
   /** Sets the home region of a multi-region cluster. Returns whether shards may move for it. */
@@ -280,7 +346,7 @@ class LocalCluster {
     }, slowStopMs);
     void Promise.all(this.#processes.map((one) => one.stop())).then((results) => {
       const failures = results.filter((failure) => failure !== undefined);
-      exitAfterStop(this.#options.data, failures);
+      exitAfterStop(failures);
     });
   }
 }

@@ -23,6 +23,7 @@ import {
 } from "./config/node-config.js";
 import { securityWarning } from "./config/node-security.js";
 import type { LauncherNotice, NodeNotice } from "./local/notices.js";
+import { acceptStopRequests, isInLocalCluster } from "./local/stop-request.js";
 import { recoverStore } from "./node/recover-store.js";
 import { discardIfRemoved, markRemoved } from "./node/rejoin.js";
 import { type RunningNode, startNode } from "./node/start-node.js";
@@ -112,7 +113,7 @@ async function run(args: readonly string[]): Promise<void> {
     const why = "its store ID in --voters is wrong, or the data directory was replaced";
     print(`${config.id} has no vote: ${why}; see \`cachectl status\` for the fix`);
   }
-  shutDownOnSignals(running, config.stopMsMax);
+  shutDownOnSignals(running, config);
   reportAwaitedNodes(running, print);
 }
 
@@ -137,7 +138,7 @@ function printStartup(config: NodeConfig): void {
   }
 }
 
-function shutDownOnSignals(running: RunningNode, stopMsMax: number): void {
+function shutDownOnSignals(running: RunningNode, { stopMsMax, data }: NodeConfig): void {
   let leaving = false;
   const stop = (handsOver: boolean): void => {
     if (leaving) return;
@@ -161,6 +162,7 @@ function shutDownOnSignals(running: RunningNode, stopMsMax: number): void {
     else if (notice.kind === "leave") leave("SIGTERM");
   });
   process.on("disconnect", stopNow);
+  if (process.send === undefined && isInLocalCluster(data)) acceptStopRequests(data, stopNow);
   // The launcher may have died while this node started.
   if (process.send !== undefined && !process.connected) stopNow();
   process.on("uncaughtException", (error) => {

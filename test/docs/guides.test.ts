@@ -90,8 +90,7 @@ describe.skipIf(lacksServers)("the examples", () => {
     tutorial: async () => {
       const [first] = await cluster().client.admin.shards();
       expect(slotOfText("order:40")).toBeLessThanOrEqual(first?.record.slots.hi ?? -1);
-      const { err } = await cachectl([...cluster().ctl, "node", "drain", "n3"]);
-      expect(err).toMatch(/n3 is FENCED; .*`cachectl node remove n3`/);
+      expect((await cachectl([...cluster().ctl, "health"])).code).toBe(0);
     },
   };
 
@@ -119,6 +118,12 @@ describe.skipIf(lacksServers)("the examples", () => {
   }
 
   async function runCommand({ line, output }: ShellCommand, env: NodeJS.ProcessEnv): Promise<void> {
+    if (line === "npm start") {
+      const { err } = await cachectl([...cluster().ctl, "node", "drain", "n3"]);
+      expect(err).toMatch(/n3 is FENCED; .*`cachectl node remove n3`/);
+      const { stdout } = await run(process.execPath, [programs.starter, "--data", cluster().data]);
+      return expect(stdout).toMatch(output);
+    }
     // Installing, starting and the fault suite have their own tests.
     if (/\b(npm|docker) /.test(line)) return;
     expect(line).toMatch(

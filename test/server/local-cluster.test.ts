@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
+import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
 import { PortBlock } from "../support/port-block.js";
@@ -78,7 +79,7 @@ describe("the launcher", () => {
       return `${await exitStatusOf(command)} ${command.output()}${command.errors()}`;
     };
     expect(await dev("--detach")).toMatch(/^0 Holdfast is up.*dev --stop/s);
-    expect(await dev("--detach")).toMatch(/^1 holdfast: .* are in use/);
+    expect(await dev("--detach")).toMatch(/^1 holdfast: .* is already running/);
     expect(await isReachable(port + 100)).toBe(true);
     expect(await dev("--stop")).toMatch(/^0 Stopped the cluster/);
     expect(await isReachable(port + 100)).toBe(false);
@@ -114,6 +115,42 @@ describe("the launcher", () => {
     restarted.child.kill("SIGTERM");
     expect(await exitStatusOf(restarted)).toBe(0);
     expect(cluster.errors()).toBe("");
+  });
+
+  it("starts missing nodes but no removed one, and stops those started by hand", async () => {
+    const [data, port] = [scratch(), basePort()];
+    const dev = async (...flags: string[]): Promise<string> => {
+      const command = run(programs.starter, ["--data", data, ...flags]);
+      return `${await exitStatusOf(command)} ${command.output()}${command.errors()}`;
+    };
+    const kill = async (id: string): Promise<void> => {
+      const log = readFileSync(join(data, id, "node.log"), "utf8");
+      process.kill(Number(/.*"pid":(\d+)/s.exec(log)?.[1]), "SIGKILL");
+      await eventually(() => expect(first.output()).toContain(`${id} has ended`));
+    };
+    const first = startCluster(data, port);
+    await untilUp(first);
+    await kill("n1");
+    expect(await dev()).toMatch(/^0 .* already running\. Started n1\./);
+    await kill("n2");
+    const byHand = run(programs.node, ["--config", join(data, "n2", "config.json")]);
+    await eventually(async () => expect(await statusOf(port + 101, "readyz")).toBe(200));
+    const remove = ["--endpoints", `127.0.0.1:${port}`, "node", "remove", "n3"];
+    await eventually(async () => expect(await cachectl(remove)).toMatchObject({ code: 0 }));
+    await eventually(() => expect(first.output()).toContain("n3 has ended"));
+    expect(await dev()).toMatch(/^1 .* no node is missing/);
+
+    first.child.kill("SIGTERM");
+    await exitStatusOf(first);
+    expect(await dev("--detach")).toMatch(/^0 Holdfast is up: 2 nodes.*Started n1\./s);
+    // This process stands for another program that has inherited a node's ID.
+    writeFileSync(join(data, "n3", "dev.pid"), `${process.pid}`);
+    expect(await dev("--stop")).toMatch(/^0 Stopped/);
+    expect(await exitStatusOf(byHand)).toBe(0);
+
+    const last = startCluster(data, port);
+    await untilUp(last);
+    expect(last.errors()).toContain("n3 was removed, and is not started");
   });
 
   it("keeps identities, voters and manual edits across restarts", async () => {

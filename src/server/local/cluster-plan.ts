@@ -102,7 +102,8 @@ function configsOf(
     return { ...voter, address };
   });
   return planned.map((node, at) => {
-    const region = options.regions?.[at];
+    // The plan omits removed nodes, so its positions may differ from their numbers.
+    const region = options.regions?.[Number(node.id.slice(1)) - 1];
     const location = region === undefined ? {} : { region };
     const before = { ...fixedSettingsIn(existing ?? {}), ...current[at], ...location };
     const config = configOf(options, node, voters, before);

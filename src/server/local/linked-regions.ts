@@ -23,7 +23,8 @@ import { credentialsFolder, isSecured } from "./credential-paths.js";
 import { awaitReady, notifyChild, onStop, reportReady, startChild } from "./launcher-process.js";
 import { adminCredentials } from "./local-credentials.js";
 import { cachectlCommand, shellQuote, withCredentials } from "./shell-commands.js";
-import { acceptStopRequests, exitAfterStop } from "./stop-request.js";
+import { acceptStartRequests, requestStart, type StartReply } from "./start-request.js";
+import { acceptStopRequests, exitAfterStop, markLocalCluster } from "./stop-request.js";
 
 type Region = {
   readonly name: string;
@@ -52,13 +53,26 @@ export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise
         const hasFailed = running.includes(cluster) && cluster.exitCode !== 0;
         return hasFailed ? `the cluster of ${regions[at]?.name} did not stop cleanly` : [];
       });
-      exitAfterStop(base.data, failures);
+      exitAfterStop(failures);
     });
   });
   await Promise.all(regions.map((region) => startCluster(region, clusters)));
+  markLocalCluster(base.data);
   acceptStopRequests(base.data, stopOnce);
+  acceptStartRequests(base.data, () => startMissing(regions));
   await Promise.all(regions.map((region) => link(region, regions, workers)));
   reportReady(banner(regions), base.data);
+}
+
+async function startMissing(regions: readonly Region[]): Promise<StartReply> {
+  const [started, failures]: [string[], string[]] = [[], []];
+  for (const { name, spec } of regions) {
+    const reply = await requestStart(spec.data);
+    const problems = reply?.failures ?? ["its launcher has ended; use --stop, and start again"];
+    started.push(...(reply?.started ?? []).map((id) => `${id} of ${name}`));
+    failures.push(...problems.map((text) => `${name}: ${text}`));
+  }
+  return { started, failures };
 }
 
 async function regionsOf(flags: Flags, base: ClusterSpec): Promise<Region[]> {

@@ -6,6 +6,7 @@ import { extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { PlannedNode } from "./cluster-plan.js";
 import type { LauncherNotice, NodeNotice } from "./notices.js";
+import { forgetOwner } from "./stop-request.js";
 
 export class NodeProcess {
   readonly node: PlannedNode;
@@ -21,6 +22,7 @@ export class NodeProcess {
 
   constructor(node: PlannedNode) {
     this.node = node;
+    forgetOwner(node.directory);
     const output = openSync(join(node.directory, "node.out"), "a");
     // Users of a local cluster expect their data at the next start, however much later that is.
     const args = ["--config", node.config, "--trust-outages", "on"];
