@@ -203,6 +203,14 @@ export const originMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "copy-delete-runs-again",
+    rule: "PROTOCOL §5 a retried delete returns its first result while that is remembered",
+    at: "copy-delete-is-replayed",
+    change: alwaysTrue,
+    scenarios: ["copy-delete-repeated"],
+    seedsMax: 3,
+  },
+  {
     name: "row-of-any-key",
     rule: "PROTOCOL §14 a row is loaded under the key by which its changes are invalidated",
     at: "row-has-one-key",

@@ -55,6 +55,8 @@ export const mutationStatuses = [
   // Used since cluster version 7; see delete-outcome.ts.
   "DELETED",
   "CLAIMED",
+  // Used since cluster version 9.
+  "COPY_DELETED",
 ] as const;
 
 const outcomeFields = struct({

@@ -14,7 +14,7 @@ export function deleteOutcome(existed: boolean, claim?: WriteClaim): MutationOut
 }
 
 export function isDeleteOutcome({ status }: MutationOutcome): boolean {
-  return status === "DELETED" || status === "CLAIMED";
+  return status === "DELETED" || status === "CLAIMED" || status === "COPY_DELETED";
 }
 
 /** Whether the delete with this outcome found a live item. */

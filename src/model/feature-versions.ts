@@ -170,6 +170,8 @@ export const introducedIn = {
   activation: 9,
   /** An importing namespace records the flushes of links that it skips, and their waits fail. */
   missedFlushes: 9,
+  /** Deletes in evictable namespaces store their outcomes, in a table of their own. */
+  copyDeletes: 9,
   /** A request for hot keys that has a payload gets the busiest keys instead. */
   busiestKeys: 9,
 } as const;

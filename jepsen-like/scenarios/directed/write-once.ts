@@ -1,7 +1,7 @@
 // Scenarios in which the SDK's attempts overlap, because nodes and origin workers stall. Each call
 // must still take effect at most once (PROTOCOL §5 and §14).
 
-import { fromUtf8 } from "../../../src/base/bytes.js";
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import type { cache } from "../../../src/gen/messages.js";
@@ -266,6 +266,33 @@ function repeatedDelete(name: string, config: Record<string, string>): Directed 
   };
 }
 
+const copyDelete: Directed = {
+  name: "copy-delete-repeated",
+  rule: "I16 a retried delete returns its first result, also on another primary",
+  knobs: { nodes: 4 },
+  script(stage) {
+    const { shard, primary, backups } = pickRoles(stage);
+    const key = stage.keyIn(shard);
+    const identity = identityOf("redeemer", 1);
+    const request = { kind: "delete", namespace, key: utf8(key), identity } as const;
+    const remove = (when: string): void => {
+      const response = call(stage, stage.primary(shard), request);
+      const reply = response.kind === "reply" ? response.reply : undefined;
+      stage.demand(reply?.kind === "delete" && reply.existed, "I16", `no item was found ${when}`);
+    };
+    ended(stage, new SimSdk(stage.cluster, namespace).set(key, "code"));
+    remove("at first");
+    remove("by a retry");
+    const [spare = primary] = stage.others(primary, ...backups);
+    stage.move(shard, spare);
+    stage.until("the move", () => stage.serves(spare, shard));
+    remove("after a move");
+    stage.kill(spare);
+    stage.until("a failover", () => stage.others(spare).some((one) => stage.serves(one, shard)));
+    remove("after a failover");
+  },
+};
+
 const repeatedLimit: Directed = {
   name: "limit-repeated",
   rule: "I16 a repeated rate limit request counts once, and a denied one is not logged",
@@ -300,5 +327,6 @@ export const writeOnceScenarios: readonly Directed[] = [
     origin: "read_through",
     write_policy: "write_behind",
   }),
+  copyDelete,
   repeatedLimit,
 ];

@@ -147,6 +147,7 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
 function applyTime(state: ShardState, now: ShardTime, sequence: Sequence): void {
   state.expirations.advance(sequence, now);
   state.dedupe.advance(now);
+  state.copyDeletes.advance(now);
   state.leases.advance(now);
 }
 
@@ -261,8 +262,9 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
   // ⚑ group-fits-whole
   if (!isReserved && !memory.reserveAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
   if (inPlace.length > 0) editInPlace(state, target, inPlace, sequence);
+  const outcomes = dedupe?.outcome.status === "COPY_DELETED" ? state.copyDeletes : state.dedupe;
   // ⚑ step-is-remembered
-  if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync, result?.slice());
+  if (dedupe !== undefined) outcomes.record(dedupe, sequence, insync, result?.slice());
   if (record.isOwned === true && mayDefer(state, target, record, sets)) {
     deferGroup(state, target, { record, written, sets, ...context });
     return;

@@ -33,6 +33,11 @@ export type DedupeLimits = {
   readonly clientsMax: number;
   readonly rowsPerClientMax: number;
   readonly sessionMs: number;
+  /**
+   * Only for requests that may run again once their outcome is gone. Above this size, the table
+   * drops its oldest sessions, and it keeps no trace of them.
+   */
+  readonly lossyBytesMax?: number;
 };
 
 type Session = {
@@ -113,6 +118,9 @@ export class DedupeTable implements StoredOutcomes {
     }
     this.#addRow(session, requestSeq, { outcome, version, insync, result });
     this.#bytes += session.rows.bytes - bytesBefore;
+    const { lossyBytesMax } = this.#limits;
+    if (lossyBytesMax === undefined) return;
+    while (this.#bytes > lossyBytesMax && this.#oldest) this.#expire(this.#oldest);
   }
 
   get bytes(): number {
@@ -309,6 +317,7 @@ export class DedupeTable implements StoredOutcomes {
   }
 
   #recordExpired(client: string, highest: number): void {
+    if (this.#limits.lossyBytesMax !== undefined) return;
     this.#expiredClients.set(client, highest);
     if (this.#expiredClients.size <= this.#limits.clientsMax) return;
     for (const oldest of this.#expiredClients.keys()) {

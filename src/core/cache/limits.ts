@@ -35,3 +35,11 @@ export const defaultCacheLimits: CacheLimits = {
   },
   loadLeasesMax: limits.loadLeasesPerShardMax,
 };
+
+/** A shard's outcomes of deletes in evictable namespaces. One client can fill only half. */
+export const copyDeleteLimits: DedupeLimits = {
+  clientsMax: 512,
+  rowsPerClientMax: 2048,
+  sessionMs: limits.clientSessionMs,
+  lossyBytesMax: 512 * 1024,
+};

@@ -288,8 +288,9 @@ export class CacheShardStore implements ShardStore {
   }
 
   isExpiryDue(now: ShardTime): boolean {
-    const { index, expirations, dedupe } = this.#state;
-    return (now > expirations.through && index.hasDue(now)) || dedupe.needsTimeRecord(now);
+    const { index, expirations, dedupe, copyDeletes } = this.#state;
+    if (now > expirations.through && index.hasDue(now)) return true;
+    return dedupe.needsTimeRecord(now) || copyDeletes.needsTimeRecord(now);
   }
 
   dueEvictions(max: number): readonly Eviction[] {

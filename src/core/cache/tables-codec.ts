@@ -8,6 +8,7 @@ import {
   counter,
   double,
   list,
+  optional,
   type Shape,
   since,
   struct,
@@ -22,6 +23,7 @@ import { type DedupeLimits, DedupeTable } from "./dedupe.js";
 import { DirtyItems, dirtyTables, noDirtyTables } from "./dirty-items.js";
 import { softMarks } from "./expiry/soft-stamps.js";
 import { KeyStamps } from "./expiry/stamps.js";
+import { copyDeleteLimits } from "./limits.js";
 import { LinkLog, linkTables, noLinkTables } from "./link-log.js";
 import { LoadLeases, leaseRows } from "./load-leases.js";
 import { historyTables, MergeHistory, noHistoryTables } from "./merge-history.js";
@@ -61,24 +63,28 @@ const namespaceTables = struct({
 });
 type NamespaceTables = ValueOf<typeof namespaceTables>;
 
-/** The schema of a shard's tables. `namespace` selects the per-namespace fields. */
-function tablesShape<T>(namespace: Shape<T>, limits: DedupeLimits) {
-  const dedupe: Shape<DedupeTable> = {
+function outcomeTable(limits: DedupeLimits): Shape<DedupeTable> {
+  return {
     write: (writer, table) => table.encode(writer),
     read: (reader) => DedupeTable.decode(reader, limits),
   };
+}
+
+/** The schema of a shard's tables. `namespace` selects the per-namespace fields. */
+function tablesShape<T>(namespace: Shape<T>, limits: DedupeLimits) {
   return struct({
     /** The time through which items are expired, as set by the record at `passedAt`. */
     through: double<ShardTime>(),
     passedAt: counter<Sequence>(),
     namespaces: list(namespace),
     keyStamps: list(struct({ bucket: counter(), stamp })),
-    dedupe,
+    dedupe: outcomeTable(limits),
     leases: leaseRows,
     dirty: since(2, dirtyTables, noDirtyTables),
     past: since(3, historyTables, noHistoryTables),
     durable: since(4, list(counter<NamespaceId>()), []),
     links: since(4, linkTables, noLinkTables),
+    copyDeletes: since(9, optional(outcomeTable(copyDeleteLimits)), undefined),
   });
 }
 
@@ -104,7 +110,12 @@ export function encodeTables(
     });
     return { id, settings, stamps, tags, soft };
   });
-  const omitted = only && { leases: [], dirty: noDirtyTables, links: noLinkTables };
+  const omitted = only && {
+    copyDeletes: undefined,
+    leases: [],
+    dirty: noDirtyTables,
+    links: noLinkTables,
+  };
   const exported = typeof only === "object" && exportedValuesOf(state, only);
   const tables = {
     ...valuesOf(state),
@@ -138,6 +149,7 @@ function valuesOf({
   expirations,
   keyStamps,
   dedupe,
+  copyDeletes,
   leases,
   dirty,
   mergeHistory,
@@ -149,6 +161,7 @@ function valuesOf({
     dirty: dirty.tables(),
     past: mergeHistory.tables,
     links: links.tables(),
+    copyDeletes,
   };
   // ⚑ tables-key-stamps
   return { through, passedAt, keyStamps: keyStamps.entries(), dedupe, ...rows };
@@ -168,6 +181,7 @@ export function loadTables(state: ShardState, bytes: Uint8Array): void {
     throw new DecodeError("invalid bucket in the key invalidation table");
   state.keyStamps = loaded;
   state.dedupe = dedupe;
+  state.copyDeletes = tables.copyDeletes ?? new DedupeTable(copyDeleteLimits);
   state.durable = tables.durable;
   // ⚑ tables-load-leases
   state.leases = new LoadLeases(state.limits.loadLeasesMax, leases);

@@ -228,7 +228,9 @@ function inVersion(record: DataRecord, version: number): DataRecord {
   if ("result" in record && record.result && version < introducedIn.largeResults) {
     return inVersion({ ...record, result: undefined }, version);
   }
-  if (!("dedupe" in record) || !record.dedupe || version >= introducedIn.writeClaims) return record;
+  if (!("dedupe" in record) || !record.dedupe) return record;
+  const isCopyDelete = record.dedupe.outcome.status === "COPY_DELETED";
+  if (version >= introducedIn[isCopyDelete ? "copyDeletes" : "writeClaims"]) return record;
   return { ...record, dedupe: { ...record.dedupe, outcome: storedOutcome } };
 }
 

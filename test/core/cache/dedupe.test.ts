@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Writer } from "../../../src/base/binary.js";
 import { DedupeTable } from "../../../src/core/cache/dedupe.js";
+import { foundItem } from "../../../src/model/delete-outcome.js";
 import { clientId, sequence, shardTime } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { recordOfCut } from "../../../src/model/stored-outcomes.js";
@@ -275,4 +276,46 @@ it("cuts free all outcomes of merged shards, and reject exactly the earlier requ
       expect(merged.isNew(identityOf("c", number))).toBe(number > sides.length);
   });
   fc.assert(property, { seed: 1 });
+});
+
+describe("a retried delete in an evictable namespace", () => {
+  function remove(primary: SingleShard, seq: number, key = "k", client = "c", acked = 0): string {
+    const result = primary.send({
+      ...deleteRequest(key),
+      identity: identityOf(client, seq, acked),
+    });
+    if (result.kind === "refuse") return result.code;
+    return result.kind === "answer" ? `was ${foundItem(result.outcome)}` : `${result.existed}`;
+  }
+
+  it("returns its first result, and spares a newer value until that is acknowledged", () => {
+    const primary = newShard();
+    primary.send(setRequest("k", "old"));
+    expect([remove(primary, 1), remove(primary, 2)]).toEqual(["true", "false"]);
+    primary.send(setRequest("k", "new"));
+    expect([remove(primary, 1), remove(primary, 2)]).toEqual(["was true", "was false"]);
+    remove(primary, 3, "other", "c", 2);
+    expect(remove(primary, 2)).toBe("true");
+  });
+
+  it("runs if its identity was used for another key", () => {
+    const primary = newShard();
+    primary.send(setRequest("k", "v"));
+    expect([remove(primary, 1, "other"), remove(primary, 1)]).toEqual(["false", "true"]);
+  });
+
+  it.each([
+    [1, 2049],
+    [513, 1],
+    [3, 2000],
+  ])("runs again after %i clients sent %i, which displace no write", (clients, deletes) => {
+    const primary = newShard();
+    increment(primary, "c0", 1);
+    for (let client = 0; client < clients; client++) {
+      for (let at = 0; at < deletes; at++) remove(primary, 2 + at, "x", `c${client}`);
+    }
+    expect(remove(primary, 1 + deletes, "x", `c${clients - 1}`)).toBe("was false");
+    expect(remove(primary, 2, "x", "c0")).toBe("false");
+    expect(increment(primary, "c0", 1)).toBe("REPEATED 1");
+  });
 });

@@ -13,7 +13,12 @@ import type { ShardState } from "../shard-state.js";
 import { decideWriteBehind } from "./behind.js";
 import { Decision, dirtyMessage, type WriterOptions } from "./decision.js";
 import { decideFill } from "./fill.js";
-import { decideDelete, decideInvalidation, isDeduplicated } from "./invalidate.js";
+import {
+  decideDelete,
+  decideInvalidation,
+  isDeduplicated,
+  replayCopyDelete,
+} from "./invalidate.js";
 import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
 import { decideIncrement, decideSet, decideTouch, rejectLateSet } from "./set.js";
 import { decideStep } from "./step.js";
@@ -76,7 +81,7 @@ function decide(
     case "touch":
       return decision.withOutcomeRecord(decideTouch(decision, target, request));
     case "delete":
-      return decideDelete(decision, target, request);
+      return replayCopyDelete(decision, request) ?? decideDelete(decision, target, request);
     case "behind":
       return decideWriteBehind(decision, target, request);
     default:

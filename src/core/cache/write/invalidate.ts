@@ -1,9 +1,11 @@
 // Evaluates deletes and invalidations of a key, of tags, or of a whole namespace.
 
+import { hash32 } from "../../../base/hash.js";
 import type { DataRecord, Dedupe } from "../../../model/data-record.js";
 import type { DeleteRequest, InvalidateShardRequest } from "../../../model/data-request.js";
 import { deleteOutcome } from "../../../model/delete-outcome.js";
 import { introducedIn } from "../../../model/feature-versions.js";
+import type { ShardTime } from "../../../model/ids.js";
 import type { Evaluation } from "../../../model/shard-store.js";
 import { isOnlyCopy, mayHaveOnlyCopies } from "../copies.js";
 import { none } from "../eviction/item-access.js";
@@ -38,8 +40,9 @@ export function decideDelete(
   }
   const hasOutcome = isDeduplicated(state, namespace, request);
   const outcome = hasOutcome ? deleteOutcome(live !== none, claim) : storedOutcome;
+  const ofCopy = hasOutcome ? undefined : copyDeleteOf(decision, request, live !== none);
   // ⚑ delete-is-remembered
-  const dedupe = hasOutcome ? decision.dedupe(outcome) : undefined;
+  const dedupe = hasOutcome ? decision.dedupe(outcome) : ofCopy;
   const record: DataRecord =
     dedupe === undefined
       ? { kind: soft ? "soften-key" : "delete", namespace: namespace.id, key }
@@ -54,7 +57,43 @@ export function decideDelete(
   };
 }
 
-/** Only deletes that may remove more than a copy qualify. Repeating another is an eviction. */
+/** The outcome of a delete that may run again, but whose caller still needs its first result. */
+function copyDeleteOf(
+  { state, namespace }: Decision,
+  { identity, key, soft }: DeleteRequest,
+  existed: boolean,
+): Dedupe | undefined {
+  if (!identity || soft || state.rules.clusterVersion < introducedIn.copyDeletes) return undefined;
+  const { clientId, requestSeq, ackedUpTo } = identity;
+  const outcome = {
+    status: "COPY_DELETED",
+    value: existed ? 1 : 0,
+    expiresAt: 0 as ShardTime,
+    fingerprint: keyFingerprint(namespace, key),
+  } as const;
+  return { clientId, requestSeq, ackedUpTo, outcome };
+}
+
+/** The first result of such a delete, while the shard remembers it. */
+export function replayCopyDelete(
+  { state, namespace }: Decision,
+  { identity, key, claim, linksOnly }: DeleteRequest,
+): Evaluation | undefined {
+  if (identity === undefined || claim !== undefined || linksOnly) return undefined;
+  const earlier = state.copyDeletes.lookup(identity);
+  if (earlier.kind !== "known") return undefined;
+  const { outcome, version } = earlier.row;
+  // An identity that is reused for another key must not suppress its invalidation.
+  // ⚑ copy-delete-is-replayed
+  if (outcome.fingerprint !== keyFingerprint(namespace, key)) return undefined;
+  return { kind: "answer", status: "REPEATED", outcome, version, dependsOn: version, insync: true };
+}
+
+function keyFingerprint({ id }: Namespace, key: Uint8Array): number {
+  return hash32(key, id) || 1;
+}
+
+/** Whether a delete must apply at most once. Repeating that of a mere copy is an eviction. */
 export function isDeduplicated(
   { rules }: ShardState,
   namespace: Namespace | undefined,
