@@ -94,7 +94,8 @@ const serverOptions = {
   "grpc.max_send_message_length": -1,
   "grpc.max_concurrent_streams": 65_536,
   "grpc.keepalive_time_ms": 5000,
-  "grpc.keepalive_timeout_ms": 2000,
+  // Between calls, gRPC's C core (Python, Ruby, PHP) reads its socket only every five seconds.
+  "grpc.keepalive_timeout_ms": 10_000,
 } as const;
 
 const sessionMethod = withFrames(cacheServiceDefinition.session);
