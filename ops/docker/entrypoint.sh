@@ -25,7 +25,7 @@ cat >&2 <<'TEXT'
 holdfast: not started, because without TLS anyone who can reach the node has full access.
 To accept that, for development or CI:
 
-  docker run -e HOLDFAST_INSECURE=true -p 127.0.0.1:7401:7401 -p 127.0.0.1:6379:6379 -p 127.0.0.1:7501:7501 holdfast
+  docker run --stop-timeout 35 -e HOLDFAST_INSECURE=true -p 127.0.0.1:7401:7401 -p 127.0.0.1:6379:6379 -p 127.0.0.1:7501:7501 holdfast
 
 For TLS, use the command `standalone --tls-cert FILE --tls-key FILE --tls-ca FILE`, with a certificate
 for node n1. The command `--help` lists all flags.

@@ -219,6 +219,7 @@ spec:
     metadata:
       labels:
         app: "cache-controller"
+      annotations: {"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes":"restore"}
     spec:
       serviceAccountName: cache-controller
       enableServiceLinks: false
@@ -304,6 +305,7 @@ spec:
     metadata:
       labels:
         app: "cache"
+      annotations: {"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes":"place,restore"}
     spec:
       serviceAccountName: "cache"
       # Covers draining, waiting for missing replicas (20 s), and --stop-timeout.

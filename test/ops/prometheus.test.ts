@@ -137,6 +137,8 @@ it("merges no clusters in any alert or panel", () => {
     expect(expr).not.toMatch(/\b(?:sum|min|max|avg|count)\b(?! by \(holdfast_cluster\b)/);
   }
   for (const query of panelQueries) {
+    // A fixed window of a minute has only one sample at the default scrape interval.
+    expect(query).not.toMatch(/\[(?:1m|\d+s)\]/);
     const others = query.replace(/\w+\{[^}]*holdfast_cluster="\$cluster"[^}]*\}/g, "");
     expect(others).not.toMatch(/holdfast_|nodejs_|process_/);
   }
@@ -167,7 +169,9 @@ it.skipIf(isPrometheusMissing)("runs every dashboard query and every alert", asy
   };
   try {
     // The variable is empty if the targets have no cluster label.
-    const queries = panelQueries.map((query) => query.replaceAll("$cluster", ""));
+    const queries = panelQueries.map((query) =>
+      query.replaceAll("$cluster", "").replaceAll("$__rate_interval", "1m"),
+    );
     expect(queries.length).toBeGreaterThan(15);
     const items = client.namespace("default");
     await eventually(async () => {

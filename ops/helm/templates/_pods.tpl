@@ -54,7 +54,13 @@ labels:
   {{- with $root.Values.podLabels }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
-{{- with $root.Values.podAnnotations }}
+{{- /* Further arguments name emptyDir volumes, which would keep the autoscaler from removing a host. */}}
+{{- $annotations := deepCopy ($root.Values.podAnnotations | default dict) }}
+{{- with rest (rest .) }}
+{{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" }}
+{{- $_ := set $annotations $key (append . (get $annotations $key) | compact | join ",") }}
+{{- end }}
+{{- with $annotations }}
 annotations: {{ toJson . }}
 {{- end }}
 {{- end -}}

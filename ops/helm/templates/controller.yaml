@@ -14,7 +14,7 @@ spec:
       app: {{ $name }}-controller
   template:
     metadata:
-      {{- include "holdfast.podMetadata" (list . "-controller") | nindent 6 }}
+      {{- include "holdfast.podMetadata" (list . "-controller" "restore") | nindent 6 }}
     spec:
       serviceAccountName: {{ $name }}-controller
       {{- include "holdfast.pod" . | nindent 6 }}

@@ -15,6 +15,7 @@ spec:
       app: {{ $name | quote }}
   podMetricsEndpoints:
     - port: http
+      interval: 15s
       # Keep Holdfast's `namespace` label instead of the Kubernetes one.
       honorLabels: true
       relabelings:

@@ -32,7 +32,7 @@ spec:
       app: {{ $name | quote }}
   template:
     metadata:
-      {{- include "holdfast.podMetadata" (list . "") | nindent 6 }}
+      {{- include "holdfast.podMetadata" (list . "" "place" "restore") | nindent 6 }}
     spec:
       serviceAccountName: {{ $name | quote }}
       # Covers draining, waiting for missing replicas (20 s), and --stop-timeout.
