@@ -67,7 +67,6 @@ it("requires confirmation before a list deletes rows", async () => {
   const { code, err } = await run("-n rows del --keys-from -", "1\n2\n");
   expect([code, err]).toEqual([2, expect.stringMatching(/2 database rows.*--yes/)]);
   expect((await run("-n rows del --keys-from -")).code).toBe(0);
-  expect((await run("-n rows del --keys-from - --yes", "1")).out).toContain("queued the deletion");
 });
 
 it("warns that --key-file reads several lines as one key", async () => {

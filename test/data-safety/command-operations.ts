@@ -73,7 +73,7 @@ function cli(...lines: string[]): Operation["run"] {
     const values: Record<string, string> = { KEY: key, NAME: namespace, ...files };
     for (const line of lines) {
       const args = line.split(" ").map((arg) => values[arg] ?? arg);
-      const { code, err } = await cachectl(["--endpoints", endpoint, ...args]);
+      const { code, err } = await cachectl(["--endpoints", endpoint, ...args], { input: key });
       if (code !== 0) throw new Error(err);
     }
   };
@@ -84,10 +84,14 @@ const verbs = [
     "cachectl get": cli("-n NAME get KEY"),
     "cachectl ttl": cli("-n NAME ttl KEY"),
   }),
-  ...operations("invalidate", { "cachectl invalidate": cli("-n NAME invalidate KEY") }),
+  ...operations("invalidate", {
+    "cachectl invalidate": cli("-n NAME invalidate KEY"),
+    "cachectl invalidate: list": cli("-n NAME invalidate --keys-from -"),
+  }),
   ...operations("change", {
     "cachectl set": cli("-n NAME set KEY 5"),
     "cachectl delete": cli("-n NAME delete KEY"),
+    "cachectl delete: list": cli("-n NAME delete --keys-from - --yes"),
   }),
   ...wideOperations("read", {
     "cachectl keys": cli("-n NAME keys"),
