@@ -21,7 +21,10 @@ jobs:
         include:
           - { name: runtime, directory: ., flags: --omit=dev }
           - { name: development, directory: ., flags: --audit-level=high }
-          - { name: frameworks, directory: test/frameworks, flags: --audit-level=high }
+          # The workspace `older` is outdated on purpose, and its advisories would hide new ones.
+          - name: frameworks
+            directory: test/frameworks
+            flags: --audit-level=high --workspace newer --include-workspace-root
     steps:
       - uses: actions/checkout@v4
         with:
