@@ -1,13 +1,18 @@
 // The fault suite can fail: with a protocol rule removed or the clock assumption violated, the
 // right checker catches one of a few seeds.
+
 import { afterEach, expect, it, vi } from "vitest";
+import { ExplainedLosses } from "../../jepsen-like/invariants/explained-losses.js";
 import { runDirected } from "../../jepsen-like/scenarios/directed/directed.js";
 import { splitBrainBeyondBound } from "../../jepsen-like/scenarios/directed/limits.js";
+import type { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import { runScenario } from "../../jepsen-like/scenarios/run-scenario.js";
 import { DedupeTable } from "../../src/core/cache/dedupe.js";
 import { TakeoverWaits } from "../../src/core/control/lease/takeover.js";
 import { InSyncSet } from "../../src/core/replication/in-sync.js";
+import { Comparison } from "../../src/core/replication/verify/comparison.js";
 import { LeaseDriver } from "../../src/driver/lease-driver.js";
+import { WarmRestart } from "../../src/driver/restart.js";
 import { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import { families, firstFailure } from "./seeds.js";
 
@@ -33,6 +38,35 @@ it("permits the loss of asynchronous writes, and of all in-sync replicas at once
     for (const seed of [1, 2])
       expect((await runScenario(name, seed)).failure, name).toBeUndefined();
   }
+});
+
+it.each([
+  ["finds a cold start after graceful stops", "close", "I57"],
+  ["permits a cold start after crashes", "kill", undefined],
+] as const)("%s", (_, how, by) => {
+  vi.spyOn(WarmRestart.prototype, "replicasOf").mockReturnValue(undefined);
+  const script = (stage: Stage) => {
+    stage.runFor(3000);
+    new ExplainedLosses(stage.cluster, []).start();
+    for (const node of stage.others()) {
+      if (how === "close") node.close();
+      else stage.kill(node);
+    }
+    stage.until("all exits", () => stage.others().every(({ running }) => !running));
+  };
+  expect(runDirected({ name: how, rule: "I57", script }, 1).failure?.by).toBe(by);
+});
+
+it("finds a verification that raises a false alarm", async () => {
+  const receive = Comparison.prototype.receive;
+  vi.spyOn(Comparison.prototype, "receive").mockImplementation(function (
+    this: Comparison,
+    result,
+    now,
+  ) {
+    return receive.call(this, { ...result, digests: [] }, now);
+  });
+  expect((await runScenario("async-loss", 1)).failure?.by).toBe("I58");
 });
 
 it("finds a reply under an older config than the effective one", async () => {
