@@ -18,10 +18,14 @@ export const saturatedBytesMax = 8 * 1024;
 const overheadBytes = 64;
 /** The queueing delay that distinguishes a slow link from a busy turn. */
 const slowMs: Duration = 250;
+/** With more waiting senders, clients presumably open connections instead of slowing down. */
+const sendersMax = 128;
 
 export type PacedWrite = {
   readonly bytes: number;
   readonly deadline: Instant;
+  /** Whether it is already late after the default timeout, if too many senders are waiting. */
+  readonly isSheddable?: boolean;
   /** Called once, when the link has room or the deadline has passed. */
   readonly resume: (isLate: boolean) => void;
 };
@@ -150,7 +154,11 @@ export class ForwardPacer {
     const late: PacedWrite[] = [];
     for (const { senders } of this.#backlogs.values()) {
       for (const [sender, writes] of senders) {
-        for (const write of writes.splice(0)) (write.deadline <= now ? late : writes).push(write);
+        for (const write of writes.splice(0)) {
+          const mayShed = write.isSheddable && senders.size > sendersMax;
+          const isShed = mayShed && now - write.since >= limits.defaultDeadlineMs;
+          (isShed || write.deadline <= now ? late : writes).push(write);
+        }
         if (writes.length === 0) senders.delete(sender);
       }
     }

@@ -73,3 +73,11 @@ it("does not starve large writes while other traffic keeps the queue full", () =
   advance(400);
   expect(log).toEqual(["set a"]);
 });
+
+it("sheds the writes of a client that keeps opening connections", () => {
+  const { pacer, advance } = setUp();
+  const write = { bytes: 2000, deadline: 30_000 as never, isSheddable: true, resume: vi.fn() };
+  for (let sender = 0; sender < 130; sender++) pacer.wait(nodeId("n2"), {}, write);
+  advance(5000);
+  expect(write.resume.mock.calls).toEqual([[true], [true]]);
+});

@@ -36,7 +36,7 @@ import { itemCommand } from "../../redis/commands/item-commands.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import type { CacheService } from "../../service/cache-service.js";
-import type { ForwardPacer } from "../../service/forward-pacer.js";
+import { type ForwardPacer, saturatedError } from "../../service/forward-pacer.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
@@ -439,11 +439,13 @@ export class Data {
     const bytes = valueBytesOf(request);
     if (pacer.isSaturated(peer)) client.saturatedPeer = peer;
     if (pacer.admit(peer, bytes)) return this.execute(request, routing);
+    // A late step is sent anyway, since it may be a delete, or the rest of an MSET.
+    const isSheddable = request.kind === "set";
     return new Promise((resume) => {
-      // A late request is sent anyway, since it may be a delete, or the rest of an MSET.
       const deadline = after(clock.now(), limits.longDeadlineMs);
-      pacer.wait(peer, client, { bytes, deadline, resume });
-    }).then(() => {
+      pacer.wait(peer, client, { bytes, deadline, isSheddable, resume });
+    }).then((isLate) => {
+      if (isLate && isSheddable) return saturatedError(peer);
       if (!client.isAborted) return this.execute(request, routing);
       return new CacheError("DEADLINE_EXCEEDED", "the connection was closed");
     });

@@ -13,6 +13,8 @@ export const ackIntervalBytes = { min: 8 * 1024, max: 256 * 1024 };
 const windowBytes = { min: 2 * ackIntervalBytes.min, max: 8 * 1024 * 1024 };
 /** The queueing delay tolerated above the minimum round-trip time, or half that time if greater. */
 const queueMsMax: Duration = 40;
+/** A queueing delay that means that the link has lost most of its bandwidth. */
+const collapseMs: Duration = 300;
 
 export class BulkWindow {
   /** The acknowledgement interval in bytes, which is also the maximum size of a bulk frame. */
@@ -32,6 +34,13 @@ export class BulkWindow {
 
   get size(): number {
     return this.#size;
+  }
+
+  /** How long an acknowledgement has been awaited, if that suggests lost bandwidth; else 0. */
+  overdueMs(now: () => number): Duration {
+    const sentAt = this.#sendTimes[0];
+    const ms = sentAt === undefined ? 0 : now() - sentAt;
+    return ms > 2 * this.#minRttMs + collapseMs ? ms : 0;
   }
 
   /** Whether a queued frame of this size, or `stepBytes` of it, may be sent. */
@@ -73,6 +82,9 @@ export class BulkWindow {
     this.#growthCredit -= growth;
     if (rttMs <= minRttMs + Math.max(queueMsMax, minRttMs / 2)) {
       this.#size = Math.min(windowBytes.max, this.#size + growth);
+    } else if (rttMs > 2 * minRttMs + collapseMs && bytes > windowBytes.min) {
+      // Shrinking gradually would refill the buffers, and delay responses for several seconds more.
+      this.#size = Math.min(this.#size, bytes);
     } else if (this.#size > windowBytes.min) {
       this.#size = Math.max(windowBytes.min, this.#size - bytes / 2);
     } else {

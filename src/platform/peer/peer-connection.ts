@@ -130,6 +130,10 @@ export class PeerConnection implements FrameListener {
     return Math.max(this.frameBytesMax, this.#window.size);
   }
 
+  get overdueMs(): number {
+    return this.#window.overdueMs(now);
+  }
+
   write(frame: Buffer, onWritten: () => void = ignore): void {
     if (this.supportsFragments) this.#window.onSent(frame.length, now);
     this.#stream.write(frame, onWritten);

@@ -89,7 +89,10 @@ export class PeerLink {
   get callQueue(): CallQueue | undefined {
     if (this.#active === undefined) return undefined;
     const { queuedBytes, waitedMs } = this.#calls;
-    return { roomBytes: this.#active.windowBytes - queuedBytes, waitedMs };
+    const { windowBytes, overdueMs } = this.#active;
+    // A window from faster times would hide seconds of data in the socket buffers.
+    const roomBytes = overdueMs > 0 ? 0 : windowBytes - queuedBytes;
+    return { roomBytes, waitedMs: Math.max(waitedMs, overdueMs) };
   }
 
   /** Sets the peer's possible addresses, the likeliest first. */

@@ -71,3 +71,12 @@ it("fills a link again after its latency increases", () => {
   const roundTripMs = (now: number): number => (now < 2000 ? 1 : 150);
   expect(flood({ bytesPerMs: 20_000, roundTripMs }).share).toBeGreaterThan(0.9);
 });
+
+it("reports lost bandwidth before the acknowledgement, and then shrinks at once", () => {
+  const window = trickle(8000);
+  const { stepBytes } = window;
+  window.onSent(stepBytes, () => 5000);
+  expect([window.overdueMs(() => 5100), window.overdueMs(() => 5400)]).toEqual([0, 400]);
+  window.onAck(stepBytes, 5400);
+  expect(window.size).toBe(stepBytes);
+});
