@@ -93,6 +93,11 @@ export class SimTracker {
     });
     const tick = (): void => {
       if (this.#isStopped) return;
+      // A replaced process may still run, but the client has reconnected to its successor.
+      if (this.#feed !== feed) {
+        feed.stop();
+        return;
+      }
       this.#check(feed);
       timers.after(tickMs, tick);
     };
