@@ -140,6 +140,8 @@ export type StepOptions = {
   readonly isForReplicas?: boolean;
   /** Overrides the client's CLIENT NO-TOUCH. */
   readonly isNoTouch?: boolean | undefined;
+  /** Whether a saturated link may refuse it. */
+  readonly isSheddable?: boolean;
   readonly hold?: StepRequest["hold"];
   readonly onApplied?: ExecuteOptions["onApplied"];
   readonly defer?: SentRequest["defer"];
@@ -232,6 +234,7 @@ export class Data {
         turn,
         repeats,
         onApplied,
+        isSheddable: command.name === "set" && !client.isExecuting,
       });
     if (meta.config.origin === "read_through" && mayNeedOrigin(client, command, meta)) {
       const { readMode = meta.config.readMode } = client;
@@ -382,6 +385,7 @@ export class Data {
       options.repeats === undefined
         ? { readYourWrites, caller: options.turn?.caller, queue, onApplied: options.onApplied }
         : { readYourWrites, isRepeated: true },
+      options.isSheddable,
     );
     return andThen(response, (result) => this.#receive(sent, result));
   }
@@ -425,6 +429,7 @@ export class Data {
     client: DataClient,
     request: DataRequest,
     routing: Routing,
+    isSheddable: boolean = request.kind === "set",
   ): MaybeAsync<DataReply | CacheError> {
     const { pacer, slots, clock } = this.options;
     // A queue paces itself. Retries, holds and imports depend on checks that would become outdated.
@@ -439,12 +444,11 @@ export class Data {
     const bytes = valueBytesOf(request);
     if (pacer.isSaturated(peer)) client.saturatedPeer = peer;
     if (pacer.admit(peer, bytes)) return this.execute(request, routing);
-    // A late step is sent anyway, since it may be a delete, or the rest of an MSET.
-    const isSheddable = request.kind === "set";
     return new Promise((resume) => {
       const deadline = after(clock.now(), limits.longDeadlineMs);
       pacer.wait(peer, client, { bytes, deadline, isSheddable, resume });
     }).then((isLate) => {
+      // Any other request is sent anyway, since it may be a delete, or the rest of an MSET.
       if (isLate && isSheddable) return saturatedError(peer);
       if (!client.isAborted) return this.execute(request, routing);
       return new CacheError("DEADLINE_EXCEEDED", "the connection was closed");
