@@ -1,6 +1,6 @@
 // Admits forwarded requests at the speed of the link to their primary (PROTOCOL §C1). A request in
 // the transport's queue delays all later ones and cannot be withdrawn, so that queue is kept short,
-// and large writes wait here instead. Hot path: bench:mix.
+// and large writes wait here instead. Hot path: `npm run bench -- mix`.
 
 import { getOrCreate } from "../base/maps.js";
 import type { Duration, Instant } from "../base/time.js";
