@@ -46,6 +46,7 @@ export function addRepair(shard: Command, register: RegisterVerb): void {
         `cannot repair shard ${id}: ${incompleteTexts[before.reason]}`,
       );
     }
+    context.note(redundancyWarning(id, replica));
     await context.confirm(
       `Discard the replica of shard ${id} on ${replica}, and copy that of ${before.primary}?`,
     );
@@ -61,6 +62,14 @@ export function addRepair(shard: Command, register: RegisterVerb): void {
     context.emit(record, () => `after the repair:\n${resultsText(context, [after])}`);
     return exitCodeOf([after]);
   });
+}
+
+function redundancyWarning(shard: number, replica: string): string {
+  return (
+    "warning: unless the shard has another backup, a crash of its primary during the rebuild " +
+    `loses all non-durable items. \`cachectl shard move ${shard} --from ${replica} --to NODE\` ` +
+    "also discards this replica, but only after it has built a new one."
+  );
 }
 
 function isRebuilding({ reason }: ShardVerification): boolean {

@@ -241,7 +241,9 @@ export class Verifier implements Job {
     const { shard } = driver;
     schedule.isDiverged = true;
     this.#deps.metrics.count("holdfast_verification_failures_total");
-    const text = `shard ${shard} failed its verification: see \`cachectl shard verify ${shard}\``;
+    const text =
+      `shard ${shard} failed its verification, and a failover or rebuild may discard its ` +
+      `correct items: see \`cachectl shard verify ${shard}\``;
     const isResolved = (): boolean =>
       !this.#isPrimary(driver) || this.#schedules.get(driver)?.isDiverged !== true;
     this.#deps.warnings.raise({ kind: "replica_diverged", text, isResolved }, now);

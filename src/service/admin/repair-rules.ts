@@ -27,9 +27,9 @@ export function repairObstacle(facts: RepairFacts): string | undefined {
   if (atRisk > 0 && !acceptLoss) {
     return (
       "it would discard unevictable or durable items that the primary lacks or holds " +
-      `differently (${atRisk} on ${node}). If the primary is wrong, run ` +
-      `\`cachectl shard failover ${shard} --to ${node}\` and repair ${report.primary}; ` +
-      "otherwise add --accept-loss"
+      `differently (${atRisk} on ${node}). If ${report.primary} is correct, add --accept-loss. ` +
+      `If ${node} is, run \`cachectl shard failover ${shard} --to ${node}\`, and repair ` +
+      `${report.primary} instead`
     );
   }
   const requirement = brokenRequirement(facts);
