@@ -165,8 +165,8 @@ function measure(budget: Budget, account: MemoryAccount, state: ShardState): Don
   // ranks unread items first even if no time has passed.
   const age = (totalAge(idle, budgets.clock.now + 1) + unusedFor) / (idle.weight + 1);
   const discount = hotDiscount * Math.min(1, hot / bytes);
-  // Unread data counts as large even if it is spread over many small namespaces. That ends gradually
-  // with reads: a few must not protect junk, but sessions must survive until their first one.
+  // Unread data counts as large even if it is spread over many small namespaces. That ends
+  // gradually with reads: a few must not protect junk, but sessions must survive until their first.
   const junkSize = (1 - readFractionOf(idle)) ** 4 / unreadRate;
   // ⚑ large-namespace-pays
   const size = Math.max(bytes / account.grant.capacity, junkSize);
