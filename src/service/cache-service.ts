@@ -229,7 +229,17 @@ export class CacheService {
     else if (this.#node.isCutOffFrom(shard.primary.node)) this.#failNoPrimary(context);
     // Other requests are already waiting, and one of them retries at every tick.
     else if (context.attempt === 1 && this.#isUnreachable(shard)) this.#park(context, shard.id);
-    else this.#forward(context, shard, shard.primary.node, now);
+    else if (!this.#awaitsLink(context, shard.primary.node))
+      this.#forward(context, shard, shard.primary.node, now);
+  }
+
+  #awaitsLink(context: RequestContext, to: NodeId): boolean {
+    const mustWait = context.options.awaitsLink?.(to, (error) => {
+      if (error === undefined) this.#dispatch(context, this.#node.clock.now());
+      else this.#finish(context, { ok: false, error });
+    });
+    if (mustWait) extendDeadlines(context);
+    return mustWait === true;
   }
 
   #failsFast(context: RequestContext, shard: Shard | undefined): boolean {

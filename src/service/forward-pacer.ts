@@ -3,12 +3,13 @@
 // and large writes wait here instead. Hot path: `npm run bench -- mix`.
 
 import { getOrCreate } from "../base/maps.js";
-import type { Duration, Instant } from "../base/time.js";
+import { after, type Duration, type Instant } from "../base/time.js";
 import { CacheError } from "../model/cache-error.js";
 import type { NodeId, Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import type { DataNode } from "./data-node.js";
+import type { ExecuteOptions } from "./request-context.js";
 
 /** Requests up to this size never wait. */
 export const smallRequestBytes = 1024;
@@ -23,6 +24,8 @@ const sendersMax = 128;
 
 export type PacedWrite = {
   readonly bytes: number;
+  /** When it arrived. Default: now. */
+  readonly since?: Instant;
   readonly deadline: Instant;
   /** Whether it is already late after the default timeout, if too many senders are waiting. */
   readonly isSheddable?: boolean;
@@ -106,6 +109,30 @@ export class ForwardPacer {
     const { senders } = getOrCreate(this.#backlogs, peer, create);
     getOrCreate(senders, sender, () => []).push({ since, ...write });
     this.#endTurnSoon();
+  }
+
+  /**
+   * Paces a write again if its primary changes. Otherwise all writes that have waited for a
+   * handover would enter the new primary's queue at once.
+   * @param first the peer for which the caller paces it, if any
+   */
+  afterRerouting(
+    first: NodeId | undefined,
+    sender: object,
+    { bytes, isSheddable }: { readonly bytes: number; readonly isSheddable: boolean },
+  ): ExecuteOptions["awaitsLink"] {
+    const since = this.#node.clock.now();
+    const deadline = after(since, limits.longDeadlineMs - limits.defaultDeadlineMs);
+    let paced = first;
+    return (peer, proceed) => {
+      if (peer === paced) return false;
+      paced = peer;
+      if (this.admit(peer, bytes)) return false;
+      const resume = (isLate: boolean): void =>
+        proceed(isLate && isSheddable ? saturatedError(peer) : undefined);
+      this.wait(peer, sender, { bytes, since, deadline, isSheddable, resume });
+      return true;
+    };
   }
 
   /** Call this after a response: on a fast link, room appears long before the next tick. */

@@ -74,6 +74,13 @@ export type ExecuteOptions = {
   readonly queue?: ConnectionQueue | undefined;
   /** Called once a write has taken effect on a primary of this node, before its response. */
   readonly onApplied?: (() => void) | undefined;
+  /**
+   * Asked before each forward. If it returns true, the request waits until `resume` is called,
+   * which fails it if given an error.
+   */
+  readonly awaitsLink?:
+    | ((peer: NodeId, resume: (error?: CacheError) => void) => boolean)
+    | undefined;
   /** The caller of a step that may block. */
   readonly caller?: DisconnectSignal | undefined;
   /**

@@ -81,3 +81,14 @@ it("sheds the writes of a client that keeps opening connections", () => {
   advance(5000);
   expect(write.resume.mock.calls).toEqual([[true], [true]]);
 });
+
+it("paces a write again when its primary moves behind the link", () => {
+  const { pacer, queue, advance } = setUp();
+  const [peer, proceed] = [nodeId("n2"), vi.fn()];
+  const awaitsLink = pacer.afterRerouting(undefined, {}, { bytes: 2000, isSheddable: true });
+  expect(awaitsLink?.(peer, proceed)).toBe(true);
+  queue.roomBytes = 1;
+  advance(1);
+  expect(proceed.mock.calls).toEqual([[undefined]]);
+  expect(awaitsLink?.(peer, proceed)).toBe(false);
+});

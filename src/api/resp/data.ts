@@ -36,7 +36,11 @@ import { itemCommand } from "../../redis/commands/item-commands.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import type { CacheService } from "../../service/cache-service.js";
-import { type ForwardPacer, saturatedError } from "../../service/forward-pacer.js";
+import {
+  type ForwardPacer,
+  saturatedError,
+  smallRequestBytes,
+} from "../../service/forward-pacer.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
@@ -424,7 +428,7 @@ export class Data {
     return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
-  /** Like {@link execute}, but a large request first waits for its link. Its timeout starts then. */
+  /** Like {@link execute}, but a large request waits for its link before its timeout starts. */
   executePaced(
     client: DataClient,
     request: DataRequest,
@@ -440,23 +444,31 @@ export class Data {
       (request.kind === "step" && request.hold !== undefined);
     if (isExempt || !("key" in request) || !request.key) return this.execute(request, routing);
     const peer = pacer.peerOf(slots.slotsOf(request.namespace)(request.key));
-    if (peer === undefined) return this.execute(request, routing);
     const bytes = valueBytesOf(request);
+    const awaitsLink =
+      bytes > smallRequestBytes
+        ? pacer.afterRerouting(peer, client, { bytes, isSheddable })
+        : undefined;
+    if (peer === undefined) return this.execute(request, routing, awaitsLink);
     if (pacer.isSaturated(peer)) client.saturatedPeer = peer;
-    if (pacer.admit(peer, bytes)) return this.execute(request, routing);
+    if (pacer.admit(peer, bytes)) return this.execute(request, routing, awaitsLink);
     return new Promise((resume) => {
       const deadline = after(clock.now(), limits.longDeadlineMs);
       pacer.wait(peer, client, { bytes, deadline, isSheddable, resume });
     }).then((isLate) => {
       // Any other request is sent anyway, since it may be a delete, or the rest of an MSET.
       if (isLate && isSheddable) return saturatedError(peer);
-      if (!client.isAborted) return this.execute(request, routing);
+      if (!client.isAborted) return this.execute(request, routing, awaitsLink);
       return new CacheError("DEADLINE_EXCEEDED", "the connection was closed");
     });
   }
 
   /** Sends a request to the shard that owns its key. */
-  execute(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
+  execute(
+    request: DataRequest,
+    routing: Routing = {},
+    awaitsLink?: ExecuteOptions["awaitsLink"],
+  ): MaybeAsync<DataReply | CacheError> {
     const { cache, clock } = this.options;
     const options = {
       deadline: after(clock.now(), redisTimeoutMs(request)),
@@ -470,6 +482,7 @@ export class Data {
       queue: routing.queue,
       isRepeated: routing.isRepeated,
       onApplied: routing.onApplied,
+      awaitsLink,
     };
     let response: DataReply | CacheError | undefined;
     let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
