@@ -26,7 +26,9 @@ export type PacedWrite = {
   readonly bytes: number;
   /** When it arrived. Default: now. */
   readonly since?: Instant;
-  readonly deadline: Instant;
+  deadline: Instant;
+  /** Replaces the deadline if the link stands still: a paused peer catches up quickly. */
+  readonly stalledDeadline?: Instant;
   /** Whether it is already late after the default timeout, if too many senders are waiting. */
   readonly isSheddable?: boolean;
   /** Called once, when the link has room or the deadline has passed. */
@@ -179,9 +181,11 @@ export class ForwardPacer {
 
   #tick(now: Instant): void {
     const late: PacedWrite[] = [];
-    for (const { senders } of this.#backlogs.values()) {
+    for (const { senders, resumedAt } of this.#backlogs.values()) {
       for (const [sender, writes] of senders) {
         for (const write of writes.splice(0)) {
+          const isStalled = now - resumedAt > (now - write.since) / 2;
+          if (write.deadline <= now && isStalled) write.deadline = write.stalledDeadline ?? now;
           const mayShed = write.isSheddable && senders.size > sendersMax;
           const isShed = mayShed && now - write.since >= limits.defaultDeadlineMs;
           (isShed || write.deadline <= now ? late : writes).push(write);

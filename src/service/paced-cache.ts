@@ -23,6 +23,9 @@ type Write = {
   readonly respond: Respond;
 };
 
+/** The rest of the timeout is for the refusal to reach the client. */
+const stalledWaitShare = 0.9;
+
 export class PacedCache implements ClientCache {
   readonly #cache: ClientCache;
   readonly #deps: Deps;
@@ -86,7 +89,8 @@ export class PacedCache implements ClientCache {
     const now = clock.now();
     // The other half is for the round trip, since a write that times out is indeterminate.
     const deadline = after(now, (options.deadline - now) / 2);
-    pacer.wait(peer, options.readYourWrites ?? this, { bytes, deadline, resume });
+    const stalledDeadline = after(now, (options.deadline - now) * stalledWaitShare);
+    pacer.wait(peer, options.readYourWrites ?? this, { bytes, deadline, stalledDeadline, resume });
   }
 }
 

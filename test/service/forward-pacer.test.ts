@@ -36,17 +36,26 @@ function setUp() {
   return { pacer, queue, log, send, advance };
 }
 
-it("refuses only the large writes for that link, at half their timeout", () => {
+it("refuses only the large writes for that link, and waits out a stall", () => {
   const { pacer, log, send, advance } = setUp();
   send("set a", 2000);
   send("set b near", 2000);
   for (const line of ["set c", "delete d", "step lock", "invalidate"]) send(line);
   expect(pacer.isOverloaded(nodeId("n2"))).toBe(false);
-  advance(2499);
+  advance(4499);
   expect(pacer.isOverloaded(nodeId("n2"))).toBe(true);
   expect(log.splice(0)).toEqual(["set b near", "set c", "delete d", "step lock", "invalidate"]);
   advance(1);
   expect([log, pacer.isPacing]).toEqual([["set a: OVERLOADED"], false]);
+});
+
+it("refuses a write at half its timeout if the link is moving, but too slowly", () => {
+  const { queue, log, send, advance } = setUp();
+  for (const line of ["set a", "set b"]) send(line, 2000);
+  queue.roomBytes = 1;
+  advance(2499);
+  advance(1);
+  expect(log).toEqual(["set a", "set b: OVERLOADED"]);
 });
 
 it("lets senders take turns, as far as the link has room", () => {
