@@ -68,7 +68,6 @@ const longFiles = {
     "test/sdk/{advertised-addresses,closing,failures,stream-faults}.test.ts",
     "test/sdk/{fetch/fetch,load/page-costs,outage/replays}.test.ts",
     "test/security/{command-line,relay}.test.ts",
-    "test/server/code-cache.test.ts",
     "test/server/node/{bootstrap,changed-flags,join-cluster}.test.ts",
     "test/workers/origin/{queries,sources/stored-values}.test.ts",
   ],
