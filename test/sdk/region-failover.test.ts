@@ -149,7 +149,7 @@ describe("a degraded namespace", () => {
     await Promise.all([read(["loaded"], { isLoad: true }), settle()]);
     expect((await read(["set", "loaded", "other"])).bypassed).toEqual(["other"]);
     expect(vi.mocked(LinkedCluster.prototype.replay).mock.calls).toEqual([
-      [{ namespace: "pages", kind: "keys", names: ["loaded"], soft: false }],
+      [{ namespace: "pages", kind: "keys", names: ["loaded"], soft: false, isGlobal: false }, true],
     ]);
     expect(states).toEqual([true]);
     await vi.advanceTimersByTimeAsync(ttlMaxMs);
