@@ -60,6 +60,12 @@ describe("a public interface", () => {
     expect(brokenByAdding("cachectl farewell (1) <name>", "cachectl get (2) [name]")).toEqual([]);
   });
 
+  it("may make an argument optional, but not required", () => {
+    const optional = old.map((line) => line.replace("<key>", "[key]"));
+    expect(breakingChanges(old, optional)).toEqual([]);
+    expect(breakingChanges(optional, old)).toContain("gone: cachectl get (1) [key]");
+  });
+
   it("may replace a named options type with a wider one", () => {
     const named = ["flush(2?): AdminOptions", "AdminOptions.timeoutMs?: number"];
     const wider = ["flush(2?).timeoutMs?: number", "flush(2?).wait?: boolean", named[1] ?? ""];

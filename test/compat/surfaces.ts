@@ -28,6 +28,7 @@ export function breakingChanges(old: readonly string[], now: readonly string[]):
     return (
       after.has(sortMembers(line)) ||
       after.has(widenRecordType(line)) ||
+      after.has(withOptionalArgument(line)) ||
       hasKind ||
       acceptsAllOf(line, old, now)
     );
@@ -45,6 +46,11 @@ function sortMembers(line: string): string {
   return line.replace(/(?<=\{ )[^{}]+(?=; \})/g, (members) =>
     members.split("; ").sort().join("; "),
   );
+}
+
+/** A command line that gives a required argument still works once that is optional. */
+function withOptionalArgument(line: string): string {
+  return line.replace(/^(cachectl .* \(\d\)) <(.+)>$/, "$1 [$2]");
 }
 
 /** A parameter that took a record of strings may also accept numbers and booleans. */
