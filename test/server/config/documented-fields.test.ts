@@ -160,7 +160,12 @@ it.each(["flags", "a file"])("a node accepts every setting from %s", async (form
   const once: Flags[] = [
     { version: true },
     { id: "n3", data: join(data, "n3"), format: true },
-    { id: "n1", data: join(data, "recovered"), "recover-from": join(data, "n1") },
+    {
+      id: "n1",
+      data: join(data, "recovered"),
+      "recover-from": join(data, "n1"),
+      "skip-journal": true,
+    },
   ];
   await Promise.all(once.map((flags) => outputOf(start(...argsOf(flags)))));
   await expectAllFlags([], voter, joiner, asConfigFile(voter), ...once);
