@@ -25,7 +25,7 @@ beforeEach(() => {
   const fakeOf = ({ access }: LinkedCluster) =>
     access.parts.router as unknown as ReturnType<typeof regionOf>;
   const { prototype } = LinkedCluster;
-  vi.spyOn(prototype, "replay").mockResolvedValue();
+  vi.spyOn(prototype, "replay").mockResolvedValue("applied");
   vi.spyOn(prototype, "probe").mockImplementation(async function (this: LinkedCluster) {
     return fakeOf(this).isUp ? "serving" : "unready";
   });

@@ -3,7 +3,12 @@
 // clock, so the simulator runs it too.
 
 import { ClusterHealth, type ProbeResult } from "./cluster-health.js";
-import { type Change, type ChangeReplay, MissingChanges } from "./missing-changes.js";
+import {
+  type Change,
+  type ChangeReplay,
+  MissingChanges,
+  type ReplayResult,
+} from "./missing-changes.js";
 import { RenewedKeys } from "./renewed-keys.js";
 
 export type FailoverOptions = {
@@ -152,8 +157,9 @@ export class FailoverMachine {
     });
   }
 
-  onReplayDone(cluster: number, replay: ChangeReplay, isApplied: boolean, now: number): void {
-    this.#clusterAt(cluster).missing.onReplayDone(replay, isApplied, now);
+  onReplayDone(cluster: number, replay: ChangeReplay, result: ReplayResult, now: number): void {
+    this.#clusterAt(cluster).missing.onReplayDone(replay, result, now);
+    const isApplied = result === "applied";
     for (const { number, missing } of isApplied && !replay.isLocal ? this.#clusters : []) {
       if (number !== cluster) missing.onForwarded(replay, cluster, now);
     }

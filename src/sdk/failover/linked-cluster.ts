@@ -8,12 +8,13 @@ import type { NodeHealth } from "../call/node-health.js";
 import { type CallPool, callUnary } from "../call/unary-call.js";
 import { neverReplayed } from "../call-options.js";
 import { bytes } from "../codec.js";
+import { linkFields } from "../invalidator.js";
 import { healthCheck } from "../map/measured-region.js";
 import type { ClusterMap } from "../map/shard-view.js";
 import { NamespaceClient } from "../namespace-client.js";
 import type { NamespaceDeps } from "../namespace-deps.js";
 import { type ProbeResult, probeTimeoutMs } from "./cluster-health.js";
-import type { Change } from "./missing-changes.js";
+import type { Change, ReplayResult } from "./missing-changes.js";
 
 /** The parts of the client of one cluster. */
 export type ClusterAccess = {
@@ -116,21 +117,26 @@ export class LinkedCluster {
   }
 
   /** Applies a change of another cluster here, as an invalidation. */
-  async replay({ namespace, kind, names, soft }: Change, local: boolean): Promise<void> {
+  async replay({ namespace, kind, names, soft }: Change, local: boolean): Promise<ReplayResult> {
     // An unlinked namespace may hold the only copy of its items.
-    if (!this.isLinked(namespace)) return;
+    if (!this.isLinked(namespace)) return "applied";
     const { parts } = this.access;
     const items = new NamespaceClient(namespace, bytes, parts);
     const options = { soft, local, timeoutMs: requestMs, [neverReplayed]: true };
-    if (kind === "whole") await items.invalidateAll(options);
-    else if (kind === "keys") {
+    if (kind === "whole") {
+      // It was meant for another region, so it must not empty the source server of an import.
+      const asLink = { ...options, [linkFields]: { fromLink: true, gap: false } };
+      return (await items.invalidateAll(asLink)).isSkipped ? "skipped" : "applied";
+    }
+    if (kind === "keys") {
       const keys = names.map((name) => Buffer.from(name, "latin1"));
       await items.invalidateKeys(keys, options);
     } else await items.invalidateTags(kind === "tags" ? names : [fenceTag], options);
-    if (kind !== "fence") return;
+    if (kind !== "fence") return "applied";
     for (const near of [parts.near, parts.hot?.namespace(namespace).hotCache]) {
       near?.table.invalidate(near.table.namespace(namespace), []);
     }
+    return "applied";
   }
 
   /** Warns once of a permanent error, so that it is noticed before an outage. */

@@ -38,6 +38,9 @@ export type ChangeReplay = {
   readonly isLocal: boolean;
 };
 
+/** A cluster skips a flush while it imports the namespace, and would skip it again. */
+export type ReplayResult = "applied" | "failed" | "skipped";
+
 const distantPast = Number.NEGATIVE_INFINITY;
 /** The heap memory of a name besides its characters. */
 const nameOverheadBytes = 64;
@@ -157,10 +160,12 @@ export class MissingChanges {
     return replay;
   }
 
-  onReplayDone(replay: ChangeReplay, isApplied: boolean, now: number): void {
+  onReplayDone(replay: ChangeReplay, result: ReplayResult, now: number): void {
     this.#replaying.delete(replay);
+    // The cluster skips the link's delivery too, so the link's progress must not confirm it.
+    if (result === "skipped") this.#groupOf(replay.change, undefined).droppedAt = now;
     // ⚑ failover-retries-repetition
-    if (isApplied) return;
+    if (result !== "failed") return;
     replay.group.notBefore = now + retryMs;
     this.add(replay.change, replay.group.source, now);
   }

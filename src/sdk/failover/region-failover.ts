@@ -356,13 +356,13 @@ export class RegionFailover {
   async #replay(cluster: number, replay: ChangeReplay): Promise<void> {
     const { change } = replay;
     try {
-      await this.cluster(cluster).replay(change, replay.isLocal);
+      const result = await this.cluster(cluster).replay(change, replay.isLocal);
       this.#errors.delete(change.namespace);
-      this.#machine.onReplayDone(cluster, replay, true, now());
+      this.#machine.onReplayDone(cluster, replay, result, now());
     } catch (error) {
       this.cluster(cluster).warn(error);
       this.#errors.set(change.namespace, error);
-      this.#machine.onReplayDone(cluster, replay, false, now());
+      this.#machine.onReplayDone(cluster, replay, "failed", now());
     }
     this.#wake();
   }

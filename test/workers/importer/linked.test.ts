@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { Epoch } from "../../../src/model/ids.js";
 import { relayedChanges } from "../../../src/redis/commands/relayed-changes.js";
 import { bytesOf, textOf } from "../../../src/redis/types/args.js";
-import { type CacheClient, text } from "../../../src/sdk/index.js";
+import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
 import { forwardFormatOf } from "../../../src/service/forward.js";
 import { clusterAsRedis } from "../../../src/workers/importer/cluster-side.js";
 import {
@@ -125,4 +125,20 @@ it.skipIf(!hasRedis7())("reports a link's flush that an importing region skips",
   expect(await us.get("set")).toBeUndefined();
   await eventually(async () => expect((await run("health")).out).not.toContain(report));
   expect(await source.client().get("set")).toBe("1");
+});
+
+it.skipIf(!hasRedis7())("spares the source when a client fails over after a flush", async () => {
+  await using pair = await startLinkedPair({ default: { link: "deletes" } });
+  await using source = await RedisProcess.start();
+  await using _importer = await follow(pair.us, source);
+  const fallback = [{ endpoints: pair.us.endpoints }];
+  await using cache = await connect({ endpoints: pair.eu.endpoints, fallback, timeoutMs: 20_000 });
+  const items = cache.namespace("default", { codec: text });
+  await pair.stopLinks();
+  await items.invalidateAll();
+  await pair.stopEu();
+  expect(await items.get("set")).toBeUndefined();
+  expect(await source.client().dbsize()).toBe(3);
+  expect(await items.getOrLoad("set", async () => "2")).toBe("2");
+  expect(await items.get("set")).toBe("2");
 });

@@ -12,6 +12,7 @@ export type LinkedPair = AsyncDisposable & {
   /** Resolves once each cluster has the other's invalidations. */
   awaitDelivery(): Promise<unknown>;
   stopLinks(): Promise<unknown>;
+  stopEu(): PromiseLike<void>;
 };
 
 type Namespaces = Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -42,14 +43,19 @@ export async function startLinkedPair(namespaces: Namespaces): Promise<LinkedPai
     cache.namespace(linked).invalidateTags(["unused"], { wait: "all" });
   const awaitDelivery = () => Promise.all([eu, us].map(barrier));
   await awaitDelivery();
+  const running = new Set([one, two]);
   return {
     eu,
     us,
     awaitDelivery,
     stopLinks: () => Promise.all(workers.splice(0).map((worker) => worker.close())),
+    stopEu() {
+      running.delete(one);
+      return one[Symbol.asyncDispose]();
+    },
     async [Symbol.asyncDispose]() {
       await Promise.all([...workers, eu, us].map((each) => each.close()));
-      await Promise.all([one, two].map((node) => node[Symbol.asyncDispose]()));
+      await Promise.all([...running].map((node) => node[Symbol.asyncDispose]()));
     },
   };
 }

@@ -137,7 +137,8 @@ export class SimFailoverClient {
     if (task.kind === "switched") this.switches.push(task);
     else if (task.kind === "repeat") {
       const { cluster, replay } = task;
-      const onDone = (isOk = false) => machine.onReplayDone(cluster, replay, isOk, scheduler.now);
+      const onDone = (isOk = false) =>
+        machine.onReplayDone(cluster, replay, isOk ? "applied" : "failed", scheduler.now);
       if (this.losesReplays) scheduler.after(requestMs, () => onDone());
       else this.#invalidate(cluster, replay.change, replay.isLocal, onDone);
     } else if (task.kind === "measure") {
