@@ -249,6 +249,8 @@ export function sessionStore<Store>(
 
   class SessionStore extends Base {
     #isUnavailable = false;
+    /** A closed store reconnects on its next use, which must not be a probe. */
+    #closing = new AbortController();
 
     override createSession(request: object, data: object): object {
       const created = super.createSession(request, data);
@@ -279,26 +281,29 @@ export function sessionStore<Store>(
     }
 
     close(): Promise<void> {
+      this.#closing.abort();
+      this.#closing = new AbortController();
       return sessions.close();
     }
 
     #run<Result>(id: string, done: Done<Result>, run: Promise<Result>): void {
+      const { signal } = this.#closing;
       // Deferred to the next tick, so that an exception in the callback is not a store error.
       run.then(
         (result) => nextTick(done, null, result),
         (error: unknown) => {
-          if (isUnavailable(error)) this.#disconnect(id);
+          if (isUnavailable(error)) this.#disconnect(id, signal);
           nextTick(done, error);
         },
       );
     }
 
-    /** Stays disconnected until a read of this session works again. */
-    #disconnect(id: string): void {
+    /** Stays disconnected until a read of this session works again, or the store is closed. */
+    #disconnect(id: string, closed: AbortSignal): void {
       if (this.#isUnavailable) return;
       this.#isUnavailable = true;
       this.emit("disconnect");
-      onRecovery(sessions, id, () => {
+      onRecovery(sessions, id, closed, () => {
         this.#isUnavailable = false;
         this.emit("connect");
       });
@@ -307,10 +312,16 @@ export function sessionStore<Store>(
   return new SessionStore() as Store & SessionStore;
 }
 
-function onRecovery(sessions: Sessions, id: string, callback: () => void): void {
+function onRecovery(
+  sessions: Sessions,
+  id: string,
+  closed: AbortSignal,
+  callback: () => void,
+): void {
   const probe = async (): Promise<void> => {
+    if (closed.aborted) return callback();
     const error: unknown = await sessions.get(id).then(noop, (reason: unknown) => reason);
-    if (isUnavailable(error)) onRecovery(sessions, id, callback);
+    if (isUnavailable(error)) onRecovery(sessions, id, closed, callback);
     else callback();
   };
   setTimeout(probe, probeMs).unref();

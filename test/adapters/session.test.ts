@@ -182,6 +182,16 @@ it("serves requests without sessions during a cache outage, and loses no session
   expect(await server.visit()).toBe("2");
 });
 
+it("does not reconnect by itself after it is closed during an outage", async () => {
+  const cache = new FakeCache();
+  const connect = vi.fn(async () => new FakeCache()).mockResolvedValueOnce(cache);
+  const store = sessionStore(session, connect);
+  cache.refuse("NO_PRIMARY");
+  await expect(promisify(store.get.bind(store))("id")).rejects.toThrow();
+  await Promise.all([once(store, "connect"), store.close()]);
+  expect(connect).toHaveBeenCalledOnce();
+});
+
 function missingMethod(): never {
   throw new Error("the store lacks a method");
 }
