@@ -194,6 +194,48 @@ const lastNodeKilled: Directed = {
   },
 };
 
+const lastWrites: Directed = {
+  name: "restart-awaits-async-writes",
+  rule: "§12 a backup that sealed before its primary is promoted only after return_wait",
+  knobs: { shards: 1, ...withCopies(3) },
+  script(stage) {
+    stage.changeSettings({ returnWaitMs });
+    for (const course of ["late", "interrupted", "drained", "absent"]) {
+      const primary = stage.primary(0);
+      const others = stage.others(primary);
+      for (const node of others) node.close();
+      stage.until("their exits", () => others.every(({ running }) => !running));
+      const reply = call(stage, primary, setRequest(course, "v", { writeConcern: "async" }));
+      stage.assume(statusText(reply) === "STORED", "the primary's lease outlasts its backups");
+      stop(stage, primary);
+      for (const node of others) node.boot();
+      stage.runFor(5000);
+      requireWaitReport(stage, primary);
+      if (course === "interrupted") {
+        startLoading(stage, primary);
+        stage.kill(primary);
+        stage.runFor(5000);
+      }
+      if (course === "drained") stage.drain(primary);
+      if (course !== "absent") primary.boot();
+      const isPresent = () => statusText(call(stage, stage.leader(), getRequest(course))) === "HIT";
+      const { epoch } = stage.shard(0);
+      stage.eventually("a primary", () => stage.shard(0).epoch > epoch, returnWaitMs);
+      stage.runFor(2000);
+      stage.demand(isPresent() === (course !== "absent"), "I57", `the ${course} node's last write`);
+      if (course === "drained") stage.setNodeState(primary, "ACTIVE");
+      startAll(stage);
+    }
+  },
+};
+
+function requireWaitReport(stage: Stage, { id }: SimNode): void {
+  const { coldStartDeadlines } = stage.running(stage.leader()).driver;
+  const waits = Array.from(coldStartDeadlines.keys(), (shard) => ({ shard, inMs: 1000 }));
+  const [report = ""] = shardWaits(stage.cluster.control.newest, waits);
+  stage.demand(report.includes(`1 s more for ${id}`), "I57", `the shard does not await ${id}`);
+}
+
 const stoppedOrCrashed: Directed = {
   name: "restart-awaits-only-stopped-nodes",
   rule: "§12 a shard waits for a stopped node, and says so, but not for one that crashed",
@@ -257,6 +299,7 @@ export const plannedStopScenarios: readonly Directed[] = [
   smallMemory,
   fullDisk,
   lastNodeKilled,
+  lastWrites,
   stoppedOrCrashed,
   witnessQuorum,
 ];

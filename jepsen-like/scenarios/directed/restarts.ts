@@ -140,6 +140,8 @@ const longestTail: Directed = {
   name: "restart-awaits-the-tail",
   rule: "§12 promotion waits while the last primary's final records may still arrive",
   script(stage) {
+    // A load that progresses is awaited even if stopped nodes are not.
+    stage.changeSettings({ returnWaitMs: 0 });
     const { id } = stage.shardOffLeader();
     const primary = stage.primary(id);
     const others = stage.others(primary);

@@ -70,7 +70,9 @@ export class RestartModel {
       const deletes = entry.namespace !== "carts" && random.chance(0.4);
       if (entry.kind !== "changing" || random.chance(0.3)) this.#read(entry);
       else this.#write(entry, deletes ? undefined : this.#stage.value());
-      this.#stage.cluster.scheduler.after(random.float() * pauseMs, next);
+      // The writes at risk are those between the seals of a shard's replicas.
+      const isStopping = this.#stage.others().some(({ leaving }) => leaving);
+      this.#stage.cluster.scheduler.after(random.float() * (isStopping ? 40 : pauseMs), next);
     };
     next();
   }

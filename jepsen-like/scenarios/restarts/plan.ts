@@ -35,6 +35,8 @@ export type RestartPlan = {
   /** Whether the operator also kills nodes, restores old files, and lets nodes return late. */
   readonly isRough: boolean;
   readonly actions: number;
+  /** A crash may undo `async` writes, so only a careful operator's clients use them. */
+  readonly writeConcern: "async" | "insync";
 };
 
 type Layout = Pick<ClusterKnobs, "nodes" | "voters"> & { readonly regions?: RegionKnobs };
@@ -79,7 +81,7 @@ export function restartPlanOf(seed: number): RestartPlan {
   if (random.chance(0.3)) namespaces.push("jobs");
   if (copies > 1 && random.chance(0.2)) namespaces.push("carts");
   const stopTimeoutMs = random.pick([2000, 10_000, 25_000]);
-  return {
+  const plan = {
     knobs: {
       ...directedKnobs(seed),
       ...layout,
@@ -102,4 +104,5 @@ export function restartPlanOf(seed: number): RestartPlan {
     isRough: random.chance(0.2),
     actions: random.between(8, 16),
   };
+  return { ...plan, writeConcern: !plan.isRough && random.chance(0.6) ? "async" : "insync" };
 }

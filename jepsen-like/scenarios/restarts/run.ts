@@ -34,12 +34,12 @@ export function runRestarts(seed: number, { print, recording }: RunWatch = {}): 
   return { ...stage.report(failure), operations: model.checkedReads, faults: operator.counts };
 }
 
-function prepare(stage: Stage, { namespaces, returnWaitMs }: RestartPlan): void {
+function prepare(stage: Stage, { namespaces, returnWaitMs, writeConcern }: RestartPlan): void {
   stage.boot();
   // A long recovery timeout would hide a cold start from the durable namespace.
   const recovery = namespaces.includes("jobs") && { recoveryTimeoutMs: 3000 };
   stage.changeSettings({ returnWaitMs, ...recovery });
-  const common = { max_bytes: "8mb", write_concern: "insync", trusted_outage: "none" };
+  const common = { max_bytes: "8mb", write_concern: writeConcern, trusted_outage: "none" };
   for (const name of namespaces) {
     const isCreated = stage.admin(stage.leader(), "a namespace", (admin, options, done) => {
       const config = { ...common, ...namespaceConfigs[name] };

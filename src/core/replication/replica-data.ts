@@ -181,6 +181,8 @@ export class ReplicaData {
     const isRetained = this.complete && this.last > noSequence && this.store.setAside();
     if (!isRetained) this.store.clear();
     this.#resetPosition();
+    // The primary has handled any outage, and an idle shard may log no record that says so.
+    this.outageMs = undefined;
     return isRetained;
   }
 

@@ -41,6 +41,14 @@ export function positionReports(
     if (position === undefined || !position.complete) return [];
     // The leader prefers an unstaged replica at the same position.
     const staged = position.staged || replica?.isPartial === true;
-    return { shard, epoch, tailEpoch: position.epoch, position: position.last, staged };
+    const restored = replica?.outageMs !== undefined && { isRestored: true };
+    return {
+      shard,
+      epoch,
+      tailEpoch: position.epoch,
+      position: position.last,
+      staged,
+      ...restored,
+    };
   });
 }

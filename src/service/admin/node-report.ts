@@ -47,7 +47,7 @@ const report = struct({
     since(introducedIn.fullNodeReports, optional(list(linkHealth)), undefined),
     undefined,
   ),
-  /** From the leader: how long lost shards will still wait before they start empty. */
+  /** From the leader: how long shards will still wait before they start without absent nodes. */
   coldStarts: omittable(
     since(introducedIn.coldStartReports, optional(list(coldStart)), undefined),
     undefined,

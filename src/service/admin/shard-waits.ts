@@ -15,7 +15,24 @@ import { irreplaceableText, listText, mayHaveUnflushed } from "./removal-loss.js
  * @param coldStarts the leader's report, without which the time left is unknown
  */
 export function shardWaits(state: ControlState, coldStarts: NodeReport["coldStarts"]): string[] {
-  return [...absenceWaits(state, coldStarts), ...loadWaits(state)];
+  return [...absenceWaits(state, coldStarts), ...tailWaits(state, coldStarts), ...loadWaits(state)];
+}
+
+/** Shards whose running replicas may be older than the checkpoint of a stopped node. */
+function tailWaits({ shards, nodes }: ControlState, reported: NodeReport["coldStarts"]): string[] {
+  const waits = (reported ?? []).flatMap(({ shard, inMs }) => {
+    const inSync = shards[shard]?.inSync ?? [];
+    const absent = inSync.filter((one) => !isEligible(nodes, one)).map(({ node }) => node);
+    return absent.length > 0 && absent.length < inSync.length ? { shard, inMs, absent } : [];
+  });
+  if (waits.length === 0) return [];
+  const subject = subjectOf(waits.map(({ shard }) => shard));
+  const seconds = Math.ceil(Math.max(...waits.map(({ inMs }) => inMs)) / 1000);
+  const awaited = listText(distinct(waits.flatMap(({ absent }) => absent)));
+  return [
+    `${subject} up to ${seconds} s more for ${awaited} to return with the last async writes: ` +
+      "afterwards, or if you lower return_wait, the other replicas take over without them",
+  ];
 }
 
 function loadWaits({ shards, nodes }: ControlState): string[] {

@@ -12,6 +12,7 @@ import {
 import type { FailoverItem } from "../commands/command.js";
 import type { LeaseGrantor } from "../lease/grantor.js";
 import type { PositionQuery, PositionResponse } from "../lease/message.js";
+import { AwaitedTails, withTail } from "./awaited-tails.js";
 import { chooseSuccessor, primaryCounts } from "./candidates.js";
 import { type PositionRequest, PositionRounds } from "./positions.js";
 import type { ProposalTracker } from "./proposals.js";
@@ -25,6 +26,7 @@ type Suspect = { readonly view: RosterEntry; readonly reason: string };
 
 /** Manages failovers for one leader term. */
 export class Failovers {
+  readonly tails = new AwaitedTails();
   readonly #positions: PositionRounds;
   readonly #grantor: LeaseGrantor;
   /** For each suspect, the number of position queries without any response. */
@@ -67,7 +69,10 @@ export class Failovers {
     const leaderless = cluster.state.shards.filter(
       (shard) => !proposals.isShardBusy(shard.id) && needsPrimary(shard, cluster, suspects),
     );
-    const requests = requestsOf(leaderless, cluster);
+    const all = requestsOf(leaderless, cluster);
+    this.tails.retain(all.map(({ shard }) => shard));
+    const isDue = ({ shard }: PositionRequest): boolean => !this.tails.isPaused(shard, cluster);
+    const requests = all.filter(isDue);
     if (this.#positions.shards !== undefined) {
       const isMultiRegion = cluster.state.settings.home !== "";
       if (!this.#positions.isRoundOver(cluster.time, isMultiRegion)) return [];
@@ -75,7 +80,7 @@ export class Failovers {
     } else {
       this.#fenceWithoutSuccessor({ suspects, requests }, proposals);
     }
-    const open = requests.filter(({ shard }) => !proposals.isShardBusy(shard.id));
+    const open = requests.filter(isDue).filter(({ shard }) => !proposals.isShardBusy(shard.id));
     return open.length === 0 ? [] : this.#positions.begin(open, cluster.time.now);
   }
 
@@ -103,8 +108,15 @@ export class Failovers {
         ({ member, epoch }) =>
           epoch === shard.epoch && candidates.some((candidate) => sameMember(candidate, member)),
       );
-      const chosen = chooseSuccessor({ nodes, shard, positions, primaries });
+      const chosen = chooseSuccessor({
+        nodes,
+        shard,
+        positions: withTail(shard, positions),
+        primaries,
+      });
       if (chosen === undefined) continue;
+      // ⚑ stopped-tail-is-awaited
+      if (this.tails.tryWait(shard, positions, cluster)) continue;
       // A replica that is still loading its checkpoint may have more records.
       // ⚑ sealed-tail-is-awaited
       const isBehind = chosen.position < (shard.sealedAt ?? 0);
@@ -124,9 +136,10 @@ export class Failovers {
       });
       items.set(name, list);
     }
+    const requests = plan.requests.filter(({ shard }) => !this.tails.isPaused(shard, cluster));
     for (const suspect of plan.suspects) {
       const name = memberText(suspect.view.member);
-      this.#fence(suspect, items.get(name) ?? [], plan, proposals);
+      this.#fence(suspect, items.get(name) ?? [], { ...plan, requests }, proposals);
       items.delete(name);
     }
     const rest = [...items.values()].flat();

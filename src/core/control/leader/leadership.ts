@@ -105,7 +105,7 @@ export class Leadership {
   }
 
   get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
-    return this.#coldStarts.deadlines;
+    return new Map([...this.#failovers.tails.deadlines, ...this.#coldStarts.deadlines]);
   }
 
   /** Sets the current voters, which are the candidates for a leadership transfer. */

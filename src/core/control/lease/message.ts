@@ -67,6 +67,8 @@ const positionReport = struct({
   position: counter<Sequence>(),
   /** The replica is staging a rewind; `position` refers to its old state. */
   staged: flag,
+  /** The replica comes from a checkpoint, and has received no record since. */
+  isRestored: omittable(since(9, optional(flag), undefined), undefined),
 });
 
 /** Permits whose loads may still run, and whose completion will not be reported (PROTOCOL §C5). */

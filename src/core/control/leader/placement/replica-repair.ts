@@ -295,7 +295,7 @@ export class ReplicaRepair {
       (member) => !sameMember(member, shard.primary) && roster.isLive(member),
     );
     const leaving = spare.find((member) => roster.isLeaving(member));
-    // Without a quorum no write follows, so the replica's checkpoint remains current.
+    // Without a quorum no delete or `insync` write follows, so its checkpoint remains usable.
     // ⚑ last-voter-stays-in-sync
     if (leaving !== undefined && this.#isQuorumEnding) return undefined;
     if (leaving !== undefined) return this.#isHandingOver(leaving.node) ? undefined : leaving;
