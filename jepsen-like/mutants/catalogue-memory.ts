@@ -76,6 +76,14 @@ export const memoryMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "single-read-counts-as-reuse",
+    rule: "§C2 items that are read only once gain nothing from a small namespace",
+    at: "single-read-is-no-reuse",
+    change: valued("0"),
+    scenarios: ["catalog-beside-results"],
+    seedsMax: 3,
+  },
+  {
     name: "idle-time-ignores-size",
     rule: "§C2 a smaller namespace may stay idle longer",
     at: "large-namespace-pays",

@@ -319,6 +319,29 @@ const unreadJobs: Directed = {
   },
 };
 
+const readOnce: Directed = {
+  name: "catalog-beside-results",
+  rule: "§C2 items that are read only once do not evict a larger namespace's working set",
+  knobs: { ...knobs, shards: 1 },
+  script(stage) {
+    const traffic = new CacheAside(stage, page.bytes);
+    const names = numbered("results", 6);
+    traffic.create([...names, "catalog"]);
+    const catalog = traffic.newItems(["catalog"], 0.55 * page.perPool);
+    traffic.load(catalog);
+    traffic.load(catalog);
+    let lost = 0;
+    for (let round = 0; round < 30; round++) {
+      const results = traffic.newItems(names, 0.048 * page.perPool);
+      traffic.write(results);
+      traffic.missing(results);
+      const missed = traffic.load(catalog.filter((_, at) => at % 3 === round % 3));
+      if (round >= 27) lost += missed;
+    }
+    requireFewLost(stage, lost, 0.03 * catalog.length, "items of the catalog");
+  },
+};
+
 export const workingSetScenarios: readonly Directed[] = [
   workingSet("working-set-turnover-in-seconds", 100),
   workingSet("working-set-turnover-in-minutes", 35_000),
@@ -338,4 +361,5 @@ export const workingSetScenarios: readonly Directed[] = [
   besidePages("sessions", 1, 0.2, "lru"),
   besidePages("tenants", 10, 0.5, "adaptive"),
   unreadJobs,
+  readOnce,
 ];

@@ -7,7 +7,9 @@ import { getOrCreate } from "../../../base/maps.js";
 /** The number of items in the samples of a full node. */
 const sampleSize = 4096;
 /** Most items that nobody has read yet will never be read, so they age faster. */
-export const unreadRate = 4;
+const unreadRate = 4;
+/** The ticks after a write in which a single read is no sign that the item will be used again. */
+const deliveryTicks = sampleSize / 8;
 
 /** The logical clock of a node. Ticks are whole numbers, which keeps the samples' sums exact. */
 export class IdleClock {
@@ -50,17 +52,38 @@ export type IdleTotals = {
   rate: number;
   /** The sum of each item's rate times its last use. */
   usedAt: number;
+  /** The weight of the items that were read only once, soon after their write, like job results. */
+  readOnce: number;
 };
 
 export function emptyTotals(): IdleTotals {
-  return { weight: 0, rate: 0, usedAt: 0 };
+  return { weight: 0, rate: 0, usedAt: 0, readOnce: 0 };
 }
 
 export function readFractionOf({ weight, rate }: IdleTotals): number {
   return (unreadRate * weight - rate) / ((unreadRate - 1) * Math.max(1, weight));
 }
 
-type Entry = { weight: number; wasRead: boolean; hasTtl: boolean; usedAt: number };
+/**
+ * A lower bound on a namespace's size, as a fraction of the memory, so that data without reuse
+ * gains nothing from being spread over many small ones. That ends gradually: a little reuse must
+ * not protect junk, but sessions must survive until their first read.
+ * @param largestSize the fraction of the largest namespace in use
+ */
+export function junkSizeOf(totals: IdleTotals, largestSize: number): number {
+  const unread = 1 - readFractionOf(totals);
+  // ⚑ single-read-is-no-reuse
+  const readOnce = totals.readOnce / Math.max(1, totals.weight);
+  return (unread + readOnce) ** 3 * (unread / unreadRate + readOnce * largestSize);
+}
+
+type Entry = {
+  weight: number;
+  wasRead: boolean;
+  isReadOnce: boolean;
+  hasTtl: boolean;
+  usedAt: number;
+};
 
 /** The sampled items of one namespace in one replica. */
 export class IdleSample {
@@ -78,10 +101,13 @@ export class IdleSample {
     const entry = getOrCreate(this.#entries, hash | 0, () => ({
       weight: 0,
       wasRead: false,
+      isReadOnce: false,
       hasTtl,
       usedAt: 0,
     }));
     this.#count(entry, -1);
+    const isRecent = entry.weight > 0 && this.#clock.now - entry.usedAt < deliveryTicks;
+    if (isRead) entry.isReadOnce = isRecent && !entry.wasRead;
     entry.weight = this.#clock.weightOf(bytes);
     entry.wasRead ||= isRead;
     entry.hasTtl = hasTtl;
@@ -116,10 +142,11 @@ export class IdleSample {
 
   /** @param isVolatile whether to omit the items without a TTL, which cannot be evicted */
   addTo(sum: IdleTotals, isVolatile: boolean): void {
-    const { weight, rate, usedAt } = isVolatile ? this.#withTtl : this.#all;
+    const { weight, rate, usedAt, readOnce } = isVolatile ? this.#withTtl : this.#all;
     sum.weight += weight;
     sum.rate += rate;
     sum.usedAt += usedAt;
+    sum.readOnce += readOnce;
   }
 
   #count(entry: Entry, sign: 1 | -1): void {
@@ -128,9 +155,11 @@ export class IdleSample {
   }
 }
 
-function addEntry(sum: IdleTotals, { weight, wasRead, usedAt }: Entry, sign: 1 | -1): void {
+function addEntry(sum: IdleTotals, entry: Entry, sign: 1 | -1): void {
+  const { weight, wasRead, isReadOnce, usedAt } = entry;
   const rate = sign * weight * (wasRead ? 1 : unreadRate);
   sum.weight += sign * weight;
   sum.rate += rate;
   sum.usedAt += rate * usedAt;
+  if (isReadOnce) sum.readOnce += sign * weight;
 }

@@ -7,8 +7,8 @@ import {
   emptyTotals,
   IdleClock,
   type IdleTotals,
+  junkSizeOf,
   readFractionOf,
-  unreadRate,
 } from "./idle-sample.js";
 import type { Budget } from "./shared-budget.js";
 
@@ -32,7 +32,7 @@ export type Donor = {
   readonly meanItemBytes: number;
   readonly idle: IdleTotals;
   readonly isInUse: boolean;
-  /** The highest score is evicted first. */
+  /** The highest score is evicted first, once those of the pool are weighted by size. */
   readonly score: number;
   /** The bytes that it keeps while other namespaces can be evicted. */
   floor: number;
@@ -77,7 +77,7 @@ export class NamespaceRanking {
     const pool = donors.filter(({ budget }) => budget.weight > 0);
     assignFloors(pool);
     budgets.clock.neutralAge = medianAge(pool, budgets.clock.now);
-    this.donors = inEvictionOrder(donors);
+    this.donors = inEvictionOrder(donors, capacity);
     this.#evictsFixed = evictsFixed;
     this.#bytesLeft = capacity * rerankFraction;
     this.#hasStaleScores = false;
@@ -97,7 +97,7 @@ export class NamespaceRanking {
       donor.floor = old.floor;
       donors.push(donor);
     }
-    this.donors = inEvictionOrder(donors);
+    this.donors = inEvictionOrder(donors, this.#account.grant.capacity);
     this.#hasStaleScores = false;
   }
 }
@@ -118,14 +118,18 @@ function isStale({ given, bytes, floor }: Donor): boolean {
  * Freeing a byte of small items causes more misses, so those that were read may stay idle longer
  * than the items of the pool's largest namespace. This ends when theirs becomes the largest.
  */
-function inEvictionOrder(donors: Donor[]): Donor[] {
+function inEvictionOrder(donors: Donor[], capacity: number): Donor[] {
   const [largest] = donors.filter(({ isInUse }) => isInUse).sort((a, b) => b.bytes - a.bytes);
-  const scoreOf = ({ score, bytes, meanItemBytes, idle, isInUse }: Donor): number => {
-    if (!isInUse || largest === undefined) return score;
+  const largestSize = (largest?.bytes ?? 0) / capacity;
+  const scoreOf = ({ budget, score, bytes, meanItemBytes, idle, isInUse }: Donor): number => {
+    if (budget.weight === 0) return score;
+    // ⚑ large-namespace-pays
+    const size = Math.max(bytes / capacity, junkSizeOf(idle, largestSize));
+    if (!isInUse || largest === undefined) return score * size;
     // The bound includes the advantage that its smaller size already gives it.
     const max = (densityMax * bytes) / largest.bytes;
     const density = Math.min(max, largest.meanItemBytes / meanItemBytes);
-    return score / Math.max(1, density * readFractionOf(idle));
+    return (score * size) / Math.max(1, density * readFractionOf(idle));
   };
   return donors.sort((a, b) => tierOf(a) - tierOf(b) || scoreOf(b) - scoreOf(a));
 }
@@ -136,7 +140,7 @@ function tierOf({ budget, bytes, floor }: Donor): number {
   return bytes > floor ? 1 : 2;
 }
 
-/** The pool's namespaces rank by idle time times size per weight, the others by utilization. */
+/** The pool's namespaces rank by idle time per weight, the others by utilization. */
 function measure(budget: Budget, account: MemoryAccount, state: ShardState): Donor | undefined {
   const idle = emptyTotals();
   let bytes = 0;
@@ -165,13 +169,8 @@ function measure(budget: Budget, account: MemoryAccount, state: ShardState): Don
   // ranks unread items first even if no time has passed.
   const age = (totalAge(idle, budgets.clock.now + 1) + unusedFor) / (idle.weight + 1);
   const discount = hotDiscount * Math.min(1, hot / bytes);
-  // Unread data counts as large even if it is spread over many small namespaces. That ends
-  // gradually with reads: a few must not protect junk, but sessions must survive until their first.
-  const junkSize = (1 - readFractionOf(idle)) ** 4 / unreadRate;
-  // ⚑ large-namespace-pays
-  const size = Math.max(bytes / account.grant.capacity, junkSize);
   // ⚑ cold-namespace-pays
-  const score = weight === 0 ? bytes / share : (age * size * (1 - discount)) / weight;
+  const score = weight === 0 ? bytes / share : (age * (1 - discount)) / weight;
   const meanItemBytes = bytes / Math.max(1, items);
   return { holder, budget, bytes, meanItemBytes, idle, isInUse, score, floor: 0, given: 0 };
 }
