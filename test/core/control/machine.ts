@@ -151,6 +151,7 @@ export class Machine {
 }
 
 type RegisterFields = {
+  address: string;
   bootId: string;
   storeId: string;
   region: string;
@@ -165,7 +166,7 @@ export function registerOf(node: string, fields: Partial<RegisterFields> = {}): 
     node: node as never,
     storeId: storeId(fields.storeId ?? `disk-${node}`),
     bootId: fields.bootId ?? `boot-${node}`,
-    address: `${node}:7401`,
+    address: fields.address ?? `${node}:7401`,
     httpAddress: `${node}:7501`,
     region: fields.region ?? "",
     zone: fields.zone ?? "",

@@ -210,7 +210,7 @@ class PlacementDraft {
    * placement.
    */
   planMoves(kind: "copy" | "role", canReceive: (node: NodeId) => boolean): readonly PlannedMove[] {
-    const moves: PlannedMove[] = [];
+    const moves = kind === "copy" ? this.#planSpreading(canReceive) : [];
     // Every step lowers the total distance from the shares, so the loop terminates.
     for (
       let step = this.#nextMove(kind, canReceive);
@@ -218,6 +218,43 @@ class PlacementDraft {
       step = this.#nextMove(kind, canReceive)
     ) {
       moves.push(step);
+    }
+    return moves;
+  }
+
+  /**
+   * Separates replicas that share a zone or machine, as they do in a cluster that began in one.
+   * No node exceeds its share for this, since it would evict the items of all its shards.
+   */
+  #planSpreading(canReceive: (node: NodeId) => boolean): PlannedMove[] {
+    const moves: PlannedMove[] = [];
+    const byLoad = (a: NodeRecord, b: NodeRecord): number =>
+      this.#weightedLoad("copy", a) - this.#weightedLoad("copy", b) || (a.id < b.id ? -1 : 1);
+    const hasRoom = (node: NodeRecord): boolean =>
+      this.#countOf("copy", node.id) < Math.ceil(this.#share("copy", node) * (1 + this.#tolerance));
+    const records = new Map(this.#nodes.map((node) => [node.id, node]));
+    const receivers = this.#nodes.filter(({ id }) => canReceive(id));
+    const shards = new Set([...this.#movable.values()].flatMap((held) => [...held]));
+    for (const level of ["zone", "machine"] as const) {
+      const domainOf = (node: NodeId) => this.#locations.get(node)?.[level];
+      const domainCount = new Set([...records.keys()].map(domainOf)).size;
+      for (const shard of shards) {
+        const holders = (this.#placements[shard.id]?.holders ?? []).filter((id) => records.has(id));
+        const used = new Set(holders.map(domainOf));
+        if (used.size === Math.min(holders.length, domainCount)) continue;
+        const from = holders
+          .filter((id) => holders.some((other) => other !== id && domainOf(other) === domainOf(id)))
+          .flatMap((id) => (this.#movableOf(id).has(shard) && records.get(id)) || [])
+          .sort(byLoad)
+          .at(-1);
+        if (from === undefined) continue;
+        const to = receivers
+          .filter((node) => !used.has(domainOf(node.id)) && hasRoom(node))
+          .sort(byLoad)
+          .find((node) => this.#rank(shard, from, node) !== undefined);
+        const move = to && this.#applyMove("copy", shard, from, to);
+        if (move !== undefined) moves.push(move);
+      }
     }
     return moves;
   }

@@ -7,6 +7,7 @@ import { loadTolerance } from "../../../../../src/core/control/leader/placement/
 import {
   loadsOf,
   type PlannedMove,
+  planMovesOnto,
   planRebalance,
 } from "../../../../../src/core/control/leader/placement/rebalance.js";
 import type { ControlState } from "../../../../../src/core/control/state/control-state.js";
@@ -135,6 +136,54 @@ it("plans deterministically and converges", () => {
     }),
     parameters,
   );
+});
+
+it.each(["zone", "machine"])("spreads a cluster that began in one %s", (level) => {
+  const counts = [fc.integer({ min: 2, max: 3 }), fc.integer({ min: 0, max: 2 })] as const;
+  fc.assert(
+    fc.property(fc.integer({ min: 4, max: 64 }), ...counts, (shards, copies, spare) => {
+      const machine = new Machine().bootstrap(shards, { copies });
+      const join = (domain: string) =>
+        names(copies).map((name, at) => {
+          const place = level === "zone" ? { zone: domain } : { address: `${domain}:${at + 1}` };
+          machine.register(domain + name, { zone: "", memoryBytes: gib, ...place });
+          return machine.member(domain + name).node;
+        });
+      const [primary = "", ...backups] = join("a");
+      for (let id = 0; id < shards; id++) machine.serve(id, primary, ...backups);
+      const added = [..."bcde"].slice(0, copies - 1 + spare).flatMap(join);
+      let { state } = machine;
+      for (let round = 0; round < 4; round++) state = applyPlan(state, planMovesOnto(state, added));
+      expect(planMovesOnto(state, added)).toEqual([]);
+      const spreads = state.shards.map(
+        (one) => new Set(replicasOf(one).map(({ node }) => node[0])),
+      );
+      expect(spreads.filter(({ size }) => size < copies)).toEqual([]);
+    }),
+    parameters,
+  );
+});
+
+it.each([6, 48])("spreads %i shards of a balanced cluster by repeated rebalancing", (shards) => {
+  const machine = new Machine().bootstrap(shards, { copies: 2 });
+  for (const name of ["a1", "a2"]) machine.register(name, { zone: "a", memoryBytes: gib / 2 });
+  for (const zone of "bc") machine.register(zone, { zone, memoryBytes: gib });
+  for (let id = 0; id < shards; id++) {
+    if (id % 3 === 0) machine.serve(id, "a1", "a2");
+    else machine.serve(id, "b", "c");
+  }
+  let { state } = machine;
+  for (let round = 0; round < 6; round++) state = applyPlan(state, planRebalance(state));
+  expect(planRebalance(state)).toEqual([]);
+  const isCrowded = (shard: Shard) => replicasOf(shard).every(({ node }) => node[0] === "a");
+  expect(state.shards.filter(isCrowded)).toEqual([]);
+});
+
+it("does not overload the only node of a new zone", () => {
+  const machine = placedCluster({ nodes: names(7), shards: 64, copies: 2, zones: 1 });
+  machine.register("new", { zone: "other", memoryBytes: gib });
+  const moves = planMovesOnto(machine.state, [machine.member("new").node]);
+  expect(moves).toHaveLength(Math.ceil(16 * (1 + loadTolerance)));
 });
 
 it("keeps replicas of a shard in different zones", () => {
