@@ -37,6 +37,14 @@ export const overloadMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "four-voters-stay",
+    rule: "§3 R11 an even group sheds the vote that makes it depend on one zone",
+    at: "surplus-vote-is-dropped",
+    change: valued("swap?.remove"),
+    scenarios: ["four-voters-in-three-zones"],
+    seedsMax: 3,
+  },
+  {
     name: "idle-namespace-keeps-its-share",
     rule: "§C2 an idle namespace releases its memory",
     at: "idle-namespace-pays",

@@ -153,8 +153,24 @@ const crowded: Directed = {
   },
 };
 
+const fourLeft: Directed = {
+  name: "four-voters-in-three-zones",
+  rule: "§3 R11 removing a node leaves a quorum that survives the loss of a zone",
+  knobs: { nodes: 5, voters: 5, autoVoters: true, zones: [..."aabcc"] },
+  script(stage) {
+    stage.kill(stage.node(5));
+    stage.runFor(4000);
+    stage.setNodeState(stage.node(5), "GONE");
+    stage.runFor(4000);
+    for (const number of [1, 2]) stage.kill(stage.node(number));
+    stage.runFor(2000);
+    stage.eventually("a leader and a shard that serves", () => isServing(stage));
+  },
+};
+
 export const automaticVoterScenarios: readonly Directed[] = [
   crowded,
+  fourLeft,
   grown,
   manual,
   shrunk,

@@ -6,7 +6,12 @@ import { after, distantPast, type Instant } from "../../base/time.js";
 import { type Command, firstVersionOf } from "../../core/control/commands/command.js";
 import { nextSwap } from "../../core/control/leader/vote-spread.js";
 import { nextVoterStep } from "../../core/control/leader/voter-replacement.js";
-import { nextVoters, nextZoneSwap, sortBySpread } from "../../core/control/leader/voters.js";
+import {
+  nextVoters,
+  nextZoneSwap,
+  sortBySpread,
+  surplusVoter,
+} from "../../core/control/leader/voters.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { GroupMember } from "../../core/raft/membership.js";
 import type { Raft } from "../../core/raft/raft.js";
@@ -204,8 +209,10 @@ export class VoterChanges {
     const homeSwap = nextSwap(wanted, voters, candidates);
     // ⚑ votes-leave-crowded-zones
     const swap = homeSwap ?? nextZoneSwap(wanted, voters, candidates, self);
-    if (swap === undefined) return false;
-    const request = { add: [swap.add], remove: [swap.remove], force: false };
+    // ⚑ surplus-vote-is-dropped
+    const demoted = swap?.remove ?? surplusVoter(wanted, voters, self);
+    if (demoted === undefined) return false;
+    const request = { add: swap ? [swap.add] : [], remove: [demoted], force: false };
     const plan = planVoters(status, self, request, after(now, -unresponsiveMs));
     if (!plan.ok) return false;
     const proposal = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);

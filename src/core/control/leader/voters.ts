@@ -1,7 +1,7 @@
 // Chooses the Raft voters (PROTOCOL R11), so that a cluster that has grown tolerates as many
 // failures as one created at that size. Pure.
 
-import { machineOf } from "../../../model/failure-domains.js";
+import { criticalDomain, machineOf } from "../../../model/failure-domains.js";
 import type { NodeId } from "../../../model/ids.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
 import { type VoteSwap, voterSpreadProblem, votesByRegion } from "./vote-spread.js";
@@ -74,6 +74,27 @@ export function nextZoneSwap(
     }
   }
   return best?.swap;
+}
+
+/**
+ * The voter without which an even group would survive the loss of any zone or machine. Removing a
+ * node can leave such a group, and nobody to move a vote to.
+ */
+export function surplusVoter(
+  { nodes, settings }: Pick<ControlState, "nodes" | "settings">,
+  voters: readonly NodeId[],
+  leader: NodeId,
+): NodeId | undefined {
+  if (voters.length < 4 || voters.length % 2 === 1) return undefined;
+  const active = voters
+    .flatMap((id) => nodes.get(id) ?? [])
+    .filter((one) => one.state === "ACTIVE");
+  if (active.length < voters.length || !criticalDomain(active, voters)) return undefined;
+  return voters.find((id) => {
+    const rest = voters.filter((other) => other !== id);
+    const problem = criticalDomain(active, rest) ?? voterSpreadProblem(nodes, settings.home, rest);
+    return id !== leader && problem === undefined;
+  });
 }
 
 function leastColocated(

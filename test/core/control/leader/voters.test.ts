@@ -1,6 +1,10 @@
 // Automatic voter selection by cluster size and zone.
 import { expect, it } from "vitest";
-import { nextVoters, targetVoterCount } from "../../../../src/core/control/leader/voters.js";
+import {
+  nextVoters,
+  surplusVoter,
+  targetVoterCount,
+} from "../../../../src/core/control/leader/voters.js";
 import type { ControlState, NodeRecord } from "../../../../src/core/control/state/control-state.js";
 import { initialControlState } from "../../../../src/core/control/state/control-state.js";
 import { nodeId } from "../../../../src/model/ids.js";
@@ -36,6 +40,18 @@ it("voters are spread across zones and exclude departing nodes", () => {
   const zones = ["a", "a", "a", "b", "c"];
   expect(nextVoters(stateOf(zones), ids("n1"), others).slice(0, 2)).toEqual(ids("n4", "n5"));
   expect(nextVoters(stateOf(zones, ["n4"]), ids("n1"), others)).toEqual(ids("n5", "n2"));
+});
+
+it.each([
+  ["aabc", [], "n2"],
+  ["abcc", [], "n3"],
+  ["aabc", ["n4"], undefined],
+  ["aabb", [], undefined],
+  ["abcd", [], undefined],
+  ["aaabc", [], undefined],
+])("of voters in the zones %s, with %j leaving, %s is surplus", (zones, leaving, surplus) => {
+  const state = stateOf([...zones], leaving);
+  expect(surplusVoter(state, [...state.nodes.keys()], nodeId("n1"))).toBe(surplus);
 });
 
 it("no votes are added that would give one region the majority", () => {
