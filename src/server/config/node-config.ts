@@ -192,11 +192,16 @@ function validate(given: RawFields): NodeConfig {
     return value === undefined ? fallback : integerFlag(origin(name), value, low, high);
   };
   const rate = (name: string) => (given.has(name) ? number(name, 1, 1, 1_000_000_000) : undefined);
-  const { voters, founders } = initialVotersOf(text("voters"), origin("voters"));
+  const listed = initialVotersOf(text("voters"), origin("voters"));
+  // An initial voter that has lost its disk joins, with the file that all nodes share.
+  const isOverridden =
+    origin("join") === "--join" && given.has("join") && origin("voters") !== "--voters";
+  const { voters, founders } = isOverridden ? { voters: [], founders: [] } : listed;
   const nodes = number("nodes", Math.max(1, voters.length + founders.length), 1, limits.nodesMax);
   const join = text("join");
   if (join !== undefined && voters.length + founders.length > 0) {
-    throw new UsageError(`${origin("join")} and ${origin("voters")} are mutually exclusive`);
+    const both = `${origin("join")} and ${origin("voters")}`;
+    throw new UsageError(`${both} are mutually exclusive; omit the voters to join`);
   }
   const listen = address(orDefault("listen"), origin("listen"));
   const advertise = text("advertise");
@@ -218,7 +223,7 @@ function validate(given: RawFields): NodeConfig {
     listen,
     advertise:
       advertise === undefined
-        ? advertisedAddress(listen, addressesFor(id, [...voters, ...founders], join))
+        ? advertisedAddress(listen, addressesFor(id, [...listed.voters, ...listed.founders], join))
         : checkReachable(advertise, origin("advertise")),
     http,
     redis,

@@ -117,6 +117,18 @@ it("reads voters by name alone, from the flag and from a file", () => {
   expect(read("--id n4 --data d --join a:1,b:2").join).toBe("a:1,b:2");
 });
 
+it("lets --join override the voters of a file, but not those of a flag", () => {
+  const voters = [
+    { id: "n1", address: "a:1" },
+    { id: "n2", address: "b:2" },
+  ];
+  const shared = file({ voters, listen: "0.0.0.0:2", insecureListen: true });
+  const joining = { founders: [], join: "a:1", advertise: "b:2" };
+  expect(read(`--id n2 --data d ${shared} --join a:1`)).toMatchObject(joining);
+  const both = () => read("--id n2 --data d --voters n1@a:1 --join a:1");
+  expect(usageErrorOf(both)).toContain("omit the voters");
+});
+
 describe("configuration file variants", () => {
   const text = '{\r\n  "id": "n1",\r\n  "data": "d",\r\n  "zone": " zürich "\r\n}\r\n';
   const big = Buffer.from(`\ufeff${text}`, "utf16le").swap16();
