@@ -1,5 +1,5 @@
 // `export rdb --from-data` on the data directory of a simulated node.
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
@@ -70,6 +70,15 @@ it("reads the checkpoint of an open shard", async () => {
     // The copy has a new store ID, so the export cannot tell whose replica it is.
     warnings: [expect.stringContaining("may be outdated")],
   });
+});
+
+it("reads the directories of a machine's other processes", async () => {
+  const second = await stopAndCopyData(singleNode());
+  const first = join(folder, "machine");
+  cpSync(second, first, { recursive: true, filter: (path) => !/(copies|journal)$/.test(path) });
+  await expect(runExport(first, false)).rejects.toThrow("no usable checkpoint");
+  renameSync(second, join(first, "n1-2"));
+  expect((await runExport(first, false)).keys).toBe(25);
 });
 
 it("reads the journal of a shard that awaited recovery at the shutdown", async () => {

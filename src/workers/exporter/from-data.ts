@@ -1,5 +1,7 @@
 // Exports the data directories of a cluster's stopped nodes, with the newest replica of each slot.
 
+import { existsSync, readdirSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { createCacheEngine } from "../../core/cache/cache-engine.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
@@ -18,7 +20,13 @@ export class DataExport {
   /** @throws {CacheError} if a directory does not exist */
   constructor(directories: readonly string[], target: RdbExport, allowsDamage: boolean) {
     const options = { target, engine: createCacheEngine(), allowsDamage };
-    this.#sources = directories.map((directory) => new StoredReplicas(directory, options));
+    const given = new Set(directories.map((directory) => resolve(directory)));
+    const nested = directories
+      .flatMap(processDirectories)
+      .filter((one) => !given.has(resolve(one)));
+    this.#sources = [...directories, ...nested].map(
+      (directory) => new StoredReplicas(directory, options),
+    );
     this.#target = target;
   }
 
@@ -130,4 +138,13 @@ export class DataExport {
       target.warnings.add("without a Raft log, database numbers are new and one_slot is inferred");
     }
   }
+}
+
+/** The data directories that `--processes` creates inside that of a machine's first node. */
+function processDirectories(directory: string): string[] {
+  if (!existsSync(join(directory, "raft"))) return [];
+  return readdirSync(directory)
+    .filter((name) => /-\d+$/.test(name) && !name.startsWith("replaced-"))
+    .map((name) => join(directory, name))
+    .filter((path) => existsSync(join(path, "raft")));
 }
