@@ -37,11 +37,13 @@ export abstract class ClientAccess extends ClientState {
     const user = name === "default" ? undefined : name;
     const address = this.#socket.remoteAddress ?? "";
     try {
-      this.#setCaller(this.#options.guard.authenticate({ address, user, token }));
+      this.#setCaller(this.#options.guard.authenticate({ address, user, token }, true));
       return undefined;
     } catch (error) {
       if (!(error instanceof CacheError)) throw error;
-      return errorReply(`WRONGPASS ${error.message}`);
+      // Clients give up on a wrong password, but retry while a server is starting.
+      const prefix = error.code === "NO_LEADER" ? "LOADING" : "WRONGPASS";
+      return errorReply(`${prefix} ${error.message}`);
     }
   }
 

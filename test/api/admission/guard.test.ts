@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type AuthMode, type Credentials, Guard } from "../../../src/api/admission/guard.js";
+import { ClientAccess } from "../../../src/api/resp/client-access.js";
 import { instant } from "../../../src/base/time.js";
 import { NodeWarnings } from "../../../src/driver/node-warnings.js";
 import { newUser, type User } from "../../../src/model/user.js";
@@ -181,4 +182,14 @@ it("rejects an unknown token retryably until the node has caught up", () => {
   expect(login(true)).toThrow(expect.objectContaining({ code: "NO_LEADER" }));
   expect(login(false)).toThrow(expect.objectContaining({ code: "UNAUTHENTICATED" }));
   expect(counts).toEqual(["token", "token"]);
+});
+
+it.each([
+  [true, "LOADING"],
+  [false, "WRONGPASS"],
+])("with a starting node: %s, answers AUTH for an unknown token with %s", (isStarting, prefix) => {
+  const shared = { guard: createGuard("all", isStarting), limiters: { open: () => undefined } };
+  const client: ClientAccess = Reflect.construct(ClientAccess, [{}, {}, shared]);
+  expect(JSON.stringify(client.signIn(undefined, "new"))).toContain(prefix);
+  expect(client.caller).toBeUndefined();
 });
