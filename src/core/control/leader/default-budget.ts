@@ -13,6 +13,8 @@ export function planDefaultBudget(state: ControlState, proposals: ProposalTracke
   const first = state.namespaces.get(defaultNamespaceName);
   if (first === undefined || proposals.isTopicBusy(topic)) return;
   const { config, name, version } = first;
+  // Applying the change would resize an automatic limit again, without end.
+  if (config.maxBytesPct > 0) return;
   if (config.maxBytes >= initialNamespaceConfig.maxBytes || !wasClamped(state)) return;
   const maxBytes = defaultBudget(state, initialNamespaceConfig.maxBytes);
   if (maxBytes === undefined || maxBytes <= config.maxBytes) return;

@@ -1,10 +1,12 @@
 // Namespaces whose max_bytes tracks the nodes' memory, as a new cluster's default namespace does.
+
 import { describe, expect, it } from "vitest";
+import { planDefaultBudget } from "../../../../src/core/control/leader/default-budget.js";
 import {
   defaultNamespaceConfig,
   type NamespaceConfig,
 } from "../../../../src/model/namespace-config.js";
-import { gib, type Machine, mib, threeNodes } from "../machine.js";
+import { gib, Machine, mib, threeNodes } from "../machine.js";
 
 /**
  * The default namespace's budget for this much memory, with two replicas and the usual reserves.
@@ -152,4 +154,22 @@ describe("the pool of cluster version 4", () => {
       machine.apply(set(machine, { oneSlot: true, maxBytesPct: 0, maxBytes: 500 * mib })),
     ).toMatchObject(refusal);
   });
+});
+
+it("leaves an automatic size alone, even if it equals what fewer nodes would allow", () => {
+  const proposed: unknown[] = [];
+  const proposals = { isTopicBusy: () => false, propose: (one: unknown) => proposed.push(one) };
+  for (let memoryMib = 16; memoryMib <= 64; memoryMib++) {
+    const machine = new Machine().bootstrap(4);
+    for (const node of ["n1", "n2", "n3", "n4"]) {
+      machine.register(node, { memoryBytes: memoryMib * mib });
+    }
+    for (const to of [2, 3, 4]) machine.must(raise(to));
+    expect(configOf(machine).maxBytesPct).toBe(100);
+    for (let fixed = 0; fixed < 8; fixed++) {
+      machine.must(create(`fixed${fixed}`, { maxBytes: mib }));
+      planDefaultBudget(machine.state, proposals as never);
+    }
+  }
+  expect(proposed).toEqual([]);
 });
