@@ -20,6 +20,7 @@ import {
   importFile,
   importServer,
   listImports,
+  notCutOverError,
   slotWarning,
 } from "../../src/workers/importer/index.js";
 import type { Context, DurationArgument } from "../context.js";
@@ -372,8 +373,13 @@ async function setAllPhases(
 
 async function finishAll(context: Context, { force = false }: ForceOption): Promise<ExitCode> {
   const namespaces = await namespacesInProgress(context);
+  // Finishing cannot be undone, so a refusal must come before the first namespace is changed.
+  const views = await listImports(context.client, context.options.namespace);
+  const aborted = views.flatMap(({ namespace, phase }) => (phase === "following" ? namespace : []));
+  if (aborted[0] !== undefined && !force) throw notCutOverError(aborted[0]);
+  const loss = aborted.length > 0 ? `, and empty ${aborted.join(", ")}` : "";
   await context.confirm(
-    `Permanently stop replicating ${namespaces.join(", ")} to the source server?`,
+    `Permanently stop replicating ${namespaces.join(", ")} to the source server${loss}?`,
   );
   const lines: string[] = [];
   for (const namespace of namespaces) {

@@ -5,7 +5,13 @@ export { durabilityWarning } from "./durability.js";
 export type { ImportStatus } from "./import-state-store.js";
 export { Importer, type ImportOptions } from "./importer.js";
 export type { DatabaseReport } from "./key-loader.js";
-export { changeImportPhase, finishImport, type ImportView, listImports } from "./operations.js";
+export {
+  changeImportPhase,
+  finishImport,
+  type ImportView,
+  listImports,
+  notCutOverError,
+} from "./operations.js";
 export { importFile, importServer } from "./single-import.js";
 export { slotWarning } from "./slot-warning.js";
 export { sourceAddressOf } from "./source-address.js";

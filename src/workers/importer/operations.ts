@@ -90,15 +90,7 @@ export async function finishImport(
 ): Promise<"finished" | "aborted"> {
   const { config, configVersion: expectVersion } = await admin.namespace(namespace);
   const isAborted = config.import === "following";
-  if (isAborted && !isForced) {
-    const fix =
-      "run cachectl import switch first, or use --force to abort the " +
-      "import and empty the namespace";
-    throw new CacheError(
-      "CONFLICT",
-      `namespace ${namespace} has not been cut over from the source server; ${fix}`,
-    );
-  }
+  if (isAborted && !isForced) throw notCutOverError(namespace);
   if (!isAborted) {
     await admin.setNamespace(namespace, { import: "finished" }, { expectVersion });
     return "finished";
@@ -108,4 +100,11 @@ export async function finishImport(
   await admin.setNamespace(namespace, { import: "finished" });
   await admin.flushNamespace(namespace);
   return "aborted";
+}
+
+export function notCutOverError(namespace: string): CacheError {
+  const fix =
+    "run cachectl import switch first, or use --force to abort the import and empty the namespace";
+  const text = `namespace ${namespace} has not been cut over from the source server; ${fix}`;
+  return new CacheError("CONFLICT", text);
 }

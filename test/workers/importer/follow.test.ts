@@ -43,6 +43,15 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await node[Symbol.asyncDispose]();
   });
 
+  it("finishes no database while another has not been cut over", async () => {
+    await cache.admin.createNamespace("db1", { max_bytes: "auto" });
+    for (const name of ["db1", "default"])
+      await cache.admin.setNamespace(name, { import: "following" });
+    await cache.admin.setNamespace("db1", { import: "switched" });
+    expect((await run("finish")).err).toContain("default has not been cut over");
+    expect((await cache.admin.namespace("db1")).config.import).toBe("switched");
+  });
+
   it("makes each side's writes immediately visible to the other, and loses none", async () => {
     await using source = await RedisProcess.start();
     const redis = source.client({ protocol: 2 });
