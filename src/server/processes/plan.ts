@@ -55,7 +55,7 @@ export function planProcesses(
     // The shared configuration file may also request several processes.
     if (given.has("config")) flags.set("processes", "1");
     else flags.delete("processes");
-    flags.set("zone", zone).set("memory", `${memory}`);
+    flags.set("id", id).set("zone", zone).set("memory", `${memory}`);
     // By default, assume that the other listed machines run the same number of nodes.
     if (config.nodes === Math.max(1, voterCount)) flags.set("nodes", `${config.nodes * processes}`);
     if (at === 0) return flags;
