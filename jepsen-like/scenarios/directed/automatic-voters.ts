@@ -4,6 +4,7 @@
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { changeVoters } from "./raft-steps.js";
+import { rejoinEmpty, remove } from "./removals.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { nodes: 3, voters: 1, autoVoters: true } as const;
@@ -158,13 +159,12 @@ const fourLeft: Directed = {
   rule: "§3 R11 removing a node leaves a quorum that survives the loss of a zone",
   knobs: { nodes: 5, voters: 5, autoVoters: true, zones: [..."aabcc"] },
   script(stage) {
-    stage.kill(stage.node(5));
-    stage.runFor(4000);
-    stage.setNodeState(stage.node(5), "GONE");
+    remove(stage, stage.node(5));
     stage.runFor(4000);
     for (const number of [1, 2]) stage.kill(stage.node(number));
     stage.runFor(2000);
     stage.eventually("a leader and a shard that serves", () => isServing(stage));
+    rejoinEmpty(stage, stage.node(5));
   },
 };
 

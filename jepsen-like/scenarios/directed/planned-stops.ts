@@ -197,7 +197,7 @@ const lastNodeKilled: Directed = {
 const lastWrites: Directed = {
   name: "restart-awaits-async-writes",
   rule: "§12 a backup that sealed before its primary is promoted only after return_wait",
-  knobs: { shards: 1, ...withCopies(3) },
+  knobs: { nodes: 4, shards: 1, ...withCopies(3) },
   script(stage) {
     stage.changeSettings({ returnWaitMs });
     for (const course of ["late", "interrupted", "drained", "absent"]) {
@@ -216,11 +216,13 @@ const lastWrites: Directed = {
         stage.kill(primary);
         stage.runFor(5000);
       }
+      primary.disk.partMsMax = 100;
+      if (course !== "absent") startLoading(stage, primary);
       if (course === "drained") stage.drain(primary);
-      if (course !== "absent") primary.boot();
       const isPresent = () => statusText(call(stage, stage.leader(), getRequest(course))) === "HIT";
       const { epoch } = stage.shard(0);
       stage.eventually("a primary", () => stage.shard(0).epoch > epoch, returnWaitMs);
+      primary.disk.partMsMax = 3;
       stage.runFor(2000);
       stage.demand(isPresent() === (course !== "absent"), "I57", `the ${course} node's last write`);
       if (course === "drained") stage.setNodeState(primary, "ACTIVE");
