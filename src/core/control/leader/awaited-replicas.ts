@@ -1,6 +1,7 @@
 // Decides whether a shard can safely wait for a restarting node's replica (PROTOCOL §12), or needs
 // a replacement immediately.
 
+import { machineOf, zoneOf } from "../../../model/failure-domains.js";
 import type { Member, Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
@@ -30,8 +31,15 @@ export function canWaitForRestart(
     isEligible(nodes, member) && !absent.away.has(member.node) && !absent.lost.has(member.node);
   const remaining = shard.inSync.filter(isPresent);
   // ⚑ second-absence-is-urgent
-  if (absent.away.size > 1 && remaining.length < 2) return false;
+  if (remaining.length < 2 && areSeveralMachinesAway(absent, nodes)) return false;
   const regions = new Set(remaining.map(({ node }) => nodes.get(node)?.region));
   // ⚑ writes-do-not-wait
   return remaining.length >= needs.copies && regions.size >= needs.regions;
+}
+
+/** The processes of one machine stop together, which is still an ordinary rolling restart. */
+function areSeveralMachinesAway({ away }: AbsentNodes, nodes: ControlState["nodes"]): boolean {
+  const [first, ...others] = [...away].flatMap((id) => nodes.get(id) ?? []);
+  if (first === undefined) return false;
+  return others.some((one) => zoneOf(one) !== zoneOf(first) || machineOf(one) !== machineOf(first));
 }
