@@ -248,9 +248,7 @@ export function sessionStore<Store>(
   const Base = session.Store as unknown as new () => EventEmitter & SessionFactory;
 
   class SessionStore extends Base {
-    #isUnavailable = false;
-    /** A closed store reconnects on its next use, which must not be a probe. */
-    #closing = new AbortController();
+    #outage = new OutageWatch(sessions, this);
 
     override createSession(request: object, data: object): object {
       const created = super.createSession(request, data);
@@ -281,50 +279,55 @@ export function sessionStore<Store>(
     }
 
     close(): Promise<void> {
-      this.#closing.abort();
-      this.#closing = new AbortController();
+      this.#outage.isClosed = true;
+      this.#outage = new OutageWatch(sessions, this);
       return sessions.close();
     }
 
     #run<Result>(id: string, done: Done<Result>, run: Promise<Result>): void {
-      const { signal } = this.#closing;
+      const outage = this.#outage;
       // Deferred to the next tick, so that an exception in the callback is not a store error.
       run.then(
         (result) => nextTick(done, null, result),
         (error: unknown) => {
-          if (isUnavailable(error)) this.#disconnect(id, signal);
+          if (isUnavailable(error)) outage.begin(id);
           nextTick(done, error);
         },
       );
-    }
-
-    /** Stays disconnected until a read of this session works again, or the store is closed. */
-    #disconnect(id: string, closed: AbortSignal): void {
-      if (this.#isUnavailable) return;
-      this.#isUnavailable = true;
-      this.emit("disconnect");
-      onRecovery(sessions, id, closed, () => {
-        this.#isUnavailable = false;
-        this.emit("connect");
-      });
     }
   }
   return new SessionStore() as Store & SessionStore;
 }
 
-function onRecovery(
-  sessions: Sessions,
-  id: string,
-  closed: AbortSignal,
-  callback: () => void,
-): void {
-  const probe = async (): Promise<void> => {
-    if (closed.aborted) return callback();
-    const error: unknown = await sessions.get(id).then(noop, (reason: unknown) => reason);
-    if (isUnavailable(error)) onRecovery(sessions, id, closed, callback);
-    else callback();
-  };
-  setTimeout(probe, probeMs).unref();
+/** Reports a store as disconnected until a read of the session that failed works again. */
+class OutageWatch {
+  /** A closed store reconnects on its next use, which must not be a probe. */
+  isClosed = false;
+  readonly #sessions: Sessions;
+  readonly #store: EventEmitter;
+  #isUnavailable = false;
+
+  constructor(sessions: Sessions, store: EventEmitter) {
+    this.#sessions = sessions;
+    this.#store = store;
+  }
+
+  begin(id: string): void {
+    if (this.#isUnavailable) return;
+    this.#isUnavailable = true;
+    this.#store.emit("disconnect");
+    this.#probeLater(id);
+  }
+
+  #probeLater(id: string): void {
+    const probe = async (): Promise<void> => {
+      const fails = !this.isClosed && (await this.#sessions.get(id).then(noop, isUnavailable));
+      if (fails) return this.#probeLater(id);
+      this.#isUnavailable = false;
+      this.#store.emit("connect");
+    };
+    setTimeout(probe, probeMs).unref();
+  }
 }
 
 function isUnsupported(error: unknown): boolean {
