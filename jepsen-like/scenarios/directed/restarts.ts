@@ -214,6 +214,7 @@ const lostTail: Directed = {
   name: "restart-without-the-tail",
   rule: "§12 promoting a replica without the last primary's final records is recorded as loss",
   script(stage) {
+    stage.changeSettings({ returnWaitMs: 3000 });
     const { id } = stage.shardOffLeader();
     const primary = stage.primary(id);
     const dropped = stage.drop({ from: primary, replication: () => true });
