@@ -153,8 +153,15 @@ export class InvalidationStamps implements NamespaceStamps {
   invalidatedBy(items: ItemLayout, item: Handle): Sequence {
     const stamp = items.stamp(item);
     if (stamp >= this.newest) return alive;
+    const other = this.#invalidatedByFlushOrTag(items, item, stamp);
+    // A gap must not hide an earlier tag, which may be discarded before a rewind undoes the gap.
+    if (other !== alive && other < this.expiring) return other;
     // ⚑ gap-kills-expiring
     if (stamp < this.expiring && items.expiresAt(item) !== 0) return this.expiring;
+    return other;
+  }
+
+  #invalidatedByFlushOrTag(items: ItemLayout, item: Handle, stamp: Sequence): Sequence {
     if (!items.isTagged(item)) return stamp < this.all ? this.#invalidatedByFlush(stamp) : alive;
     return items.checkedAt(item) >= this.#checkedMark ? alive : this.#invalidatedByTag(items, item);
   }

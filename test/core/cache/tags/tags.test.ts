@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { checkStore } from "../../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../../src/base/bytes.js";
-import { sequence, shardId, shardTime, slot } from "../../../../src/model/ids.js";
+import { namespaceId, sequence, shardId, shardTime, slot } from "../../../../src/model/ids.js";
 import { limits } from "../../../../src/model/limits.js";
 import { firstEpoch, invalidateRequest, setRequest } from "../requests.js";
 import { SingleShard, type SingleShardOptions } from "../single-shard.js";
@@ -93,6 +93,20 @@ describe("an invalidated item", () => {
     expect(shard.storedKeys(["old", "new"])).toEqual([]);
     shard.store.rollBackAfter(common);
     expect(shard.storedKeys(["old", "new"])).toEqual(["new"]);
+  });
+
+  it.each([
+    { kind: "invalidate-namespace" },
+    { kind: "invalidate-tag", tag: "user" },
+    { kind: "link-gap", isVolatile: true, isSoft: false },
+    { kind: "link-gap", isVolatile: false, isSoft: false },
+  ] as const)("is freed for an acknowledged tag, although %j may be undone", (record) => {
+    const shard = new Shard();
+    shard.send(setRequest("a", "v", { tags: ["user"], ttl: 60_000 }));
+    shard.send(invalidateRequest(["user"]));
+    const acked = sequence(shard.last);
+    shard.log({ ...record, namespace: namespaceId(7) });
+    expect(shard.store.sweep(acked, 100)).toBe(1);
   });
 
   it("is invalid after a rewind even if it survived the rolled-back records", () => {
