@@ -240,12 +240,14 @@ export class ShardJournal implements ReplicaJournal {
   abandon(): void {
     this.#inheritance = undefined;
     const writer = this.#writer;
-    if (writer === undefined) return;
-    const end = (): void => {
-      this.#writeBuffered(writer);
-      writer.end();
-    };
-    this.#tryWrite(end);
+    // The sync of a closed segment may still be awaited, and an incomplete replica opens no other.
+    if (writer === undefined && this.safeThrough(noPending) === noPending) return;
+    if (writer !== undefined) {
+      this.#tryWrite(() => {
+        this.#writeBuffered(writer);
+        writer.end();
+      });
+    }
     this.#closeSegment();
     this.#parts.catalog.sync(this.#predecessors.splice(0), () => undefined);
     this.#clearPending();

@@ -95,7 +95,7 @@ function journaledReplica() {
     }
     journal.flush();
   };
-  return { engine: replica.engine, segment, write };
+  return { engine: replica.engine, segment, write, journal, replica };
 }
 
 it("does not compact a segment whose size is due to deferred items", () => {
@@ -120,4 +120,19 @@ it("compacts a segment that is too large for any deferred record to explain", ()
   segment.bytes += 2 * limits.longStepBytesMax;
   write(largeWrite);
   expect(segment.state).toBe("closed");
+});
+
+it.each([
+  ["off", "retain"],
+  ["synced", "retain"],
+  ["off", "handOff"],
+  ["synced", "handOff"],
+] as const)("awaits no sync once it is abandoned, after journal=%s and %s", (mode, step) => {
+  const { journal, replica } = journaledReplica();
+  const later = sequence(replica.last + 1);
+  journal.changeMode(mode);
+  journal[step]();
+  expect(journal.safeThrough(later)).toBe(replica.last);
+  journal.abandon();
+  expect(journal.safeThrough(later)).toBe(later);
 });
