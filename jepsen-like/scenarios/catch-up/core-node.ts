@@ -199,7 +199,7 @@ export class CoreNode {
     }
     const parts = merge.parts.map((part) => ({ ...part, shard, lost: replica.lostRanges(merge) }));
     const store = this.#engine.merge(shard, parts, merge);
-    return this.#open(store, { merged: { merge, time: merge.time, now } });
+    return this.#open(store, { merged: { merge, parts: [replica], time: merge.time, now } });
   }
 
   /** Under write-behind, a delete is either a write or the invalidation of a key. */

@@ -51,7 +51,7 @@ export type { ReplicationSettings } from "./settings.js";
 
 export type MergedReplica = {
   readonly merge: Merge;
-  readonly parts?: readonly Replica[];
+  readonly parts: readonly Replica[];
   readonly time: ShardTime;
   readonly now: Instant;
 };
