@@ -45,7 +45,7 @@ export type ShardOptions<Driver> = {
   /** The replica that this one was split from. */
   readonly origin?: Driver | undefined;
   readonly merged?: MergedReplica | undefined;
-  readonly recovered?: Omit<MergedReplica, "merge"> | undefined;
+  readonly recovered?: Pick<MergedReplica, "time" | "now"> | undefined;
   /** How its journal continues others after a split, merge or recovery. */
   readonly inheritance?: SegmentAncestry | undefined;
   readonly journals: Pick<Journals, "open">;
