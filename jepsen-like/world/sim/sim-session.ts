@@ -96,7 +96,8 @@ export class SessionRequests implements ClientCache {
     const operation = isSent ? operationOf(request, options.epoch || shard.epoch) : undefined;
     let toStream: Respond | undefined;
     if (operation !== undefined && shard !== undefined) {
-      const deadlineMs = Math.ceil(options.deadline - now);
+      // The deadline may have passed already, and the field is unsigned.
+      const deadlineMs = Math.max(1, Math.ceil(options.deadline - now));
       this.#session.send({ ...operation, deadlineMs }, (result) => {
         if (toStream !== undefined) return;
         if (result.error) respond({ ok: false, error: errorOfMessage(result.error) });
