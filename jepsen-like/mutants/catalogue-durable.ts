@@ -109,6 +109,14 @@ export const durableMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "rejoins-before-off-marker",
+    rule: "§21 with journal=off, a replica marks its old log as outdated before it rejoins",
+    at: "off-marker-is-awaited",
+    change: dropped,
+    scenarios: ["journal-off-while-absent-power-cut"],
+    seedsMax: 3,
+  },
+  {
     name: "synced-acks-early",
     rule: "§21 with journal=synced, acknowledgements wait for the sync",
     at: "synced-ack-awaits-sync",

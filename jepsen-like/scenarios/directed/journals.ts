@@ -296,6 +296,29 @@ const switchedOff: Directed = {
   },
 };
 
+function switchedOffWhileAbsent(crash: "kill" | "power-cut"): Directed {
+  return {
+    name: `journal-off-while-absent-${crash}`,
+    rule: "§21 the log of a replica that missed the change to journal=off is never exact",
+    knobs: knobsWith(3),
+    script(stage) {
+      const written = prepare(stage, { journal: "synced" });
+      const [survivor] = rolesOfShard(stage, 0).backups;
+      stage.kill(survivor);
+      stage.changeSettings({ journal: "off" });
+      new AckedWrites(stage).put("unlogged");
+      stage.eventually("its removal", () => !isInSync(stage, 0, survivor));
+      survivor.boot();
+      survivor.disk.journal.hangsUntil = stage.now + 600;
+      // Soon afterwards, it would delete its old log.
+      stage.until("its return", () => isInSync(stage, 0, survivor));
+      const power = crash === "kill" ? {} : ({ power: "lost" } as const);
+      requireOutcome(stage, crashAll(stage, { survivor, ...power }), "lossy");
+      written.check();
+    },
+  };
+}
+
 const damaged: Directed = {
   name: "journal-damaged",
   rule: "§21 a damaged journal is restored up to the damage, and a loss is recorded",
@@ -389,6 +412,8 @@ export const journalScenarios: readonly Directed[] = [
   weakened,
   resharded,
   switchedOff,
+  switchedOffWhileAbsent("kill"),
+  switchedOffWhileAbsent("power-cut"),
   damaged,
   unreadable,
   fullPrimary,

@@ -83,6 +83,14 @@ export class Catalog {
     return this.foreign.size > 0;
   }
 
+  /** Whether any segment may have logged writes to these slots. */
+  mayHaveLog(slots: SlotRange): boolean {
+    for (const segment of this.#segments.values()) {
+      if (segment.header?.mode !== "off" && overlapOf(slotsOf(segment), slots)) return true;
+    }
+    return !this.isLoaded;
+  }
+
   /** @throws {Error} if the disk fails */
   create(header: SegmentHeader, first: Sequence): Segment {
     const file = this.files.create();

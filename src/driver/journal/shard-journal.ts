@@ -92,6 +92,8 @@ export class ShardJournal implements ReplicaJournal {
   #inheritance: SegmentAncestry | undefined;
   /** Closed segments that must be synced before the open one counts as synced. */
   #predecessors: Segment[] = [];
+  /** Whether older files could be mistaken for this replica's log; undefined until checked. */
+  #hasOutdatedLog: boolean | undefined;
   /** The size limit of the open segment when it began. */
   #firstLimit = 0;
   /** The size of the last closed segment with a base; unknown for segments of earlier processes. */
@@ -141,6 +143,8 @@ export class ShardJournal implements ReplicaJournal {
   }
 
   get isReady(): boolean {
+    // ⚑ off-marker-is-awaited
+    if (this.#needsOffMarker()) return false;
     const writer = this.#writer;
     if (writer !== undefined) return !writer.header.needsBase || writer.segment.hasSyncedBase;
     return (this.#targetMode() ?? "off") === "off";
@@ -238,6 +242,7 @@ export class ShardJournal implements ReplicaJournal {
   }
 
   abandon(): void {
+    this.#hasOutdatedLog = undefined;
     this.#inheritance = undefined;
     const writer = this.#writer;
     // The sync of a closed segment may still be awaited, and an incomplete replica opens no other.
@@ -297,6 +302,19 @@ export class ShardJournal implements ReplicaJournal {
     return this.#mode;
   }
 
+  /**
+   * Whether an empty segment must record that writes are no longer logged. A replica that was
+   * absent at the change to `journal=off` has none yet, so its old log would appear to be complete.
+   */
+  #needsOffMarker(): boolean {
+    // `journal=off` must keep working on a failed disk.
+    if (this.#mode !== "off" || this.hasFailed || this.#shard === undefined) return false;
+    if (this.#targetMode() === undefined || this.#replica().store.durable.length === 0)
+      return false;
+    this.#hasOutdatedLog ??= this.#parts.catalog.mayHaveLog(this.#shard.slots);
+    return this.#hasOutdatedLog;
+  }
+
   /** Starts a new segment if the open one does not match the mode and the namespaces. */
   #rotateIfNeeded(): void {
     const { durable } = this.#replica().store;
@@ -307,7 +325,7 @@ export class ShardJournal implements ReplicaJournal {
     if (header === undefined && durable.length === 0 && !needsSegment) return;
     const mode = this.#targetMode();
     if (mode === undefined || this.#retryTimer !== undefined) return;
-    if (header === undefined && mode === "off" && !needsSegment) return;
+    if (header === undefined && mode === "off" && !needsSegment && !this.#needsOffMarker()) return;
     const isSame = header?.mode === mode && (mode === "off" || header.namespaces === durable);
     if (!isSame) this.#rotate(mode);
   }
@@ -511,6 +529,7 @@ export class ShardJournal implements ReplicaJournal {
     this.#syncing = noPending;
     this.#acksAwaitSync = header.mode === "synced";
     if (!this.#acksAwaitSync) this.#unsynced = noPending;
+    if (hasBase || !header.needsBase) this.#hasOutdatedLog = false;
     if (this.isReady) {
       this.hasFailed = false;
       this.isEnabling = false;
