@@ -18,11 +18,18 @@ async function verify({ operator }: LiveCluster): Promise<Result> {
   return { states: states.slice(1), output };
 }
 
-/** @throws {Violation} unless every shard of a healthy cluster verifies as equal */
+/**
+ * @throws {Violation} unless every shard of a healthy cluster verifies as equal. A single node must
+ * instead report for every shard that it has no backup to compare.
+ */
 export async function checkVerifiesAsEqual(cluster: LiveCluster): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const { states, output } = await verify(cluster);
-    if (states.length > 0 && states.every((state) => state === "equal")) return;
+    const asExpected =
+      cluster.nodes.size === 1
+        ? [...output.matchAll(/"state": ?"incomplete",\s*"reason": ?"no-backup"/g)]
+        : states.filter((state) => state === "equal");
+    if (states.length > 0 && asExpected.length === states.length) return;
     demand(attempt < attemptsMax && !states.includes("diverged"), "I58", () => output);
   }
 }
