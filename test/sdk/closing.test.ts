@@ -12,12 +12,13 @@ import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
 import { startRedisNode } from "../redis/redis-node.js";
+import { PortBlock } from "../support/port-block.js";
 import { FakeCluster } from "./fake-cluster.js";
 
 const sdk = JSON.stringify(join(repoRoot, "dist/src/sdk/index.js"));
 
 function run(text: string, args: readonly string[] = []): ChildProcess {
-  const flags = ["--input-type=module", "-e", text];
+  const flags = ["--expose-gc", "--input-type=module", "-e", text];
   return spawn(process.execPath, [...flags, ...args], { stdio: ["pipe", "pipe", "inherit"] });
 }
 
@@ -151,4 +152,32 @@ it("shares one client among modules that are loaded again, until all have closed
   await using unshared = await connectClient({ ...options, shared: false });
   expect(unshared.map.clusterId).toBe(next.map.clusterId);
   await eventually(() => expect(cluster.node("n1").watchers).toBe(2));
+});
+
+/** Prints how many more descriptors are open after 50 refused connections. */
+const retrying = `
+  import { readdirSync } from "node:fs";
+  import { setTimeout as delay } from "node:timers/promises";
+  import { connect } from ${sdk};
+  const [address, collects] = process.argv.slice(1);
+  async function countAfter(attempts) {
+    const options = { endpoints: [address], timeoutMs: 20 };
+    for (let i = 0; i < attempts; i++) await connect(options).catch(() => {});
+    if (collects === "true") gc();
+    await delay(100);
+    return readdirSync("/dev/fd").length;
+  }
+  const before = await countAfter(1);
+  console.log(String((await countAfter(50)) - before));`;
+
+it.each([
+  { host: "127.0.0.1", collects: false },
+  { host: "[::1]", collects: false },
+  // Node.js cannot close a DNS resolver, but nothing may retain it.
+  { host: "localhost", collects: true },
+])("keeps no descriptors of failed connections to $host", async ({ host, collects }) => {
+  build();
+  await using ports = await PortBlock.reserve(1);
+  const child = run(retrying, [`${host}:${ports.base}`, `${collects}`]);
+  expect(Number((await linesOf(child).next()).value)).toBeLessThan(10);
 });

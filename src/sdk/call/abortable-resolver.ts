@@ -2,6 +2,7 @@
 // channel does not, so a connect to a vanished address would keep the process alive for up to two
 // minutes after the client is closed.
 
+import { isIP } from "node:net";
 import { type ChannelOptions, experimental } from "@grpc/grpc-js";
 
 /** The URI scheme of targets whose connections can be aborted. */
@@ -10,9 +11,19 @@ const signalOption = "holdfast.signal";
 
 type Uri = experimental.GrpcUri;
 
+/**
+ * The scheme of the grpc-js resolver for a target. On some builds of Node.js, each DNS resolver
+ * holds a file descriptor until it is garbage collected, so IP addresses do without one.
+ */
+function schemeOf({ path }: Uri): string {
+  const version = isIP(experimental.splitHostPort(path)?.host ?? "");
+  return version === 0 ? "dns" : `ipv${version}`;
+}
+
 /** Resolves a host name and attaches the abort signal to each address. */
 class AbortableResolver implements experimental.Resolver {
-  readonly #dns: experimental.Resolver;
+  readonly #create: () => experimental.Resolver;
+  #resolver: experimental.Resolver | undefined;
 
   static getDefaultAuthority({ path }: Uri): string {
     return path;
@@ -35,15 +46,19 @@ class AbortableResolver implements experimental.Resolver {
       }));
       return listener({ ok: true, value }, ...more);
     };
-    this.#dns = experimental.createResolver({ ...target, scheme: "dns" }, filter, options);
+    const scheme = schemeOf(target);
+    this.#create = () => experimental.createResolver({ ...target, scheme }, filter, options);
   }
 
   updateResolution(): void {
-    this.#dns.updateResolution();
+    this.#resolver ??= this.#create();
+    this.#resolver.updateResolution();
   }
 
   destroy(): void {
-    this.#dns.destroy();
+    this.#resolver?.destroy();
+    // Timers retain a closed channel for minutes, and would retain the descriptor with it.
+    this.#resolver = undefined;
   }
 }
 
