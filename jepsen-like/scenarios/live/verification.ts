@@ -1,7 +1,7 @@
 // Compares the replicas of real processes with `cachectl shard verify` (invariant I58).
 
 import { setTimeout as delay } from "node:timers/promises";
-import { demand } from "../../invariants/violation.js";
+import { demand, type Violation } from "../../invariants/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 
 /** A busy machine may still cause a failover. */
@@ -53,4 +53,9 @@ export async function verifyDuring(cluster: LiveCluster, faults: Promise<void>):
     isOver = true;
   });
   return (await Promise.all([repeat(), ended]))[0];
+}
+
+/** Whether a verification found replicas that differ, instead of failing to compare them. */
+export function isDivergence({ invariant, message }: Violation): boolean {
+  return invariant === "I58" && /"state": ?"diverged"/.test(message);
 }

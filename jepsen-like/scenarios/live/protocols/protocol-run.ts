@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Violation } from "../../../invariants/violation.js";
-import type { Finding } from "../../../protocols/checkers/finding.js";
+import type { Check, Finding } from "../../../protocols/checkers/finding.js";
 import type { Storage } from "../../../protocols/checkers/loss.js";
 import type { Clock, Namespace } from "../../../protocols/ports.js";
 import { Round } from "../../../protocols/round.js";
@@ -13,7 +13,7 @@ import { MachineLoad } from "../../../world/live/machine-load.js";
 import { heal } from "../healing.js";
 import { HarnessFailure, type LiveOptions } from "../live-report.js";
 import { hashTagIn } from "../live-workloads.js";
-import { checkVerifiesAsEqual } from "../verification.js";
+import { checkVerifiesAsEqual, isDivergence } from "../verification.js";
 import type { FaultContext, Roles } from "./fault.js";
 import { loadFaults } from "./load-faults.js";
 import { type FaultName, faults, type ProtocolPlan, roundPlanOf } from "./plan.js";
@@ -103,8 +103,7 @@ async function runFault(run: Run, index: number, fault: FaultName): Promise<Roun
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     const [message = "", ...history] = error.message.split("\n");
-    const check = error.invariant === "crash" ? "recovery/crash" : "recovery/not-recovered";
-    findings = [{ check, message, history }];
+    findings = [{ check: checkOf(error), message, history }];
   }
   // Makes room for the next round.
   for (const full of ["default", "jobs"]) await operator.cachectl("namespace", "flush", full);
@@ -119,6 +118,12 @@ async function runFault(run: Run, index: number, fault: FaultName): Promise<Roun
     wasSaturated: machine.wasSaturated(),
     findings,
   };
+}
+
+function checkOf(violation: Violation): Check {
+  // A busy machine can explain a slow recovery, but never replicas that differ.
+  if (isDivergence(violation)) return "convergence/replicas-differ";
+  return violation.invariant === "crash" ? "recovery/crash" : "recovery/not-recovered";
 }
 
 /** Best effort: it only makes the round more repeatable. */
