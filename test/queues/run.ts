@@ -111,6 +111,9 @@ async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Ro
   }
   for (const row of rows) {
     for (const error of new Set(row.stats.errors)) log(`  ${row.program.name}: ${error}`);
+    // A job's number determines its kind, such as delayed or dependent.
+    const lost = [...row.stats.pending];
+    if (lost.length > 0) log(`  ${row.program.name}: lost jobs ${lost.join(", ")}`);
     log(lineOf(row));
   }
   return rows;

@@ -2,10 +2,13 @@
 
 import os
 import sys
+import time
+import traceback
 from datetime import timedelta
 
-from redis import Redis
+from redis import Redis, RedisError
 from rq import Queue, Worker
+from rq.scheduler import RQScheduler
 
 queue = Queue(connection=Redis.from_url(os.environ["REDIS_URL"]))
 
@@ -23,10 +26,28 @@ def add(job):
         queue.enqueue("rq_app.work", job)
 
 
+def supervise_scheduler():
+    """RQ's scheduler exits on any error and leaves its lock. A worker would replace it only after
+    ten minutes, and the delayed jobs would count as lost."""
+    scheduler = RQScheduler([queue], connection=queue.connection, logging_level="WARNING")
+    while True:
+        try:
+            # This is the only scheduler, so any lock is stale.
+            scheduler.release_locks()
+            scheduler.acquire_locks()
+            return scheduler.work()
+        except RedisError:
+            traceback.print_exc()
+            time.sleep(scheduler.interval)
+
+
 if __name__ == "__main__" and sys.argv[1] == "worker":
     import rq_app  # Once, and not in the process of each job.
 
-    Worker([queue], connection=queue.connection).work(with_scheduler=True, logging_level="WARNING")
+    if os.fork() == 0:
+        supervise_scheduler()
+    else:
+        Worker([queue], connection=queue.connection).work(logging_level="WARNING")
 elif __name__ == "__main__":
     for line in sys.stdin:
         try:
