@@ -69,3 +69,12 @@ it("rewinds to its last invalidation of a tag, and no further", () => {
   expect(lostSuffix(replica, invalidation)?.names).toHaveLength(1);
   expect(lostSuffix(replica, beforeInvalidation)).toBeUndefined();
 });
+
+it("forgets the outage of its checkpoint in a full resynchronization", () => {
+  const self = primary().driver.record?.primary as Member;
+  const log = { recordsMax: 100, memory: new LogMemory() };
+  const replica = new ReplicaData(self, createCacheEngine().open(shardId(0)), log);
+  replica.outageMs = 60_000;
+  replica.restart();
+  expect(replica.outageMs).toBeUndefined();
+});
