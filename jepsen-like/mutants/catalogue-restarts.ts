@@ -175,6 +175,14 @@ export const restartMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "replaced-node-stays-short",
+    rule: "§7 a node whose replicas were replaced during its absence regains its share",
+    at: "replaced-node-regains-its-share",
+    change: alwaysFalse,
+    scenarios: ["return-is-balanced-1000-0-and-0-0"],
+    seedsMax: 3,
+  },
+  {
     name: "refused-writes-wait",
     rule: "§12 a stopped node's replica is not reserved if that would block writes",
     at: "writes-do-not-wait",

@@ -2,6 +2,7 @@
 // them instead of rebuilding their replicas, but only for a limited time, and only where that is
 // safe.
 
+import { settingsForLease } from "../../../src/model/settings.js";
 import { replicasOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -178,6 +179,31 @@ const stoppedTogether: Directed = {
   },
 };
 
+/** An orchestrator's signals and starts reach the nodes at different times. */
+function staggered(stopMs: readonly number[], startMs: readonly number[]): Directed {
+  return {
+    name: `return-is-balanced-${stopMs.join("-")}-and-${startMs.join("-")}`,
+    rule: "§12 after a stop and start of all nodes, each has its share of the replicas",
+    knobs: { shards: 24, settings: { ...settingsForLease(1000), copies: 2 } },
+    script(stage) {
+      stage.until("version 9", () => stage.cluster.control.newest.clusterVersion >= 9);
+      const nodes = stage.others();
+      const inTurn = (pausesMs: readonly number[], act: (node: SimNode) => void): void => {
+        for (const [at, node] of nodes.entries()) {
+          act(node);
+          stage.runFor(pausesMs[at] ?? 0);
+        }
+      };
+      inTurn(stopMs, (node) => node.terminate());
+      stage.until("the shutdown", () => nodes.every(({ running }) => !running));
+      inTurn(startMs, (node) => node.boot());
+      // The fair share is 16, with a tolerance of 10%.
+      const hasShare = (node: SimNode): boolean => Math.abs(shardsOn(stage, node).length - 16) <= 2;
+      stage.eventually("even shares", () => stage.isHealthy() && nodes.every(hasShare));
+    },
+  };
+}
+
 export const awaitedReturnScenarios: readonly Directed[] = [
   awaited,
   neverReturns,
@@ -185,4 +211,7 @@ export const awaitedReturnScenarios: readonly Directed[] = [
   secondAbsence,
   concurrentStops,
   stoppedTogether,
+  staggered([1000, 0], [0, 0]),
+  staggered([0, 1000], [0, 5000]),
+  staggered([100, 100], [0, 0]),
 ];

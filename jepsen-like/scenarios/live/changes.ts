@@ -76,7 +76,7 @@ export const changes = {
     // If the node restarted recently, the leader may start this rebalance first, and `cachectl`
     // then follows that one. Earlier ones began before the drain.
     const isEquivalent: IsEquivalent = ({ id, reason }, all) =>
-      reason === `${target} has started empty` &&
+      (reason === `${target} has started empty` || reason === `${target} has returned`) &&
       all.every((other) => other.kind !== "drain" || (other.id ?? 0) < (id ?? 0));
     const tracked = await operation(context.cluster, "rebalance", isEquivalent);
     return { ...tracked, args, source, target, revert };
