@@ -78,6 +78,10 @@ export class BudgetChecker {
       const victim = model.alive.get(name) ?? model.dead.get(name);
       if (victim === undefined) throw new Error(`a victim does not exist: ${name}`);
       check("the replaced item is not evicted", victim.key !== put.key);
+      if (namespace.config.eviction === "none") {
+        const live = model.live(put.namespace, victim.key, this.#replicas.now);
+        check("eviction=none evicts only dead items", live === undefined);
+      }
       bytes -= naiveFootprint(victim);
       items--;
     }

@@ -145,17 +145,21 @@ export class FuzzShard {
     const isRejected = "outcome" in evaluation && evaluation.outcome.status === "CONDITION_NOT_MET";
     const unfreed = (id: number, key: string) => (isRejected ? model.findDead(id, key) : undefined);
     const expected = expectedOf(model, request, { ...moment, clusterVersion, unfreed });
-    if (fastRecords !== undefined) {
-      const records = evaluation.kind === "apply" ? evaluation.records : [];
-      const lastOf = (all: readonly DataRecord[]) => all.slice(-1).map(recordHash).join();
-      checkEqual("the fast path's record", lastOf(fastRecords), lastOf(records));
-      // Each expiry scan resumes where the last one stopped, so the two may pick different victims.
-      const put = expected.kind === "apply" ? expected.put : undefined;
-      if (put !== undefined) this.#budget.checkVictims(put, fastRecords.slice(0, -1));
-      checkEqual("whether the fast path evicts", fastRecords.length > 1, records.length > 1);
-    }
     const isFull =
       evaluation.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(evaluation.code);
+    if (fastRecords !== undefined) {
+      const put = expected.kind === "apply" ? expected.put : undefined;
+      if (put !== undefined) this.#budget.checkVictims(put, fastRecords.slice(0, -1));
+      // Each expiry scan is bounded and resumes where the last one stopped. The second decision
+      // may therefore pick other victims, or too few if it may take only expired ones.
+      const lacksVictims = isFull && fastRecords.length > 1 && !replicas.isOutOfMemory;
+      if (!lacksVictims) {
+        const records = evaluation.kind === "apply" ? evaluation.records : [];
+        const lastOf = (all: readonly DataRecord[]) => all.slice(-1).map(recordHash).join();
+        checkEqual("the fast path's record", lastOf(fastRecords), lastOf(records));
+        checkEqual("whether the fast path evicts", fastRecords.length > 1, records.length > 1);
+      }
+    }
     if (isFull && expected.kind === "apply") {
       this.#budget.checkRefusal(expected.put);
       return;
