@@ -105,6 +105,9 @@ async function runFault(run: Run, index: number, fault: FaultName): Promise<Roun
     const [message = "", ...history] = error.message.split("\n");
     findings = [{ check: checkOf(error), message, history }];
   }
+  // Real timing may never repeat a loss, so its logs are the only evidence.
+  if (findings.some(({ check }) => check.startsWith("loss/")))
+    log(`the nodes' data stays in ${cluster.keepData()}`);
   // Makes room for the next round.
   for (const full of ["default", "jobs"]) await operator.cachectl("namespace", "flush", full);
   const isBroken = findings.some(({ check }) => /not-recovered|crash/.test(check));
