@@ -17,6 +17,14 @@ import type { Mutant } from "./mutant.js";
 
 const inSyncSet: readonly Mutant[] = [
   {
+    name: "first-report-is-no-progress",
+    rule: "§5 in-sync set: a replica's first report in an epoch restarts its timeout",
+    at: "first-report-is-progress",
+    change: alwaysFalse,
+    scenarios: ["hand-over-to-distant-backup"],
+    seedsMax: 5,
+  },
+  {
     name: "in-sync-addition-without-union",
     rule: "§5 in-sync set: until a proposal is resolved, acks need committed ∪ proposed",
     at: "in-sync-union",

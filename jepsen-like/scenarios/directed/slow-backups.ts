@@ -4,7 +4,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { isStored } from "./durable-parts.js";
-import { type PendingCall, send, setRequest } from "./parts.js";
+import { type PendingCall, rolesOfShard, send, setRequest } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { shards: 1, settings: { ...settingsForLease(1000), copies: 2 } };
@@ -101,8 +101,28 @@ const outrunBackup: Directed = {
   },
 };
 
+const distantHandOver: Directed = {
+  name: "hand-over-to-distant-backup",
+  rule: "§5 a handover keeps a replica in sync whose round trip fits into the timeout",
+  knobs: { shards: 1, settings: { ...settingsForLease(4000), copies: 2 } },
+  script(stage) {
+    const { primary, backups } = rolesOfShard(stage, 0);
+    const [backup] = backups;
+    // With jitter, a round trip takes at most 480 of the timeout's 500 ms.
+    const slow = { delayMs: 160, dropChance: 0 };
+    stage.cluster.network.degrade(primary.id, backup.id, slow);
+    stage.cluster.network.degrade(backup.id, primary.id, slow);
+    stage.handOver(0, backup);
+    for (const until = stage.now + 3000; stage.now < until; stage.runFor(stepMs)) {
+      stage.demand(stage.shard(0).inSync.length === 2, "I22", "a healthy replica was removed");
+    }
+    stage.assume(stage.primary(0) === backup, "the handover has ended");
+  },
+};
+
 export const slowBackupScenarios: readonly Directed[] = [
   slowBackup,
   outrunBackup,
   throttledHandOver,
+  distantHandOver,
 ];

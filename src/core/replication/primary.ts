@@ -336,7 +336,10 @@ export class Primary {
       this.#outbox.drop(from, resume, "stale-round");
       return;
     }
-    progress.recordContact(now, false);
+    // An epoch's first ack takes two round trips, which need not fit into one timeout.
+    // ⚑ first-report-is-progress
+    const isFirstReport = progress.round === 0;
+    progress.recordContact(now, isFirstReport);
     progress.round = resume.round;
     progress.confirmed = false;
     progress.tables = undefined;
