@@ -1,10 +1,12 @@
 // `cachectl shard verify` and `repair` find and correct a wrong value on real processes.
+
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { Divergence, verify } from "../../jepsen-like/scenarios/live/verification.js";
 import { connect } from "../../src/sdk/index.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
@@ -33,6 +35,15 @@ async function startNodes() {
     rmSync(folder, { recursive: true, force: true });
   });
   return nodes;
+}
+
+function operatorOf(endpoints: string[]) {
+  return {
+    async cachectl(...args: string[]) {
+      const { code, out, err } = await cachectl(["--endpoints", endpoints.join(), ...args]);
+      return { code, output: err + out };
+    },
+  };
 }
 
 it("reports an altered session, and repairs it only with --accept-loss", async () => {
@@ -65,6 +76,8 @@ it("reports an altered session, and repairs it only with --accept-loss", async (
     code: 1,
     json: { state: "diverged", shards: [{ shard: 0, reason: null, differences }] },
   });
+  // The fault suite parses the same output, and must not take it for a failure to compare.
+  await expect(verify(operatorOf(endpoints))).rejects.toBeInstanceOf(Divergence);
   expect(await succeeds("health")).toContain("shard 0 failed its verification");
   await eventually(async () => {
     const metrics = await (await fetch(`http://${primary.http}/metrics`)).text();

@@ -13,7 +13,7 @@ import { MachineLoad } from "../../../world/live/machine-load.js";
 import { heal } from "../healing.js";
 import { HarnessFailure, type LiveOptions } from "../live-report.js";
 import { hashTagIn } from "../live-workloads.js";
-import { checkVerifiesAsEqual, isDivergence } from "../verification.js";
+import { checkVerifiesAsEqual, Divergence } from "../verification.js";
 import type { FaultContext, Roles } from "./fault.js";
 import { loadFaults } from "./load-faults.js";
 import { type FaultName, faults, type ProtocolPlan, roundPlanOf } from "./plan.js";
@@ -125,7 +125,7 @@ async function runFault(run: Run, index: number, fault: FaultName): Promise<Roun
 
 function checkOf(violation: Violation): Check {
   // A busy machine can explain a slow recovery, but never replicas that differ.
-  if (isDivergence(violation)) return "convergence/replicas-differ";
+  if (violation instanceof Divergence) return "convergence/replicas-differ";
   return violation.invariant === "crash" ? "recovery/crash" : "recovery/not-recovered";
 }
 
