@@ -174,4 +174,6 @@ export const introducedIn = {
   copyDeletes: 9,
   /** A request for hot keys that has a payload gets the busiest keys instead. */
   busiestKeys: 9,
+  /** A move does not wait for a replacement on a witness, or in a region that needs none. */
+  usableSpares: 9,
 } as const;

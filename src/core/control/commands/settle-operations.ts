@@ -19,8 +19,8 @@ import {
   type OperationRecord,
   type RebalanceRecord,
 } from "../state/operation.js";
-import { currentRecord, isCurrent, isEligible } from "../state/registry.js";
-import { isAtSite, sitesOf, totalReplicas } from "../state/sites.js";
+import { currentRecord, holdsItems, isCurrent, isEligible } from "../state/registry.js";
+import { countAtSite, isAtSite, sitesOf, totalReplicas } from "../state/sites.js";
 import { handOverToMoveTarget } from "./hand-over.js";
 import { cancelMove } from "./moves.js";
 
@@ -115,7 +115,7 @@ function replicaStatus(draft: Draft, move: MoveRecord, shard: Shard): MoveStatus
     if (!hasMember(shard.inSync, to)) return moving;
     // ⚑ move-ends-without-source
     if (!hasSource || isDefunct(draft, shard, from)) return done;
-    return isSourceRequired(draft, shard)
+    return isSourceRequired(draft, shard, from)
       ? abort("no copy can be spared: every node has one")
       : moving;
   }
@@ -127,7 +127,7 @@ function replicaStatus(draft: Draft, move: MoveRecord, shard: Shard): MoveStatus
  * Whether the shard can neither spare a replica nor get another. Then the target joined while a
  * replica was missing, and the move would wait for the source replica's removal forever.
  */
-function isSourceRequired(draft: Draft, shard: Shard): boolean {
+function isSourceRequired(draft: Draft, shard: Shard, from: Member): boolean {
   const { nodes } = draft;
   const sites = sitesOf(draft);
   const { inSync } = shard;
@@ -135,13 +135,19 @@ function isSourceRequired(draft: Draft, shard: Shard): boolean {
   // A replica that is partitioned, or whose node is full, does not count as a replacement.
   if (inSync.filter((member) => isEligible(nodes, member)).length > totalReplicas(sites))
     return false;
-  const holders = new Set(replicas.map(({ node }) => node));
-  return [...nodes.values()].every(
+  const holders = replicas.map(({ node }) => node);
+  const free = [...nodes.values()].filter(
     (node) =>
-      node.state !== "ACTIVE" ||
-      holders.has(node.id) ||
-      !sites.some((site) => isAtSite(site, node)),
+      node.state === "ACTIVE" &&
+      !holders.includes(node.id) &&
+      sites.some((site) => isAtSite(site, node)),
   );
+  if (draft.clusterVersion < introducedIn.usableSpares) return free.length === 0;
+  // The leader adds a replica only at a site that lacks one, and never on a witness.
+  const staying = holders.filter((node) => node !== from.node);
+  const lacking = sites.filter((site) => countAtSite(site, staying, nodes) < site.copies);
+  const usable = lacking.length > 0 ? lacking : sites;
+  return !free.some((node) => holdsItems(node) && usable.some((site) => isAtSite(site, node)));
 }
 
 /** Whether a replica is unusable, and remains listed only to report a loss. */

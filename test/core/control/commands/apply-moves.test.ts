@@ -143,6 +143,32 @@ describe("a move", () => {
     expect(holders(machine)).toEqual(["n1", "n2", "n3"]);
   });
 
+  it.each([
+    { spare: "a data node", fields: {}, home: "", phase: "moving" },
+    { spare: "a witness", fields: { memoryBytes: 0 }, home: "", phase: "aborted" },
+    { spare: "in its region", fields: {}, home: "eu", phase: "moving" },
+    { spare: "a witness in its region", fields: { memoryBytes: 0 }, home: "eu", phase: "aborted" },
+    { spare: "in the other region", fields: { region: "us" }, home: "eu", phase: "aborted" },
+  ])("that fills a gap is $phase if the only free node is $spare", ({ fields, home, phase }) => {
+    const phaseAt = (version: 8 | 9) => {
+      const machine = new Machine().bootstrap(1, { copies: 3, home, survive: "region" });
+      machine.must({ kind: "raise-version", to: version, reason: "asked" });
+      machine.register("n1", { region: "eu" });
+      machine.register("n2", { region: "us" });
+      machine.register("n3", { region: "eu" });
+      machine.register("n4", { region: "eu", ...fields });
+      machine.serve(0, "n1", "n2");
+      const { value: id } = machine.must(move(machine, "n1", "n3"));
+      join(machine, "n3");
+      machine.inSync(0, "n1", "n2", "n3");
+      expect(holders(machine)).toEqual(["n1", "n2", "n3"]);
+      return operation(machine, id).phase;
+    };
+    expect(phaseAt(9)).toBe(phase);
+    // Older peers apply the same entries, and must reach the same state.
+    expect(phaseAt(8)).toBe("moving");
+  });
+
   it("ends when its target restarts, but survives a restart of its source", () => {
     const machine = servingCluster();
     const first = machine.must(move(machine, "n2", "n4")).value;
