@@ -22,6 +22,9 @@ const home = fileURLToPath(new URL("../../../", import.meta.url));
 const prefix = "holdfast-live-";
 const ownerFile = "owner";
 const processesFile = "processes";
+const keptUntilFile = "kept-until";
+/** The jobs of a nightly run follow each other, and must not remove the evidence of a failure. */
+const keepMs = 24 * 60 * 60 * 1000;
 const endingSignals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 export class RunDirectory implements Disposable {
@@ -60,9 +63,10 @@ export class RunDirectory implements Disposable {
     if (pid !== undefined) appendFileSync(join(this.path, processesFile), `${pid}\n`);
   }
 
-  /** Keeps the data for inspection until the next run removes it. */
+  /** Keeps the data for inspection for at least a day. */
   keep(): void {
     this.#kept = true;
+    writeFileSync(join(this.path, keptUntilFile), String(Date.now() + keepMs));
   }
 
   [Symbol.dispose](): void {
@@ -91,7 +95,7 @@ function sweep(): void {
     const owner = Number(textOf(join(path, ownerFile)));
     if (owner === 0 || isAlive(owner)) continue;
     endProcesses(path);
-    remove(path);
+    if (Date.now() > Number(textOf(join(path, keptUntilFile)))) remove(path);
   }
 }
 
