@@ -62,7 +62,8 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     const lead = argument(call, 0);
     const work = context.client.admin.changeVoters({ lead });
     await context.change(`transferring leadership to ${lead}`, work);
-    return awaitChange(context, `${lead} is the leader`, (view) => view.leader === lead);
+    const isLeader = (view: RaftView): boolean => view.leader === lead;
+    return awaitChange(context, `${lead} is the leader`, isLeader).catch(asIndeterminate);
   });
 }
 
@@ -95,7 +96,13 @@ async function changeVoters(
   });
   const message =
     changed === undefined ? "the voters are already as requested" : "the voters have changed";
-  return awaitChange(context, message, isDone);
+  return awaitChange(context, message, isDone).catch(asIndeterminate);
+}
+
+/** The leader has accepted the change, so it may still commit although the wait for it failed. */
+function asIndeterminate(error: unknown): never {
+  if (!(error instanceof CacheError)) throw error;
+  throw new CacheError("INDETERMINATE", error.message, { cause: error });
 }
 
 /** Waits until the leader reports the change, then shows the voters. */

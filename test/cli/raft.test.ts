@@ -73,3 +73,15 @@ it("refuses to recover from a directory without a cluster", async () => {
   expect([code, err]).toEqual([1, expect.stringContaining("no bootstrapped cluster")]);
   rmSync(empty, { recursive: true });
 });
+
+it.each(["promote n3", "remove n2 --force", "replace n2 --with n3", "transfer n2"])(
+  "reports `raft %s` as indeterminate if it is accepted, but does not finish in time",
+  async (line) => {
+    await cachectl([...at, "raft", "remove", "n3"]);
+    cluster.commitsVoterChanges = false;
+    const args = [...at, "--timeout", "300ms", "raft", ...line.split(" ")];
+    const { code, err } = await cachectl(args);
+    expect(err).toMatch(/timed out waiting until .*\[INDETERMINATE\]/);
+    expect(code).toBe(4);
+  },
+);

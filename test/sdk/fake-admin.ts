@@ -265,6 +265,7 @@ export class FakeAdmin {
 
   /** Removing one of the last two voters requires `force`. */
   #changeVoters({ add, remove, force, lead }: cache.v1.ChangeVotersRequest): object {
+    if (!this.#cluster.commitsVoterChanges) return {};
     const { voters } = this.#cluster;
     if (lead !== "") {
       this.#cluster.leader = lead;

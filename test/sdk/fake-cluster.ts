@@ -62,6 +62,8 @@ export class FakeCluster implements AsyncDisposable {
   forwarding = true;
   /** Whether every shard has applied the committed settings. */
   isEffective = true;
+  /** If not, the leader accepts a voter change, which then stays pending. */
+  commitsVoterChanges = true;
 
   /** Starts `nodes` servers on loopback and spreads `shards` shards over them. */
   static async start(options: { nodes?: number; shards?: number } = {}): Promise<FakeCluster> {
