@@ -21,6 +21,7 @@ import {
   checkRecovered,
 } from "../../jepsen-like/protocols/checkers/recovery.js";
 import type { Reply } from "../../jepsen-like/protocols/ports.js";
+import { checkRace } from "../../jepsen-like/protocols/workloads/loads.js";
 
 const indeterminate = { error: "INDETERMINATE timed out" };
 const rejected = { error: "CLUSTERDOWN no primary" };
@@ -218,4 +219,20 @@ describe("health", () => {
     ]);
     expect(ready("loading:0", rejected)).toBe("health/ready-while-loading");
   });
+});
+
+it("allows one more loader only until a merge has ended", () => {
+  const check = (loaders: number, endsLoads: boolean, sentAt = 5) => {
+    const claims = Array.from({ length: loaders }, (_, at) =>
+      call("HOLDFAST.LOAD k", ["MISS", null, `${at}`], sentAt),
+    );
+    const fill = call("HOLDFAST.FILL k", 0);
+    const race = { namespace: "pages", key: "k", claims, change: undefined, fill } as const;
+    const fault = { errorsForMs: 0, cause: /node/, from: 0, until: 10, victims: [], endsLoads };
+    return checksOf(checkRace(race, call("GET k", null), { ...fault, damaged: new Set() }));
+  };
+  expect([check(1, false), check(2, true)]).toEqual(["", ""]);
+  for (const result of [check(2, false), check(3, true), check(2, true, 11)]) {
+    expect(result).toBe("order/stampede");
+  }
 });

@@ -13,6 +13,8 @@ export type Tolerance = {
   readonly errorsForMs: number;
   /** Whether all in-sync replicas of a shard may exit, so that only durable items survive. */
   readonly losesMemory?: boolean;
+  /** Whether the fault rejects the loads in flight once, so that each may be repeated. */
+  readonly endsLoads?: boolean;
   /** What `cachectl health` must mention while requests keep failing. */
   readonly cause: RegExp;
 };

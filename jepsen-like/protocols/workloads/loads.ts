@@ -48,13 +48,14 @@ export const loads: Workload = async (round) => {
   return async (facts) => {
     const findings: Finding[] = [];
     for (const race of races) {
-      findings.push(...check(race, await round.reliably(race.namespace, "GET", race.key), facts));
+      const read = await round.reliably(race.namespace, "GET", race.key);
+      findings.push(...checkRace(race, read, facts));
     }
     return findings;
   };
 };
 
-function check(
+export function checkRace(
   { namespace, claims, change, fill }: Race,
   read: Call,
   facts: RoundFacts,
@@ -64,8 +65,10 @@ function check(
   if (change !== undefined && succeeded(change) && (fill.reply === 1 || read.reply === "old")) {
     return [finding("convergence/late-fill", "an outdated load was stored", calls)];
   }
-  // A failover ends all leases.
-  if (facts.errorsForMs === 0 && claims.flatMap(tokenOf).length > 1) {
+  // Each failover ends all leases, and so does a merge.
+  const isBeforeEnd = claims.some(({ sentAt }) => sentAt <= facts.until);
+  const loadersMax = facts.endsLoads === true && isBeforeEnd ? 2 : 1;
+  if (facts.errorsForMs === 0 && claims.flatMap(tokenOf).length > loadersMax) {
     return [finding("order/stampede", "several callers were told to load one key", calls)];
   }
   const isDurable = namespace === "default" && !facts.losesMemory && !facts.damaged.has(namespace);

@@ -1,6 +1,6 @@
 // Control plane faults of the protocol scenario. A change alone must cost clients no error.
 
-import { forEachChange } from "../change-nemeses.js";
+import { changeNemeses, forEachChange } from "../change-nemeses.js";
 import { retryCachectl } from "../healing.js";
 import { flipPolicies } from "../policy-nemeses.js";
 import { type Fault, noErrors, outage } from "./fault.js";
@@ -21,6 +21,9 @@ export const changeFaults = {
   ...forEachChange<Fault>((nemesis, isAlone) => async (context) => {
     return { ...toleranceOf(isAlone), outcome: await nemesis(context) };
   }),
+  "merge-shards": async (context) => {
+    return { ...noErrors, endsLoads: true, outcome: await changeNemeses["merge-shards"](context) };
+  },
   "flip-policies": flipEviction(true),
   "flip-policies-under-fault": flipEviction(false),
 } as const satisfies Record<string, Fault>;
