@@ -111,7 +111,7 @@ describe("keys", () => {
     expect([...scanned].sort()).toEqual([...names].sort());
     expect(await redis.dbsize()).toBe(301);
     expect(await redis.keys("user:29?")).toHaveLength(10);
-    expect(names).toContain(await redis.randomkey().then((key) => key ?? "user:0"));
+    expect([...names, "user:hash"]).toContain(await redis.randomkey());
     expect(await redis.flushdb()).toBe("OK");
     expect(await redis.dbsize()).toBe(0);
   });
