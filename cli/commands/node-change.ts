@@ -55,11 +55,10 @@ function addRemove(node: Command, register: RegisterVerb): void {
     if (target.state === "ACTIVE" || target.state === "DRAINING") {
       const drain = admin.setNodeState({ node: name, state: "DRAINING", reason });
       const { id } = await context.change(`starting to drain ${name}`, drain);
-      await awaitCompletion(
-        context,
-        id,
-        `; ${name} is not removed yet: run \`node remove\` again to finish`,
-      );
+      await awaitCompletion(context, id, {
+        isRequested: true,
+        nextStep: `; ${name} is not removed yet: run \`node remove\` again to finish`,
+      });
     }
     await confirmLoss(context, name);
     const work = admin.setNodeState({ node: name, state: "GONE", reason });

@@ -63,7 +63,7 @@ export function addOperation(program: Command, register: RegisterVerb): void {
     .description("wait for an operation to finish")
     .argument("<id>");
   register(watch, async (context, call) => {
-    return showResult(context, operationArgument(argument(call, 0)));
+    return showResult(context, operationArgument(argument(call, 0)), { isRequested: false });
   });
   addCancel(operation, register);
 }
@@ -174,7 +174,7 @@ export async function follow(
   { options }: Call<StartOptions>,
 ): Promise<ExitCode> {
   const { id, index } = change;
-  if (options.detach !== true) return showResult(context, id);
+  if (options.detach !== true) return showResult(context, id, { isRequested: true });
   const state = index === undefined ? "is already running" : "started";
   return context.emit(
     { operation: id, index },
@@ -182,8 +182,8 @@ export async function follow(
   );
 }
 
-async function showResult(context: Context, id: number): Promise<ExitCode> {
-  const last = await awaitCompletion(context, id);
+async function showResult(context: Context, id: number, options: WaitOptions): Promise<ExitCode> {
+  const last = await awaitCompletion(context, id, options);
   return context.emit({ ...last, moves: last.progress.moves }, () => completionText(last));
 }
 
@@ -203,29 +203,40 @@ function completionText(operation: OperationView): string {
   return `${verb} ${targetText(operation)} (${details.join("; ")})`;
 }
 
+type WaitOptions = {
+  /** Whether this command requested the operation, instead of only watching it. */
+  readonly isRequested: boolean;
+  /** What the command would do next; shown if the wait ends early. */
+  readonly nextStep?: string;
+};
+
 /**
  * Shows the progress of an operation until it ends.
- * @param nextStep what the command would do next; shown after an interrupt or a timeout
- * @throws {CacheError} CONFLICT when it was cancelled, DEADLINE_EXCEEDED after --timeout
+ * @throws {CacheError} CONFLICT when it was cancelled, DEADLINE_EXCEEDED after --timeout,
+ * INDETERMINATE when the progress of a requested operation cannot be read
  */
 export async function awaitCompletion(
   context: Context,
   id: number,
-  nextStep?: string,
+  { isRequested, nextStep = "" }: WaitOptions,
 ): Promise<OperationView> {
   const { timeout } = context.options;
   const deadline = timeout === undefined ? Number.POSITIVE_INFINITY : performance.now() + timeout;
   const rate = new Rate();
   const watch = `watch it with \`cachectl operation watch ${id}\``;
   const cancel = `cancel it with \`cachectl operation cancel ${id}\``;
-  const resumeHint = `operation ${id} is still running: ${watch}, or ${cancel}${nextStep ?? ""}`;
+  const resumeHint = `operation ${id} is still running: ${watch}, or ${cancel}${nextStep}`;
   using progress = context.progress({
     what: `operation ${id}`,
     total: barSteps,
     backgroundWork: resumeHint,
   });
   for (;;) {
-    const operations = await context.client.admin.operations({ ids: [id] });
+    const operations = await context.client.admin.operations({ ids: [id] }).catch((cause) => {
+      if (!isRequested || !(cause instanceof CacheError)) throw cause;
+      const message = `cannot read the progress of operation ${id}: ${cause.message}`;
+      throw new CacheError("INDETERMINATE", `${message}; ${watch}${nextStep}`, { cause });
+    });
     const [operation] = parentFirst(operations, id);
     if (!operation.underWay) {
       if (operation.phase === "done") return operation;

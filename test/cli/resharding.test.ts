@@ -194,3 +194,23 @@ describe("operation", () => {
     expect((await cachectl([...at, "operation", "show", "x"])).code).toBe(2);
   });
 });
+
+describe("an operation whose progress cannot be read", () => {
+  const run = (line: string) => {
+    cluster.reportsProgress = false;
+    return cachectl([...at, "--timeout", "300ms", ...line.split(" ")]);
+  };
+
+  it.each(["shard move 1 --to n3", "shard split 1", "node drain n3", "node remove n3"])(
+    "makes `%s` indeterminate",
+    async (line) => {
+      const { code, err } = await run(line);
+      expect(err).toMatch(/no quorum.*`cachectl operation watch 1`.*\[INDETERMINATE\]/);
+      expect([code, cluster.operations.length]).toEqual([4, 1]);
+    },
+  );
+
+  it("fails `operation watch`, which changes nothing", async () => {
+    expect((await run("operation watch 1")).code).toBe(1);
+  });
+});

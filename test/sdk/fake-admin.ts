@@ -62,11 +62,11 @@ export class FakeAdmin {
           ...request,
         });
       },
-      listOperations: withAsOf(({ ids }: cache.v1.ListOperationsRequest) => ({
-        operations: this.#cluster.operations.filter(
-          ({ id }) => ids.length === 0 || ids.includes(id ?? 0),
-        ),
-      })),
+      listOperations: withAsOf(({ ids }: cache.v1.ListOperationsRequest) => {
+        if (ids.length === 0) return { operations: this.#cluster.operations };
+        if (!this.#cluster.reportsProgress) throw new Refusal("NO_LEADER", "no quorum");
+        return { operations: this.#cluster.operations.filter(({ id }) => ids.includes(id ?? 0)) };
+      }),
       cancelOperation: ({ id, requestId }: cache.v1.CancelOperationRequest) => {
         const index = this.#cluster.applyChange(requestId, (endedAt) => {
           const record = this.#cluster.operations.find((one) => one.id === id);

@@ -64,6 +64,8 @@ export class FakeCluster implements AsyncDisposable {
   isEffective = true;
   /** If not, the leader accepts a voter change, which then stays pending. */
   commitsVoterChanges = true;
+  /** If not, operations start, but queries for their progress fail. */
+  reportsProgress = true;
 
   /** Starts `nodes` servers on loopback and spreads `shards` shards over them. */
   static async start(options: { nodes?: number; shards?: number } = {}): Promise<FakeCluster> {
