@@ -14,8 +14,6 @@ import { heal, untilSettled } from "./healing.js";
 import { type Failure, planFailure } from "./midway-failures.js";
 import { type Nemesis, noVictim, type Outcome, othersThan } from "./nemesis.js";
 
-/** Small shards move within milliseconds. Slow links of the source prolong each phase. */
-const linkDelayMs = 180;
 const pollMs = 15;
 const unknownOutcomeCode = 4;
 
@@ -50,7 +48,7 @@ async function runChange(
   const change = await plan(context);
   if (change === undefined) return noVictim;
   const failure = disturbance === "failure" ? await planFailure(context, change) : undefined;
-  if (disturbance !== "none") delayLinks(context, change.source);
+  if (disturbance !== "none") delayLinks(context, change.source, linkDelayMs(failure));
   const command = cluster.runCachectl(...change.args, ...(change.flags ?? []));
   const { phase, id } = disturbance === "none" ? absent : await untilBegun(change, command);
   const failedAt =
@@ -90,9 +88,18 @@ export function checkExitCode(code: number, phase: Progress["phase"], context: s
   );
 }
 
-function delayLinks(context: ChangeContext, node: string): void {
+/**
+ * Small shards move within milliseconds, so slow links of the source prolong each phase. A stall of
+ * this process adds to the delay. Before a kill, the sum must stay below the in-sync timeout:
+ * a backup that times out is a second fault, after which the kill loses the only in-sync replica.
+ */
+function linkDelayMs(failure: Failure | undefined): number {
+  return failure?.isKill ? 80 : 180;
+}
+
+function delayLinks(context: ChangeContext, node: string, delayMs: number): void {
   for (const other of othersThan(context, [node])) {
-    context.cluster.network.setPair(node, other, { kind: "delay", delayMs: linkDelayMs });
+    context.cluster.network.setPair(node, other, { kind: "delay", delayMs });
   }
 }
 
@@ -122,7 +129,7 @@ async function inject(
   { kind }: Change,
 ): Promise<number> {
   // A split has few phases.
-  await delay(random.float() ** 2 * (kind === "split" ? 1 : 6) * linkDelayMs);
+  await delay(random.float() ** 2 * (kind === "split" ? 1 : 6) * linkDelayMs(failure));
   const view = await cluster.operator.raftOf(failure.leader).catch(() => undefined);
   await failure.run();
   return view?.commitIndex ?? Number.POSITIVE_INFINITY;

@@ -10,6 +10,7 @@ export type Failure = {
   readonly node: LiveNode;
   readonly leader: string;
   readonly description: string;
+  readonly isKill: boolean;
   /** Injects the failure, and undoes it after a few leases. */
   readonly run: () => Promise<void>;
 };
@@ -38,5 +39,11 @@ export async function planFailure(
     await delay(outcome.lastsMs);
     await outcome.undo();
   };
-  return { node, leader, description: `${kind} of the ${role} ${id}`, run };
+  return {
+    node,
+    leader,
+    description: `${kind} of the ${role} ${id}`,
+    isKill: kind === "kill",
+    run,
+  };
 }
