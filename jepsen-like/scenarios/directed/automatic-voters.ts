@@ -122,11 +122,18 @@ const drainedStops: Directed = {
   rule: "§3 R11 a drained voter is replaced when it exits",
   knobs: { nodes: 6, voters: 5, autoVoters: true },
   script(stage) {
+    // The votes must move long before the wait for a return ends.
+    untilFiveVote(stage);
+    stage.changeSettings({ returnWaitMs: 600_000 });
     const leaving = stopThreeVoters(stage, (node) => {
       stage.drain(node);
       stage.until(`the drain of ${node.id}`, () => {
         return stage.cluster.control.newest.nodes.get(node.id)?.drained === true;
       });
+    });
+    stage.eventually("three voters that are running", () => {
+      const ids = voters(stage);
+      return ids.length === 3 && leaving.every(({ id }) => !ids.includes(id));
     });
     for (const node of leaving) {
       const record = () => stage.cluster.control.newest.nodes.get(node.id);
