@@ -3,7 +3,6 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { demand } from "../../invariants/violation.js";
-import { MachineLoad } from "../../world/live/machine-load.js";
 import {
   type Change,
   type ChangeContext,
@@ -17,10 +16,6 @@ import { type Nemesis, noVictim, type Outcome, othersThan } from "./nemesis.js";
 
 /** Small shards move within milliseconds. Slow links of the source prolong each phase. */
 const linkDelayMs = 180;
-/** A longer stall of the proxies, added to the round trip, can exceed the in-sync timeout. */
-const harmlessStallMs = 100;
-/** Enough for a proposed removal from the in-sync set to commit. */
-const removalMs = 1000;
 const pollMs = 15;
 const unknownOutcomeCode = 4;
 
@@ -55,12 +50,11 @@ async function runChange(
   const change = await plan(context);
   if (change === undefined) return noVictim;
   const failure = disturbance === "failure" ? await planFailure(context, change) : undefined;
-  using machine = new MachineLoad();
   if (disturbance !== "none") delayLinks(context, change.source);
   const command = cluster.runCachectl(...change.args, ...(change.flags ?? []));
   const { phase, id } = disturbance === "none" ? absent : await untilBegun(change, command);
   const failedAt =
-    failure && phase === "running" ? await inject(context, failure, change, machine) : undefined;
+    failure && phase === "running" ? await inject(context, failure, change) : undefined;
   if (disturbance === "cancel" && phase === "running") {
     await cluster.operator.cachectl("operation", "cancel", `${id}`);
   }
@@ -121,23 +115,15 @@ async function untilEnded({ cluster }: ChangeContext, change: Change): Promise<P
   return progress ?? absent;
 }
 
-/** Returns the Raft index that was committed when the failure began, or infinity if unknown. */
+/** Returns the Raft index that was committed when the failure began. */
 async function inject(
   { cluster, random }: ChangeContext,
   failure: Failure,
   { kind }: Change,
-  machine: MachineLoad,
 ): Promise<number> {
   // A split has few phases.
   await delay(random.float() ** 2 * (kind === "split" ? 1 : 6) * linkDelayMs);
   const view = await cluster.operator.raftOf(failure.leader).catch(() => undefined);
-  // Such a stall is a second fault, after which a kill could destroy the only in-sync replica.
-  const isPostponed = failure.isKill && machine.longestStallMs > harmlessStallMs;
-  if (isPostponed) {
-    cluster.healAll();
-    await delay(removalMs);
-    await heal(cluster, "a stall of the proxies", () => undefined);
-  }
   await failure.run();
-  return isPostponed || view === undefined ? Number.POSITIVE_INFINITY : view.commitIndex;
+  return view?.commitIndex ?? Number.POSITIVE_INFINITY;
 }

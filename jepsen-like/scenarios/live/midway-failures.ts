@@ -10,7 +10,6 @@ export type Failure = {
   readonly node: LiveNode;
   readonly leader: string;
   readonly description: string;
-  readonly isKill: boolean;
   /** Injects the failure, and undoes it after a few leases. */
   readonly run: () => Promise<void>;
 };
@@ -39,11 +38,5 @@ export async function planFailure(
     await delay(outcome.lastsMs);
     await outcome.undo();
   };
-  return {
-    node,
-    leader,
-    description: `${kind} of the ${role} ${id}`,
-    isKill: kind === "kill",
-    run,
-  };
+  return { node, leader, description: `${kind} of the ${role} ${id}`, run };
 }

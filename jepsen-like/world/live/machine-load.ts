@@ -2,7 +2,7 @@
 
 import { cpus } from "node:os";
 
-const sampleMs = 20;
+const sampleMs = 100;
 /** If this process stalls for longer, its proxies and timers prolong the faults. */
 const stallMsMax = 400;
 const idleShareMin = 0.1;
@@ -19,10 +19,6 @@ export class MachineLoad implements Disposable {
       this.#longestStallMs = Math.max(this.#longestStallMs, now - last - sampleMs);
       last = now;
     }, sampleMs);
-  }
-
-  get longestStallMs(): number {
-    return this.#longestStallMs;
   }
 
   /** Since this object was created. */
