@@ -78,7 +78,6 @@ const longFiles = {
     "test/compat/bytes.test.ts",
     "test/redis/{lua/scripts,rdb/dump,types/paged/page-tree}.test.ts",
     "test/platform/tls-material.test.ts",
-    "test/server/code-cache.test.ts",
   ],
   computing: [
     // Many seeds of a simulation. Single scenarios with killed processes are in the short run.
