@@ -25,6 +25,22 @@ const inSyncSet: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
+    name: "congestion-counts-as-silence",
+    rule: "§5 in-sync set: a congested link extends the timeout",
+    at: "congestion-is-not-silence",
+    change: alwaysFalse,
+    scenarios: ["kill-behind-congested-link"],
+    seedsMax: 3,
+  },
+  {
+    name: "congestion-without-deadline",
+    rule: "§5 in-sync set: a congested link extends the timeout by at most two seconds",
+    at: "congestion-has-a-deadline",
+    change: alwaysFalse,
+    scenarios: ["lasting-congestion"],
+    seedsMax: 3,
+  },
+  {
     name: "in-sync-addition-without-union",
     rule: "§5 in-sync set: until a proposal is resolved, acks need committed ∪ proposed",
     at: "in-sync-union",

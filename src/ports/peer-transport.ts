@@ -100,6 +100,11 @@ export type PeerTransport = {
   /** The unsent calls and responses for a node; undefined without a connection. */
   callQueue?(node: NodeId): CallQueue | undefined;
   /**
+   * Whether the bulk lane to or from a node has delivered part of a backlog in the last `withinMs`.
+   * The node is then alive, although its responses may be late.
+   */
+  isCongested?(node: NodeId, withinMs: number): boolean;
+  /**
    * Sets the callback that decides whether to admit each connecting process. `others` are the
    * connected processes with the same node id. Call this once; without a callback, all are
    * admitted.

@@ -4,7 +4,14 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { isStored } from "./durable-parts.js";
-import { type PendingCall, rolesOfShard, send, setRequest } from "./parts.js";
+import {
+  awaitSuccessor,
+  handTo,
+  type PendingCall,
+  rolesOfShard,
+  send,
+  setRequest,
+} from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { shards: 1, settings: { ...settingsForLease(1000), copies: 2 } };
@@ -120,9 +127,58 @@ const distantHandOver: Directed = {
   },
 };
 
+/** Queues about `ms` of shard 1's records on shard 0's link. Returns the primary of both. */
+function congest(stage: Stage, ms: number): SimNode {
+  // Another node's proposals would wait in the same queue.
+  const primary = stage.leader();
+  for (const shard of [0, 1]) handTo(stage, shard, primary);
+  stage.until("all replicas in sync", () => stage.isHealthy());
+  for (const { id } of stage.others(primary)) {
+    stage.cluster.network.throttle(primary.id, id, (valueBytes * 1000) / stepMs);
+  }
+  for (let step = 0; step < ms / stepMs; step++) {
+    const options = { namespace, writeConcern: "async" } as const;
+    const request = setRequest(stage.keyIn(1, stage.value()), ".".repeat(valueBytes), options);
+    send(stage, primary, { kind: "data", request, epoch: 0 }, timeoutMs);
+    stage.runFor(1);
+  }
+  return primary;
+}
+
+const congestedLink: Directed = {
+  name: "kill-behind-congested-link",
+  rule: "§5 a backup stays in sync while its records wait behind those of another shard",
+  knobs: { ...knobs, shards: 2, settings: { ...knobs.settings, copies: 3 } },
+  script(stage) {
+    const key = stage.keyIn(0);
+    const value = stage.set(key);
+    const primary = congest(stage, 1800);
+    stage.begin({ key: stage.keyIn(0, "later"), action: { f: "set", value: stage.value() } });
+    stage.runFor(1200);
+    stage.demand(stage.shard(0).inSync.length === 3, "I22", "a healthy replica was removed");
+    stage.kill(primary);
+    awaitSuccessor(stage, 0, primary);
+    stage.demand(stage.get(key) === value, "I22", "one crash lost an in-sync write");
+  },
+};
+
+const lastingCongestion: Directed = {
+  name: "lasting-congestion",
+  rule: "§5 a congested link delays an in-sync write only for a limited time",
+  knobs: congestedLink.knobs,
+  script(stage) {
+    const at = [congest(stage, 6000)];
+    const action = { f: "set", value: stage.value() } as const;
+    const { operation } = stage.begin({ key: stage.keyIn(0), action, at });
+    stage.eventually("the in-sync write", () => operation.ending === "ok", 3000);
+  },
+};
+
 export const slowBackupScenarios: readonly Directed[] = [
   slowBackup,
   outrunBackup,
   throttledHandOver,
   distantHandOver,
+  congestedLink,
+  lastingCongestion,
 ];

@@ -91,6 +91,8 @@ type Link = {
   extraDropChance: number;
   /** The transmission time of replication traffic; 0 means unlimited bandwidth. */
   msPerByte: number;
+  /** When the traffic that waits for that bandwidth will have arrived. */
+  backlogUntil: number;
   /** Since when it has been healthy. */
   openSince: number;
   readonly lastArrival: Record<PeerLane | "farCalls", number>;
@@ -229,10 +231,18 @@ export class SimNetwork {
         const other = this.#connectedPeer(endpoint, peer);
         return other && { ...other.facts, address: other.address, cluster: other.cluster ?? "" };
       },
+      isCongested: (peer, withinMs) => this.#isCongested(endpoint, peer, withinMs),
       setVersion: (raised) => {
         endpoint.version = Math.max(raised, facts.versions.oldest);
       },
     };
+  }
+
+  #isCongested(source: Endpoint, to: NodeId, withinMs: number): boolean {
+    const target = this.#endpointOf(source, to);
+    if (target === undefined || !this.#isOpenBetween(source, target)) return false;
+    const links = [this.#link(source.end, target.end), this.#link(target.end, source.end)];
+    return links.some(({ backlogUntil }) => this.#scheduler.now - backlogUntil <= withinMs);
   }
 
   #processesOf(node: NodeId): readonly Endpoint[] {
@@ -453,6 +463,7 @@ export class SimNetwork {
     const transmitMs = queue === "bulk" ? message.payload.length * link.msPerByte : 0;
     const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[queue]) + transmitMs;
     link.lastArrival[queue] = arrival;
+    if (transmitMs > delay) link.backlogUntil = arrival;
     this.#scheduler.at(arrival, () => {
       // Lost if the target process has died; a paused one gets it later.
       if (!target.process.alive || !this.#processesOf(target.node).includes(target)) {
@@ -499,6 +510,7 @@ export class SimNetwork {
         extraDelayMs: 0,
         extraDropChance: 0,
         msPerByte: 0,
+        backlogUntil: Number.NEGATIVE_INFINITY,
         openSince: 0,
         lastArrival: { control: 0, bulk: 0, farCalls: 0 },
         held: [],

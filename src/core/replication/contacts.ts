@@ -19,6 +19,12 @@ type Contact = {
 
 export class Contacts {
   readonly #contacts = new Map<NodeId, Contact>();
+  /** See `PeerTransport.isCongested`. */
+  readonly isCongested: (node: NodeId, withinMs: Duration) => boolean;
+
+  constructor(isCongested: Contacts["isCongested"] = () => false) {
+    this.isCongested = isCongested;
+  }
 
   /** Records a sent message that expects a response. */
   recordRequest({ node, incarnation }: Member, now: Instant): void {

@@ -47,6 +47,8 @@ const timeRecordMs = 100;
 const maintenanceMs = 100;
 /** A healthy backup has acknowledged a record by then, even if it waits for its next tick. */
 const deferredAckMsMax = 150;
+/** A congested link extends the in-sync timeout by this much. Waiting writes must not time out. */
+const congestionMsMax = 2000;
 
 /** Lets a simulation start an epoch as if it had already logged `records`, at this shard time. */
 export type SimulatedAge = (shard: Shard) => { readonly records: number; readonly time: ShardTime };
@@ -547,7 +549,13 @@ export class Primary {
       isLagging: (member) => {
         const progress = this.#feeder.progressOf(member);
         if (progress === undefined || progress.state === "waiting-for-removal") return true;
-        return progress.isOverdue(expected, inSyncTimeoutMs, now);
+        if (!progress.isOverdue(expected, inSyncTimeoutMs, now)) return false;
+        // Its records or acks may be queued behind those of other shards.
+        // ⚑ congestion-is-not-silence
+        const isCongested = this.#contacts.isCongested(member.node, inSyncTimeoutMs);
+        if (!isCongested || progress.reportsSlowJournal(inSyncTimeoutMs / 2, now)) return true;
+        // ⚑ congestion-has-a-deadline
+        return progress.isOverdue(expected, inSyncTimeoutMs + congestionMsMax, now);
       },
       mayAdd: this.#releasing === undefined,
     });

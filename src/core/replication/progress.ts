@@ -188,6 +188,11 @@ export class ReplicaProgress {
     return !this.isJournalReady || (this.state === "streaming" && this.acked < this.received);
   }
 
+  /** Whether it responds within `timeout`, and only its disk holds back its acks. */
+  reportsSlowJournal(timeout: Duration, now: Instant): boolean {
+    return this.#awaitsJournal() && !this.isSilent(timeout, now);
+  }
+
   get sentAt(): Instant {
     return this.#sentAt;
   }

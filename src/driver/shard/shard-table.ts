@@ -103,7 +103,9 @@ export class ShardTable {
   readonly #rounds = new Map<ShardId, RoundCounter>();
   readonly #dirty = new WorkList<ShardDriver>();
   readonly #pacer = new CatchUpPacer();
-  readonly #contacts = new Contacts();
+  readonly #contacts = new Contacts(
+    (node, withinMs) => this.#options.transport.isCongested?.(node, withinMs) === true,
+  );
   readonly #loadWaiters = new LoadWaiters();
   readonly evictor: Evictor;
   readonly journals: Journals;

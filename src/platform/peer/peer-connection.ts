@@ -90,6 +90,10 @@ export class PeerConnection implements FrameListener {
   isRetiring = false;
   /** Whether the peer has retired its own connection in favor of this one. */
   isSuccessor = false;
+  /** When the connection last delivered bulk data that more was waiting behind, either way. */
+  backlogMovedAt = Number.NEGATIVE_INFINITY;
+  /** Whether the window has held data back since the last acknowledgement. */
+  #hasBacklog = false;
   readonly #stream: FrameStream;
   readonly #events: ConnectionEvents;
   readonly #window = new BulkWindow();
@@ -117,7 +121,9 @@ export class PeerConnection implements FrameListener {
   /** How many bytes of a bulk frame of this size may be sent now. */
   sendableBytes(bytes: number): number {
     if (!this.supportsFragments) return bytes;
-    return this.#window.canSend(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
+    if (this.#window.canSend(bytes)) return Math.min(bytes, this.#window.stepBytes);
+    this.#hasBacklog = true;
+    return 0;
   }
 
   /** Roughly the bytes that a slow link transfers in 100 ms. */
@@ -190,12 +196,8 @@ export class PeerConnection implements FrameListener {
     const { part, wholeBytes, receipt, listens, retires } = frame;
     if (part.length > 0) this.#receiveFragment(part, wholeBytes);
     else if (frame.receiptBytes > 0) this.#ackIntervalBytes = frame.receiptBytes;
-    else if (receipt > 0) {
-      if (this.#window.onAck(receipt, now()) && !this.isRetiring) {
-        this.write(encodePeerFrame({ receiptBytes: this.#window.stepBytes }));
-      }
-      this.#events.onWritable(this);
-    } else if (listens && this.isBidirectional) {
+    else if (receipt > 0) this.#receiveAck(receipt);
+    else if (listens && this.isBidirectional) {
       this.canSend = true;
       this.#events.onWritable(this);
     } else if (retires && !this.isDialed) {
@@ -206,7 +208,19 @@ export class PeerConnection implements FrameListener {
     }
   }
 
+  #receiveAck(bytes: number): void {
+    // After a loss of bandwidth, the backlog is in the socket buffers.
+    if (this.#hasBacklog || this.overdueMs > 0) this.backlogMovedAt = now();
+    this.#hasBacklog = false;
+    if (this.#window.onAck(bytes, now()) && !this.isRetiring) {
+      this.write(encodePeerFrame({ receiptBytes: this.#window.stepBytes }));
+    }
+    this.#events.onWritable(this);
+  }
+
   #receiveFragment(part: Uint8Array, wholeBytes: number): void {
+    // Waiting frames collect further messages, so the peer's backlog arrives in fragments.
+    this.backlogMovedAt = now();
     const filled = this.#reassembledBytes + part.length;
     const isValid =
       wholeBytes === (this.#reassembled?.length ?? wholeBytes) && filled <= wholeBytes;

@@ -95,6 +95,11 @@ export class PeerLink {
     return { roomBytes, waitedMs: Math.max(waitedMs, overdueMs) };
   }
 
+  isCongested(withinMs: number): boolean {
+    const active = this.#active;
+    return active !== undefined && performance.now() - active.backlogMovedAt <= withinMs;
+  }
+
   /** Sets the peer's possible addresses, the likeliest first. */
   setAddresses(addresses: readonly string[]): void {
     this.#dialer.setAddresses(addresses);

@@ -146,6 +146,10 @@ export class TcpPeerTransport implements PeerTransport {
     return this.#links.get(node)?.callQueue;
   }
 
+  isCongested(node: NodeId, withinMs: number): boolean {
+    return this.#links.get(node)?.isCongested(withinMs) ?? false;
+  }
+
   peerInfo(node: NodeId): PeerInfo | undefined {
     return node === this.#options.self ? this.#info : this.#links.get(node)?.facts;
   }

@@ -157,6 +157,32 @@ it("lets a control message overtake megabytes of bulk data on a slow link", asyn
   expect(sizes).toEqual([100 * kib, "urgent".length, 3000 * kib, 100 * kib]);
 });
 
+it("reports congestion at both ends, but only while a backlog moves", async () => {
+  const [a, b] = [await startNode(n1), await startNode(n2)];
+  const port = await freePort();
+  const proxy = await LinkProxy.listen(port, b.port);
+  running.push({ stop: () => proxy.close() });
+  connect(a, { ...b, port });
+  await untilSettled(a, b);
+  const ends = (ms: number) => [a.transport.isCongested(n2, ms), b.transport.isCongested(n1, ms)];
+  const sendRecords = async (count: number) => {
+    for (let sent = 0; sent < count; sent++) {
+      a.transport.send(n2, "bulk", { kind: "replication", payload: new Uint8Array(500) });
+      await new Promise(setImmediate);
+    }
+  };
+  await sendRecords(5);
+  await eventually(() => expect(b.received.length).toBe(5));
+  expect(ends(60_000)).toEqual([false, false]);
+  proxy.setShape({ kind: "blackhole" });
+  await sendRecords(400);
+  expect(ends(60_000)).toEqual([false, false]);
+  proxy.setShape({ kind: "delay", delayMs: 20 });
+  await eventually(() => expect(ends(60_000)).toEqual([true, true]));
+  proxy.setShape({ kind: "blackhole" });
+  await eventually(() => expect(ends(100)).toEqual([false, false]));
+});
+
 it("lets cross-region calls overtake replication on a slow link", async () => {
   const [a, b] = [await startNode(n1), await startNode(n2)];
   const port = await freePort();
