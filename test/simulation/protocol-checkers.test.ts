@@ -210,6 +210,16 @@ describe("health", () => {
     expect(check(requests(0, 10_000, rejected), true, "")).toBe("");
   });
 
+  it("allows the SDK its reconnect delay, and no more", () => {
+    const until = (end: number, protocol: Call["protocol"]) => {
+      const calls = requests(0, end, rejected).map((one) => ({ ...one, protocol }));
+      return check(calls, true, "");
+    };
+    expect(until(12_000, "grpc")).toBe("");
+    expect(until(13_500, "grpc")).toBe("health/healthy-while-failing");
+    expect(until(12_000, "http")).toBe("health/healthy-while-failing");
+  });
+
   it("must not report loading:0 before the data is served", () => {
     const ready = (info: string, reply: Reply) =>
       checksOf(checkReadiness(call("INFO", info), call("EXISTS k", reply)));

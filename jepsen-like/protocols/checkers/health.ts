@@ -16,6 +16,8 @@ export type HealthSample = {
 const detectionMs = 6000;
 /** Requests keep failing if one that fails is sent in each such interval. */
 const intervalMs = 2000;
+/** After a node has returned, the SDK may fail calls for this long without dialing it. */
+const reconnectMs = 2000;
 
 export function checkHealth(
   samples: readonly HealthSample[],
@@ -23,13 +25,15 @@ export function checkHealth(
   { cause, until }: Pick<RoundFacts, "cause" | "until">,
 ): Finding[] {
   const failed = calls.filter((call) => !succeeded(call));
-  const failureFrom = (start: number): Call | undefined =>
-    failed.find(({ sentAt }) => sentAt >= start && sentAt < start + intervalMs);
+  const withoutSdk = failed.filter(({ protocol }) => protocol !== "grpc" && protocol !== "session");
+  const failureFrom = (start: number, among = failed): Call | undefined =>
+    among.find(({ sentAt }) => sentAt >= start && sentAt < start + intervalMs);
   return samples.flatMap(({ sentAt, endedAt, isHealthy, summary }) => {
     countCheck("health");
-    const starts = [endedAt];
-    for (let at = sentAt - detectionMs; at < endedAt; at += intervalMs) starts.push(at);
-    const failures = starts.map(failureFrom);
+    const failures = [failureFrom(endedAt, withoutSdk) ?? failureFrom(endedAt + reconnectMs)];
+    for (let at = sentAt - detectionMs; at < endedAt; at += intervalMs) {
+      failures.push(failureFrom(at));
+    }
     if (!failures.every((call) => call !== undefined)) return [];
     // Errors after the end of the fault may have a different cause.
     if (!isHealthy && (endedAt > until || cause.test(summary))) return [];
