@@ -127,8 +127,8 @@ const distantHandOver: Directed = {
   },
 };
 
-/** Queues about `ms` of shard 1's records on shard 0's link. Returns the primary of both. */
-function congest(stage: Stage, ms: number): SimNode {
+/** Gives shards 0 and 1 the same primary, whose links carry one value per step. */
+function shareSlowLinks(stage: Stage): SimNode {
   // Another node's proposals would wait in the same queue.
   const primary = stage.leader();
   for (const shard of [0, 1]) handTo(stage, shard, primary);
@@ -136,13 +136,17 @@ function congest(stage: Stage, ms: number): SimNode {
   for (const { id } of stage.others(primary)) {
     stage.cluster.network.throttle(primary.id, id, (valueBytes * 1000) / stepMs);
   }
+  return primary;
+}
+
+/** Queues about `ms` of shard 1's records on the primary's links. */
+function congest(stage: Stage, primary: SimNode, ms: number): void {
   for (let step = 0; step < ms / stepMs; step++) {
     const options = { namespace, writeConcern: "async" } as const;
     const request = setRequest(stage.keyIn(1, stage.value()), ".".repeat(valueBytes), options);
     send(stage, primary, { kind: "data", request, epoch: 0 }, timeoutMs);
     stage.runFor(1);
   }
-  return primary;
 }
 
 const congestedLink: Directed = {
@@ -152,7 +156,8 @@ const congestedLink: Directed = {
   script(stage) {
     const key = stage.keyIn(0);
     const value = stage.set(key);
-    const primary = congest(stage, 1800);
+    const primary = shareSlowLinks(stage);
+    congest(stage, primary, 1800);
     stage.begin({ key: stage.keyIn(0, "later"), action: { f: "set", value: stage.value() } });
     stage.runFor(1200);
     stage.demand(stage.shard(0).inSync.length === 3, "I22", "a healthy replica was removed");
@@ -167,10 +172,15 @@ const lastingCongestion: Directed = {
   rule: "§5 a congested link delays an in-sync write only for a limited time",
   knobs: congestedLink.knobs,
   script(stage) {
-    const at = [congest(stage, 6000)];
-    const action = { f: "set", value: stage.value() } as const;
-    const { operation } = stage.begin({ key: stage.keyIn(0), action, at });
-    stage.eventually("the in-sync write", () => operation.ending === "ok", 3000);
+    const primary = shareSlowLinks(stage);
+    // Shard 0 gets one ack a second, for ever older writes.
+    const writes = Array.from({ length: 8 }, () => {
+      congest(stage, primary, 1000);
+      const options = { namespace, writeConcern: "insync" } as const;
+      const request = setRequest(stage.keyIn(0, stage.value()), "small", options);
+      return send(stage, primary, { kind: "data", request, epoch: 0 }, timeoutMs);
+    });
+    stage.eventually("the in-sync writes", () => writes.every(isStored), 3500);
   },
 };
 

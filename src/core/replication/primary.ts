@@ -549,13 +549,7 @@ export class Primary {
       isLagging: (member) => {
         const progress = this.#feeder.progressOf(member);
         if (progress === undefined || progress.state === "waiting-for-removal") return true;
-        if (!progress.isOverdue(expected, inSyncTimeoutMs, now)) return false;
-        // Its records or acks may be queued behind those of other shards.
-        // ⚑ congestion-is-not-silence
-        const isCongested = this.#contacts.isCongested(member.node, inSyncTimeoutMs);
-        if (!isCongested || progress.reportsSlowJournal(inSyncTimeoutMs / 2, now)) return true;
-        // ⚑ congestion-has-a-deadline
-        return progress.isOverdue(expected, inSyncTimeoutMs + congestionMsMax, now);
+        return this.#isLagging(progress, expected, now);
       },
       mayAdd: this.#releasing === undefined,
     });
@@ -566,6 +560,28 @@ export class Primary {
       if (hasMember(proposal.inSync, member)) continue;
       this.#outbox.record({ kind: "lagging", member, acked: this.#ackedBy(member) });
     }
+  }
+
+  /** Whether a replica has taken too long to respond, or to acknowledge `expected`. */
+  #isLagging(progress: ReplicaProgress, expected: Sequence, now: Instant): boolean {
+    const timeout = this.#settings().inSyncTimeoutMs;
+    const { lagMs, oldestUnacked } = this.lag;
+    if (progress.isOverdue(expected, timeout, now)) {
+      // Its records or acks may be queued behind those of other shards.
+      // ⚑ congestion-is-not-silence
+      const isCongested = this.#contacts.isCongested(progress.member.node, timeout);
+      // A candidate cannot be promoted yet, so writes should not wait longer for it.
+      if (!isCongested || this.#inSync.isCandidate(progress.member)) return true;
+      if (progress.reportsSlowJournal(timeout / 2, now)) return true;
+      progress.hasExtension = true;
+    } else if (lagMs < timeout) progress.hasExtension = false;
+    if (!progress.hasExtension) return false;
+    const limit = timeout + congestionMsMax;
+    // Occasional acks must not renew the extension while the queue keeps growing.
+    // ⚑ congestion-has-a-deadline
+    const isTooSlow = lagMs > limit && progress.acked < Math.min(expected, oldestUnacked);
+    if (isTooSlow) this.#droppedAsSlow.set(progress, { last: this.#data.last, at: now });
+    return isTooSlow || progress.isOverdue(expected, limit, now);
   }
 
   #journalWaitMs(now: Instant): Duration {

@@ -26,6 +26,8 @@ export class ReplicaProgress {
   hasListedLost = false;
   /** Whether an operator has requested a rebuild that has not begun yet. */
   isRebuildDue = false;
+  /** Whether it missed the in-sync timeout on a congested link, and has not caught up since. */
+  hasExtension = false;
   state: ReplicaProgressStatus["state"] = "probing";
   /** The round of the last resume that the primary responded to; 0 means none yet. */
   round = 0;
