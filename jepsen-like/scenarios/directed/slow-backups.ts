@@ -15,6 +15,7 @@ import {
 import type { Stage } from "./stage.js";
 
 const knobs = { shards: 1, settings: { ...settingsForLease(1000), copies: 2 } };
+const twoShards = { shards: 2, settings: { ...knobs.settings, copies: 3 } };
 const namespace = "default";
 const valueBytes = 4000;
 const stepMs = 50;
@@ -152,7 +153,7 @@ function congest(stage: Stage, primary: SimNode, ms: number): void {
 const congestedLink: Directed = {
   name: "kill-behind-congested-link",
   rule: "§5 a backup stays in sync while its records wait behind those of another shard",
-  knobs: { ...knobs, shards: 2, settings: { ...knobs.settings, copies: 3 } },
+  knobs: twoShards,
   script(stage) {
     const key = stage.keyIn(0);
     const value = stage.set(key);
@@ -170,7 +171,7 @@ const congestedLink: Directed = {
 const lastingCongestion: Directed = {
   name: "lasting-congestion",
   rule: "§5 a congested link delays an in-sync write only for a limited time",
-  knobs: congestedLink.knobs,
+  knobs: twoShards,
   script(stage) {
     const primary = shareSlowLinks(stage);
     // Shard 0 gets one ack a second, for ever older writes.
