@@ -34,7 +34,7 @@ const inSyncSet: readonly Mutant[] = [
   },
   {
     name: "congestion-without-deadline",
-    rule: "§5 in-sync set: a congested link extends the timeout by at most two seconds",
+    rule: "§5 in-sync set: a congested link extends the timeout to at most 2.5 s",
     at: "congestion-has-a-deadline",
     change: alwaysFalse,
     scenarios: ["lasting-congestion"],

@@ -128,13 +128,13 @@ const distantHandOver: Directed = {
   },
 };
 
-/** Gives shards 0 and 1 the same primary, whose links carry one value per step. */
-function shareSlowLinks(stage: Stage): SimNode {
+/** Gives shards 0 and 1 the same primary, of whose links `count` carry one value per step. */
+function shareSlowLinks(stage: Stage, count = 2): SimNode {
   // Another node's proposals would wait in the same queue.
   const primary = stage.leader();
   for (const shard of [0, 1]) handTo(stage, shard, primary);
   stage.until("all replicas in sync", () => stage.isHealthy());
-  for (const { id } of stage.others(primary)) {
+  for (const { id } of stage.others(primary).slice(0, count)) {
     stage.cluster.network.throttle(primary.id, id, (valueBytes * 1000) / stepMs);
   }
   return primary;
@@ -148,6 +148,12 @@ function congest(stage: Stage, primary: SimNode, ms: number): void {
     send(stage, primary, { kind: "data", request, epoch: 0 }, timeoutMs);
     stage.runFor(1);
   }
+}
+
+function writeToQuietShard(stage: Stage, primary: SimNode): PendingCall {
+  const options = { namespace, writeConcern: "insync" } as const;
+  const request = setRequest(stage.keyIn(0, stage.value()), "small", options);
+  return send(stage, primary, { kind: "data", request, epoch: 0 }, timeoutMs);
 }
 
 const congestedLink: Directed = {
@@ -177,11 +183,33 @@ const lastingCongestion: Directed = {
     // Shard 0 gets one ack a second, for ever older writes.
     const writes = Array.from({ length: 8 }, () => {
       congest(stage, primary, 1000);
-      const options = { namespace, writeConcern: "insync" } as const;
-      const request = setRequest(stage.keyIn(0, stage.value()), "small", options);
-      return send(stage, primary, { kind: "data", request, epoch: 0 }, timeoutMs);
+      return writeToQuietShard(stage, primary);
     });
     stage.eventually("the in-sync writes", () => writes.every(isStored), 3500);
+  },
+};
+
+const oneCongestedLink: Directed = {
+  name: "one-congested-link",
+  rule: "§5 a congested link does not extend the timeout while another backup keeps up",
+  knobs: twoShards,
+  script(stage) {
+    const primary = shareSlowLinks(stage, 1);
+    congest(stage, primary, 4000);
+    const write = writeToQuietShard(stage, primary);
+    stage.eventually("the in-sync write", () => isStored(write), 1000);
+  },
+};
+
+const congestionWithLongTimeout: Directed = {
+  name: "congestion-with-long-timeout",
+  rule: "§5 a congested link does not extend a timeout that is already long",
+  knobs: { ...twoShards, settings: { ...twoShards.settings, inSyncTimeoutMs: 3000 } },
+  script(stage) {
+    const primary = shareSlowLinks(stage);
+    congest(stage, primary, 8000);
+    const write = writeToQuietShard(stage, primary);
+    stage.eventually("the in-sync write", () => isStored(write), 3500);
   },
 };
 
@@ -192,4 +220,6 @@ export const slowBackupScenarios: readonly Directed[] = [
   distantHandOver,
   congestedLink,
   lastingCongestion,
+  oneCongestedLink,
+  congestionWithLongTimeout,
 ];

@@ -47,8 +47,8 @@ const timeRecordMs = 100;
 const maintenanceMs = 100;
 /** A healthy backup has acknowledged a record by then, even if it waits for its next tick. */
 const deferredAckMsMax = 150;
-/** A congested link extends the in-sync timeout by this much. Waiting writes must not time out. */
-const congestionMsMax = 2000;
+/** A congested link raises the in-sync timeout to this, half of a write's default timeout. */
+const congestedTimeoutMs = 2500;
 
 /** Lets a simulation start an epoch as if it had already logged `records`, at this shard time. */
 export type SimulatedAge = (shard: Shard) => { readonly records: number; readonly time: ShardTime };
@@ -573,15 +573,25 @@ export class Primary {
       // A candidate cannot be promoted yet, so writes should not wait longer for it.
       if (!isCongested || this.#inSync.isCandidate(progress.member)) return true;
       if (progress.reportsSlowJournal(timeout / 2, now)) return true;
+      // The longer wait is worth its cost only if the primary would hold the last replica.
+      if (this.#hasTimelyBackup(expected, timeout, now)) return true;
       progress.hasExtension = true;
     } else if (lagMs < timeout) progress.hasExtension = false;
     if (!progress.hasExtension) return false;
-    const limit = timeout + congestionMsMax;
+    const limit = Math.max(timeout, congestedTimeoutMs);
     // Occasional acks must not renew the extension while the queue keeps growing.
     // ⚑ congestion-has-a-deadline
     const isTooSlow = lagMs > limit && progress.acked < Math.min(expected, oldestUnacked);
     if (isTooSlow) this.#droppedAsSlow.set(progress, { last: this.#data.last, at: now });
     return isTooSlow || progress.isOverdue(expected, limit, now);
+  }
+
+  #hasTimelyBackup(expected: Sequence, timeout: Duration, now: Instant): boolean {
+    return this.#inSync.committed.some((member) => {
+      const progress = this.#feeder.progressOf(member);
+      if (progress?.state !== "streaming" || progress.hasExtension) return false;
+      return !progress.isOverdue(expected, timeout, now);
+    });
   }
 
   #journalWaitMs(now: Instant): Duration {
