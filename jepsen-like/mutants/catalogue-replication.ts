@@ -41,6 +41,14 @@ const inSyncSet: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "congestion-extends-every-backup",
+    rule: "§5 in-sync set: a congested link extends the timeout only for the last timely backup",
+    at: "congestion-extends-only-the-last-backup",
+    change: alwaysFalse,
+    scenarios: ["one-congested-link"],
+    seedsMax: 3,
+  },
+  {
     name: "in-sync-addition-without-union",
     rule: "§5 in-sync set: until a proposal is resolved, acks need committed ∪ proposed",
     at: "in-sync-union",

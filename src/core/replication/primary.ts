@@ -574,6 +574,7 @@ export class Primary {
       if (!isCongested || this.#inSync.isCandidate(progress.member)) return true;
       if (progress.reportsSlowJournal(timeout / 2, now)) return true;
       // The longer wait is worth its cost only if the primary would hold the last replica.
+      // ⚑ congestion-extends-only-the-last-backup
       if (this.#hasTimelyBackup(expected, timeout, now)) return true;
       progress.hasExtension = true;
     } else if (lagMs < timeout) progress.hasExtension = false;
