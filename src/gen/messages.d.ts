@@ -19677,6 +19677,9 @@ export namespace cache {
             /** The number of bytes after which a receipt is due, from this frame on. Initially 8 KiB. */
             receiptBytes: number;
 
+            /** Another 8 KiB have arrived, but no receipt has been due for 100 ms. Earlier releases ignore it. */
+            receiving: boolean;
+
             /**
              * Creates a new PeerFrame instance using the specified properties.
              * @param [properties] Properties to set
@@ -19747,6 +19750,9 @@ export namespace cache {
 
                 /** The number of bytes after which a receipt is due, from this frame on. Initially 8 KiB. */
                 receiptBytes?: (number|null)|undefined;
+
+                /** Another 8 KiB have arrived, but no receipt has been due for 100 ms. Earlier releases ignore it. */
+                receiving?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

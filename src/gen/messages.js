@@ -28595,6 +28595,7 @@ export const cache = $root.cache = (() => {
             PeerFrame.prototype.part = $util.newBuffer([]);
             PeerFrame.prototype.wholeBytes = 0;
             PeerFrame.prototype.receiptBytes = 0;
+            PeerFrame.prototype.receiving = false;
 
             PeerFrame.create = function(properties) {
                 return new PeerFrame(properties);
@@ -28626,6 +28627,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(64).uint32(message.wholeBytes);
                 if (message.receiptBytes != null && $Object.hasOwnProperty.call(message, "receiptBytes") && message.receiptBytes !== 0)
                     writer.uint32(72).uint32(message.receiptBytes);
+                if (message.receiving != null && $Object.hasOwnProperty.call(message, "receiving") && message.receiving !== false)
+                    writer.uint32(80).bool(message.receiving);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -28734,6 +28737,15 @@ export const cache = $root.cache = (() => {
                                 message.receiptBytes = value;
                             else
                                 delete message.receiptBytes;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.receiving = value;
+                            else
+                                delete message.receiving;
                             continue;
                         }
                     }

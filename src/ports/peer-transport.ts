@@ -100,8 +100,8 @@ export type PeerTransport = {
   /** The unsent calls and responses for a node; undefined without a connection. */
   callQueue?(node: NodeId): CallQueue | undefined;
   /**
-   * Whether the bulk lane to or from a node has delivered part of a backlog in the last `withinMs`.
-   * The node is then alive, although its responses may be late.
+   * Whether the link to or from a node has delivered bulk data in the last `withinMs`. The node is
+   * then alive, and a late response is probably queued behind such data.
    */
   isCongested?(node: NodeId, withinMs: number): boolean;
   /**

@@ -10,6 +10,7 @@ import {
 } from "../../../src/model/cluster-version.js";
 import type { ClusterId, NodeId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
+import { ackIntervalBytes } from "../../../src/platform/peer/bulk-window.js";
 import type {
   Admission,
   ForeignPeer,
@@ -91,8 +92,9 @@ type Link = {
   extraDropChance: number;
   /** The transmission time of replication traffic; 0 means unlimited bandwidth. */
   msPerByte: number;
-  /** When the traffic that waits for that bandwidth will have arrived. */
-  backlogUntil: number;
+  /** Until when the receiver reports that data arrives, and what it has not reported yet. */
+  deliversUntil: number;
+  unreportedBytes: number;
   /** Since when it has been healthy. */
   openSince: number;
   readonly lastArrival: Record<PeerLane | "farCalls", number>;
@@ -242,7 +244,7 @@ export class SimNetwork {
     const target = this.#endpointOf(source, to);
     if (target === undefined || !this.#isOpenBetween(source, target)) return false;
     const links = [this.#link(source.end, target.end), this.#link(target.end, source.end)];
-    return links.some(({ backlogUntil }) => this.#scheduler.now - backlogUntil <= withinMs);
+    return links.some(({ deliversUntil }) => this.#scheduler.now - deliversUntil <= withinMs);
   }
 
   #processesOf(node: NodeId): readonly Endpoint[] {
@@ -463,7 +465,8 @@ export class SimNetwork {
     const transmitMs = queue === "bulk" ? message.payload.length * link.msPerByte : 0;
     const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[queue]) + transmitMs;
     link.lastArrival[queue] = arrival;
-    if (transmitMs > delay) link.backlogUntil = arrival;
+    // A message arrives whole here, but a real receiver also reports its parts.
+    if (transmitMs > delay) link.deliversUntil = arrival;
     this.#scheduler.at(arrival, () => {
       // Lost if the target process has died; a paused one gets it later.
       if (!target.process.alive || !this.#processesOf(target.node).includes(target)) {
@@ -473,12 +476,20 @@ export class SimNetwork {
       this.#observer({ from, to: target.node, message });
       target.process.run(message.kind, () => {
         this.#announce(source, target);
+        this.#countDelivery(link, message.payload.length);
         const payload = new Uint8Array(message.payload);
         target.handler?.(from, { kind: message.kind, payload }, source.facts.process ?? "");
         // The bytes were only borrowed. Code that retained them now fails.
         payload.fill(0xee);
       });
     });
+  }
+
+  #countDelivery(link: Link, bytes: number): void {
+    link.unreportedBytes += bytes;
+    if (link.unreportedBytes < ackIntervalBytes.min) return;
+    link.unreportedBytes = 0;
+    link.deliversUntil = Math.max(link.deliversUntil, this.#scheduler.now);
   }
 
   /** The first message of a process also contains its address. */
@@ -510,7 +521,8 @@ export class SimNetwork {
         extraDelayMs: 0,
         extraDropChance: 0,
         msPerByte: 0,
-        backlogUntil: Number.NEGATIVE_INFINITY,
+        deliversUntil: Number.NEGATIVE_INFINITY,
+        unreportedBytes: 0,
         openSince: 0,
         lastArrival: { control: 0, bulk: 0, farCalls: 0 },
         held: [],

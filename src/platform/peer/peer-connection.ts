@@ -19,6 +19,9 @@ import { type HelloInfo, peerInfoOf } from "./peer-hello.js";
 /** Allows one message of the maximum size, plus some overhead. */
 export const peerFrameBytesMax = 2 * limits.messageBytesMax;
 
+/** The sender learns this often that its data still arrives, however slowly. */
+const reportIntervalMs = 100;
+
 export type ConnectionEvents = {
   /** A frame with messages. Its bytes are valid only during the call. */
   readonly onFrame: (connection: PeerConnection, frame: cache.v1.PeerFrame) => void;
@@ -64,6 +67,7 @@ export function awaitHello(
       isFirst = false;
       connection = onHello(decodePeerFrame(bytes)?.hello ?? undefined);
     },
+    received: (bytes) => connection?.received(bytes),
     finished: () => (connection ?? stream).end(),
     closed: (closeStatus) =>
       connection ? connection.closed(closeStatus) : onRejected(closeStatus),
@@ -90,16 +94,17 @@ export class PeerConnection implements FrameListener {
   isRetiring = false;
   /** Whether the peer has retired its own connection in favor of this one. */
   isSuccessor = false;
-  /** When the connection last delivered bulk data that more was waiting behind, either way. */
-  backlogMovedAt = Number.NEGATIVE_INFINITY;
-  /** Whether the window has held data back since the last acknowledgement. */
-  #hasBacklog = false;
+  /** When either side last reported that data had arrived. */
+  deliveredAt = Number.NEGATIVE_INFINITY;
   readonly #stream: FrameStream;
   readonly #events: ConnectionEvents;
   readonly #window = new BulkWindow();
   /** Bytes received since the last acknowledgement, and the interval that the peer requested. */
   #unackedBytes = 0;
   #ackIntervalBytes = ackIntervalBytes.min;
+  /** This side's last report, and the bytes read since, including those of an incomplete frame. */
+  #reportedAt = Number.NEGATIVE_INFINITY;
+  #unreportedBytes = 0;
   /** The frame being reassembled, and the bytes received so far. */
   #reassembled: Buffer | undefined;
   #reassembledBytes = 0;
@@ -121,9 +126,7 @@ export class PeerConnection implements FrameListener {
   /** How many bytes of a bulk frame of this size may be sent now. */
   sendableBytes(bytes: number): number {
     if (!this.supportsFragments) return bytes;
-    if (this.#window.canSend(bytes)) return Math.min(bytes, this.#window.stepBytes);
-    this.#hasBacklog = true;
-    return 0;
+    return this.#window.canSend(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
   }
 
   /** Roughly the bytes that a slow link transfers in 100 ms. */
@@ -177,9 +180,24 @@ export class PeerConnection implements FrameListener {
     else this.#handleControlFrame(frame);
     if (!this.supportsFragments) return;
     this.#unackedBytes += bytes.length;
-    if (this.#unackedBytes < this.#ackIntervalBytes || this.#isEnded || this.isRetiring) return;
-    this.write(encodePeerFrame({ receipt: this.#unackedBytes }));
+    if (this.#unackedBytes < this.#ackIntervalBytes) return;
+    this.#report({ receipt: this.#unackedBytes });
     this.#unackedBytes = 0;
+  }
+
+  /** After a loss of bandwidth, the next acknowledgement can be seconds of data away. */
+  received(bytes: number): void {
+    this.#unreportedBytes += bytes;
+    if (this.#unreportedBytes < ackIntervalBytes.min || !this.supportsFragments) return;
+    if (now() - this.#reportedAt >= reportIntervalMs) this.#report({ receiving: true });
+  }
+
+  #report(frame: cache.v1.PeerFrame.$Properties): void {
+    if (this.#isEnded || this.isRetiring) return;
+    this.#unreportedBytes = 0;
+    this.#reportedAt = now();
+    this.deliveredAt = this.#reportedAt;
+    this.write(encodePeerFrame(frame));
   }
 
   #decode(bytes: Buffer): cache.v1.PeerFrame | undefined {
@@ -196,7 +214,7 @@ export class PeerConnection implements FrameListener {
     const { part, wholeBytes, receipt, listens, retires } = frame;
     if (part.length > 0) this.#receiveFragment(part, wholeBytes);
     else if (frame.receiptBytes > 0) this.#ackIntervalBytes = frame.receiptBytes;
-    else if (receipt > 0) this.#receiveAck(receipt);
+    else if (receipt > 0 || frame.receiving) this.#receiveReport(receipt);
     else if (listens && this.isBidirectional) {
       this.canSend = true;
       this.#events.onWritable(this);
@@ -208,19 +226,15 @@ export class PeerConnection implements FrameListener {
     }
   }
 
-  #receiveAck(bytes: number): void {
-    // After a loss of bandwidth, the backlog is in the socket buffers.
-    if (this.#hasBacklog || this.overdueMs > 0) this.backlogMovedAt = now();
-    this.#hasBacklog = false;
-    if (this.#window.onAck(bytes, now()) && !this.isRetiring) {
+  #receiveReport(ackedBytes: number): void {
+    this.deliveredAt = now();
+    if (ackedBytes > 0 && this.#window.onAck(ackedBytes, this.deliveredAt) && !this.isRetiring) {
       this.write(encodePeerFrame({ receiptBytes: this.#window.stepBytes }));
     }
     this.#events.onWritable(this);
   }
 
   #receiveFragment(part: Uint8Array, wholeBytes: number): void {
-    // Waiting frames collect further messages, so the peer's backlog arrives in fragments.
-    this.backlogMovedAt = now();
     const filled = this.#reassembledBytes + part.length;
     const isValid =
       wholeBytes === (this.#reassembled?.length ?? wholeBytes) && filled <= wholeBytes;

@@ -97,7 +97,7 @@ export class PeerLink {
 
   isCongested(withinMs: number): boolean {
     const active = this.#active;
-    return active !== undefined && performance.now() - active.backlogMovedAt <= withinMs;
+    return active !== undefined && performance.now() - active.deliveredAt <= withinMs;
   }
 
   /** Sets the peer's possible addresses, the likeliest first. */

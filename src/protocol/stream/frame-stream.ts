@@ -20,6 +20,8 @@ export const borrowedEvent = "lent";
 export type FrameListener = {
   /** Receives the next frame. Its bytes are valid only during the call. */
   frame(bytes: Buffer): void;
+  /** Follows each read from a raw socket, even if it completed no frame. */
+  received?(bytes: number): void;
   /** The caller has half-closed the stream. Only gRPC clients do this. */
   finished?(): void;
   /** Called once, whichever side ended the stream, and never from within one of its methods. */

@@ -1,13 +1,16 @@
 // A TCP proxy that can stop forwarding, as a paused process or a dead link does.
 import { connect, createServer, type Socket } from "node:net";
 
-/** Adds itself to `running`, for the caller to stop. */
+/**
+ * Adds itself to `running`, for the caller to stop. A direction that has forwarded more than
+ * `bytesMax` stalls for good, even within a frame.
+ */
 export async function stallingProxy(
   target: number,
   running: { stop(): void }[],
-): Promise<{ port: number; stuck: boolean }> {
+): Promise<{ port: number; stuck: boolean; bytesMax: number }> {
   const sockets = new Set<Socket>();
-  const state = { port: 0, stuck: false };
+  const state = { port: 0, stuck: false, bytesMax: Number.POSITIVE_INFINITY };
   const server = createServer((inner) => {
     const outer = connect(target, "127.0.0.1");
     for (const [from, to] of [
@@ -19,9 +22,11 @@ export async function stallingProxy(
       from.on("close", () => {
         if (!state.stuck) to.destroy();
       });
-      from.on("data", (data) => {
-        if (state.stuck) from.pause();
-        else to.write(data);
+      let limitedBytes = 0;
+      from.on("data", (data: Buffer) => {
+        if (state.stuck) return void from.pause();
+        to.write(data.subarray(0, Math.max(0, state.bytesMax - limitedBytes)));
+        if (Number.isFinite(state.bytesMax)) limitedBytes += data.length;
       });
     }
   });

@@ -157,7 +157,7 @@ it("lets a control message overtake megabytes of bulk data on a slow link", asyn
   expect(sizes).toEqual([100 * kib, "urgent".length, 3000 * kib, 100 * kib]);
 });
 
-it("reports congestion at both ends, but only while a backlog moves", async () => {
+it("reports congestion at both ends, but only while data arrives", async () => {
   const [a, b] = [await startNode(n1), await startNode(n2)];
   const port = await freePort();
   const proxy = await LinkProxy.listen(port, b.port);
@@ -182,6 +182,34 @@ it("reports congestion at both ends, but only while a backlog moves", async () =
   proxy.setShape({ kind: "blackhole" });
   await eventually(() => expect(ends(100)).toEqual([false, false]));
 });
+
+it.each([
+  ["dialing", 100 * 1024, 1],
+  ["dialing", 500, 200],
+  ["accepting", 100 * 1024, 1],
+])(
+  "notices a loss of bandwidth before an ack is due (%s side, %i B)",
+  async (side, size, count) => {
+    const [a, b] = [await startNode(n1), await startNode(n2)];
+    const proxy = await stallingProxy(b.port, running);
+    connect(a, { ...b, port: proxy.port });
+    await untilSettled(a, b);
+    const [sender, receiver, to] = side === "dialing" ? [a, b, n2] : [b, a, n1];
+    const send = (bytes: number) =>
+      sender.transport.send(to, "bulk", { kind: "replication", payload: new Uint8Array(bytes) });
+    const ends = (ms: number) => [a.transport.isCongested(n2, ms), b.transport.isCongested(n1, ms)];
+    // A fast transfer raises the interval between acks to 256 KiB.
+    for (let sent = 0; sent < 8; sent++) send(1024 * 1024);
+    await eventually(() => expect(receiver.received.length).toBe(8));
+    await eventually(() => expect(ends(200)).toEqual([false, false]));
+    const quietSince = performance.now();
+    proxy.bytesMax = 12 * 1024;
+    for (let sent = 0; sent < count; sent++) send(size);
+    await eventually(() => expect(ends(performance.now() - quietSince)).toEqual([true, true]));
+    expect(receiver.received.length).toBeLessThan(8 + count);
+    await eventually(() => expect(ends(200)).toEqual([false, false]));
+  },
+);
 
 it("lets cross-region calls overtake replication on a slow link", async () => {
   const [a, b] = [await startNode(n1), await startNode(n2)];
