@@ -95,11 +95,6 @@ export class PeerLink {
     return { roomBytes, waitedMs: Math.max(waitedMs, overdueMs) };
   }
 
-  isCongested(withinMs: number): boolean {
-    const active = this.#active;
-    return active !== undefined && performance.now() - active.deliveredAt <= withinMs;
-  }
-
   /** Sets the peer's possible addresses, the likeliest first. */
   setAddresses(addresses: readonly string[]): void {
     this.#dialer.setAddresses(addresses);

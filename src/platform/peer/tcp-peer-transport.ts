@@ -147,7 +147,11 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   isCongested(node: NodeId, withinMs: number): boolean {
-    return this.#links.get(node)?.isCongested(withinMs) ?? false;
+    const since = performance.now() - withinMs;
+    // Over gRPC, each direction has its own connection.
+    return [...this.#connections].some(
+      ({ peerProcess, deliveredAt }) => deliveredAt >= since && peerProcess.node === node,
+    );
   }
 
   peerInfo(node: NodeId): PeerInfo | undefined {

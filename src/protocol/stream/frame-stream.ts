@@ -20,7 +20,7 @@ export const borrowedEvent = "lent";
 export type FrameListener = {
   /** Receives the next frame. Its bytes are valid only during the call. */
   frame(bytes: Buffer): void;
-  /** Follows each read from a raw socket, even if it completed no frame. */
+  /** Follows each read. One from a raw socket need not have completed a frame. */
   received?(bytes: number): void;
   /** The caller has half-closed the stream. Only gRPC clients do this. */
   finished?(): void;

@@ -13,7 +13,7 @@ import {
   status,
 } from "@grpc/grpc-js";
 import type { DialSecurity } from "./dialed-stream.js";
-import type { CloseStatus, FrameStream } from "./frame-stream.js";
+import type { CloseStatus, FrameListener, FrameStream } from "./frame-stream.js";
 
 /** The trailer with the encoded cache.v1.Error. */
 const errorTrailer = "holdfast-error-bin";
@@ -46,7 +46,7 @@ export function openCall(client: Pick<Client, "makeBidiStreamRequest">, path: st
   return {
     listen: (listener) => {
       const close = once((closeStatus) => listener.closed(closeStatus));
-      call.on("data", (frame: Buffer) => listener.frame(frame));
+      call.on("data", (frame: Buffer) => deliver(listener, frame));
       call.on("error", (error: ServiceError) => close(closeStatusOf(error)));
       call.on("end", () => close({ code: status.OK, details: "" }));
     },
@@ -64,7 +64,7 @@ export function acceptCall(call: ServerDuplexStream<Buffer, Buffer>): FrameStrea
       const close = once((closeStatus) => listener.closed(closeStatus));
       const cancelled = (): void =>
         close({ code: status.CANCELLED, details: "the call has ended" });
-      call.on("data", (frame: Buffer) => listener.frame(frame));
+      call.on("data", (frame: Buffer) => deliver(listener, frame));
       call.on("end", () => listener.finished?.());
       call.on("cancelled", cancelled);
       call.on("close", cancelled);
@@ -90,6 +90,11 @@ export function closeStatusOf({ code, details, message, metadata }: ServiceError
   const trailer = (metadata as Metadata | undefined)?.get(errorTrailer)[0];
   const error = typeof trailer === "string" ? undefined : trailer;
   return { code, details: details || message, error };
+}
+
+function deliver(listener: FrameListener, frame: Buffer): void {
+  listener.frame(frame);
+  listener.received?.(frame.length);
 }
 
 function once(close: (closeStatus: CloseStatus) => void): (closeStatus: CloseStatus) => void {

@@ -183,6 +183,21 @@ it("reports congestion at both ends, but only while data arrives", async () => {
   await eventually(() => expect(ends(100)).toEqual([false, false]));
 });
 
+it("reports congestion over gRPC, where each direction has its own connection", async () => {
+  const options = { carrier: "grpc" } as const;
+  const [a, b] = [await startNode(n1, 0, options), await startNode(n2, 0, options)];
+  connect(a, b);
+  const send = (bytes: number) =>
+    a.transport.send(n2, "bulk", { kind: "replication", payload: new Uint8Array(bytes) });
+  const ends = (ms: number) => [a.transport.isCongested(n2, ms), b.transport.isCongested(n1, ms)];
+  for (let sent = 0; sent < 8; sent++) send(1024 * 1024);
+  await eventually(() => expect(b.received.length).toBe(8));
+  await eventually(() => expect(ends(200)).toEqual([false, false]));
+  const quietSince = performance.now();
+  send(12 * 1024);
+  await eventually(() => expect(ends(performance.now() - quietSince)).toEqual([true, true]));
+});
+
 it.each([
   ["dialing", 100 * 1024, 1],
   ["dialing", 500, 200],
