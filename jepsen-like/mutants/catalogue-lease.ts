@@ -1,6 +1,14 @@
 // Mutation tests for leases and failure detection (PROTOCOL §4).
 
-import { alwaysTrue, dropped, replaced, valued, whenTrueOnly, without } from "./change.js";
+import {
+  alwaysFalse,
+  alwaysTrue,
+  dropped,
+  replaced,
+  valued,
+  whenTrueOnly,
+  without,
+} from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const leaseMutants: readonly Mutant[] = [
@@ -179,6 +187,22 @@ export const leaseMutants: readonly Mutant[] = [
     change: alwaysTrue,
     scenarios: ["lease-late-ticks"],
     seedsMax: 50,
+  },
+  {
+    name: "congested-node-is-fenced",
+    rule: "§4 a congested link extends the failure detector's timeout",
+    at: "congested-node-is-not-missing",
+    change: alwaysFalse,
+    scenarios: ["heartbeats-behind-data"],
+    seedsMax: 3,
+  },
+  {
+    name: "congested-node-is-never-fenced",
+    rule: "§4 a congested link extends the failure detector's timeout to at most 2.5 s",
+    at: "congested-node-has-a-deadline",
+    change: alwaysFalse,
+    scenarios: ["heartbeats-stay-behind-data"],
+    seedsMax: 3,
   },
   {
     name: "votes-while-a-leader-is-heard",

@@ -201,7 +201,7 @@ export class NodeDriver {
 
   #newLeaderDriver(): LeaderDriver {
     const { self, voters, upgrade, machine, options } = this;
-    const { clock, logger } = options.ports;
+    const { clock, logger, transport } = options.ports;
     return new LeaderDriver({
       self,
       voters,
@@ -215,6 +215,7 @@ export class NodeDriver {
       expectedNodes: options.expectedNodes,
       send: (to, message) => this.#router.sendLease(to, message),
       isQuiet: () => this.#ticker.pace === "quiet",
+      isCongested: (node, withinMs) => transport.isCongested?.(node, withinMs) === true,
       bootstrap: () => bootstrapCommand(options),
     });
   }

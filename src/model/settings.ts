@@ -173,6 +173,12 @@ export function settingsForLease(leaseMs: Duration): Settings {
   };
 }
 
+/**
+ * A congested link raises the in-sync timeout and that of the failure detector to this, half of a
+ * write's default timeout.
+ */
+export const congestedTimeoutMs: Duration = 2500;
+
 /** The longest time that a granted lease can last on another node's clock (PROTOCOL §4). */
 export function maxLeaseDuration(settings: Settings): Duration {
   return withClockDrift(settings.leaseWaitMs, settings) + settings.slackMs;

@@ -4,6 +4,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { isStored } from "./durable-parts.js";
+import { stateOf } from "./lease-steps.js";
 import {
   awaitSuccessor,
   handTo,
@@ -213,6 +214,40 @@ const congestionWithLongTimeout: Directed = {
   },
 };
 
+/** Queues `ms` of records for a backup, and the leader's other messages behind them. */
+function delayHeartbeats(stage: Stage, ms: number): SimNode {
+  const leader = shareSlowLinks(stage, 1);
+  const backup = stage.others(leader)[0] as SimNode;
+  // A new leader fences no node anyway.
+  stage.runFor(2000);
+  congest(stage, leader, ms);
+  stage.cluster.network.queueBehindBulk(leader.id, backup.id);
+  return backup;
+}
+
+const heartbeatsBehindData: Directed = {
+  name: "heartbeats-behind-data",
+  rule: "§4 a node is not fenced while the leader's messages wait briefly behind data",
+  knobs: twoShards,
+  script(stage) {
+    const backup = delayHeartbeats(stage, 1800);
+    for (let ms = 0; ms < 3000; ms += stepMs) {
+      stage.runFor(stepMs);
+      stage.demand(stateOf(stage, backup) === "ACTIVE", "I22", "a healthy node was fenced");
+    }
+  },
+};
+
+const heartbeatsStayBehindData: Directed = {
+  name: "heartbeats-stay-behind-data",
+  rule: "§4 a congested link delays a fence only for a limited time",
+  knobs: twoShards,
+  script(stage) {
+    const backup = delayHeartbeats(stage, 8000);
+    stage.eventually("the fence", () => stateOf(stage, backup) === "FENCED", 4000);
+  },
+};
+
 export const slowBackupScenarios: readonly Directed[] = [
   slowBackup,
   outrunBackup,
@@ -222,4 +257,6 @@ export const slowBackupScenarios: readonly Directed[] = [
   lastingCongestion,
   oneCongestedLink,
   congestionWithLongTimeout,
+  heartbeatsBehindData,
+  heartbeatsStayBehindData,
 ];

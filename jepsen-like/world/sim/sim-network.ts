@@ -387,6 +387,12 @@ export class SimNetwork {
     this.#link(from, to).msPerByte = 1000 / bytesPerSecond;
   }
 
+  /** Makes other messages wait for the replication traffic in flight, as full socket buffers do. */
+  queueBehindBulk(from: NodeId, to: NodeId): void {
+    const { lastArrival } = this.#link(from, to);
+    lastArrival.control = Math.max(lastArrival.control, lastArrival.bulk);
+  }
+
   /** Restores everything and makes every link healthy. */
   heal(): void {
     const ends = new Set([...this.#endpoints.values()].flat().map(({ end }) => end));

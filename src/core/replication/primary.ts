@@ -7,6 +7,7 @@ import type { DataRecord } from "../../model/data-record.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import { firstSequence, nextSequence, noSequence } from "../../model/sequence.js";
+import { congestedTimeoutMs } from "../../model/settings.js";
 import {
   departedMembersOf,
   hasMember,
@@ -47,8 +48,6 @@ const timeRecordMs = 100;
 const maintenanceMs = 100;
 /** A healthy backup has acknowledged a record by then, even if it waits for its next tick. */
 const deferredAckMsMax = 150;
-/** A congested link raises the in-sync timeout to this, half of a write's default timeout. */
-const congestedTimeoutMs = 2500;
 
 /** Lets a simulation start an epoch as if it had already logged `records`, at this shard time. */
 export type SimulatedAge = (shard: Shard) => { readonly records: number; readonly time: ShardTime };

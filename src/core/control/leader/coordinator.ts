@@ -10,6 +10,7 @@ import type { Heartbeat, LeaseMessage } from "../lease/message.js";
 import { type ControlState, initialControlState } from "../state/control-state.js";
 import { stateHash } from "../state/state-hash.js";
 import { RestartNotices } from "./absences.js";
+import type { CongestionCheck } from "./detector.js";
 import { type Divergence, StateHashes } from "./divergence.js";
 import { isReportAwaited } from "./effective.js";
 import type { Voters } from "./leader-choice.js";
@@ -25,6 +26,8 @@ export type CoordinatorOptions = {
    * no work. Default: false.
    */
   readonly plansAlways?: boolean;
+  /** Default: no link is congested. */
+  readonly isCongested?: CongestionCheck;
 };
 
 /** Work for the driver, in any order. */
@@ -98,6 +101,7 @@ export class Coordinator {
       state: this.#state,
       expectedNodes: this.#options.expectedNodes,
       plansAlways: this.#options.plansAlways ?? false,
+      isCongested: this.#options.isCongested,
     });
     if (voters !== undefined) this.#leadership.setVoters(voters);
   }

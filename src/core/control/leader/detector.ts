@@ -2,6 +2,8 @@
 // slow leader does not fence healthy nodes (PROTOCOL §4).
 
 import type { Duration, Instant } from "../../../base/time.js";
+import type { NodeId } from "../../../model/ids.js";
+import { congestedTimeoutMs } from "../../../model/settings.js";
 import type { Member } from "../../../model/shard-map.js";
 import { memberText } from "../../../model/shard-map.js";
 
@@ -13,6 +15,9 @@ export type DetectorLimits = {
   readonly roundMaxMs: Duration;
 };
 
+/** See `PeerTransport.isCongested`. */
+export type CongestionCheck = (node: NodeId, withinMs: Duration) => boolean;
+
 /** Measures the time since each process's last heartbeat, for one leader term. */
 export class FailureDetector {
   #limits: DetectorLimits;
@@ -23,10 +28,12 @@ export class FailureDetector {
   #lastTick: Instant;
   /** The counted plus the unconfirmed time at the process's last heartbeat. */
   readonly #lastContactAt = new Map<string, Duration>();
+  readonly #isCongested: CongestionCheck;
 
-  constructor(limits: DetectorLimits, now: Instant) {
+  constructor(limits: DetectorLimits, now: Instant, isCongested: CongestionCheck = () => false) {
     this.#limits = limits;
     this.#lastTick = now;
+    this.#isCongested = isCongested;
   }
 
   /**
@@ -71,5 +78,15 @@ export class FailureDetector {
   msSinceContact(member: Member): Duration {
     const lastContactAt = this.#lastContactAt.get(memberText(member));
     return lastContactAt === undefined ? 0 : Math.max(0, this.#confirmedMs - lastContactAt);
+  }
+
+  /** Whether the process's heartbeats or their confirmations are probably queued behind data. */
+  isDelayedByCongestion(member: Member, leaseMs: Duration): boolean {
+    // ⚑ congested-node-has-a-deadline
+    if (this.msSinceContact(member) >= congestedTimeoutMs) return false;
+    // A crashed node's last data is older than this when it times out, so its failover is not late.
+    const withinMs = leaseMs / 2;
+    // ⚑ congested-node-is-not-missing
+    return this.#isCongested(member.node, withinMs);
   }
 }

@@ -18,7 +18,7 @@ import type { ControlState } from "../state/control-state.js";
 import { AbsenceTracker, type RestartNotices } from "./absences.js";
 import { ColdStarts } from "./cold-shards.js";
 import { planDefaultBudget } from "./default-budget.js";
-import { type DetectorLimits, FailureDetector } from "./detector.js";
+import { type CongestionCheck, type DetectorLimits, FailureDetector } from "./detector.js";
 import { planEffective } from "./effective.js";
 import { Failovers, orphanedShards } from "./failover.js";
 import { IndirectProbe } from "./indirect-probe.js";
@@ -53,6 +53,7 @@ export type LeadershipOptions = {
   readonly expectedNodes: number;
   /** Plans even when nothing has changed. */
   readonly plansAlways: boolean;
+  readonly isCongested: CongestionCheck | undefined;
 };
 
 export class Leadership {
@@ -91,7 +92,8 @@ export class Leadership {
     this.#plansAlways = plansAlways;
     this.#electedAt = electedAt;
     this.#absences = new AbsenceTracker(announcements);
-    this.detector = new FailureDetector(detectorLimits(state.settings), electedAt);
+    const limits = detectorLimits(state.settings);
+    this.detector = new FailureDetector(limits, electedAt, options.isCongested);
     this.#serveTimes = new ServeTimes(state, electedAt);
     this.#failovers = new Failovers(term, this.grantor);
     this.#coldStarts = new ColdStarts(expectedNodes, electedAt);

@@ -97,9 +97,11 @@ function entryOf(
 ): RosterEntry {
   const member = { node: record.id, incarnation: record.incarnation };
   const heartbeat = grantor.heartbeatOf(member);
-  const isTimedOut = detector.msSinceContact(member) >= leaseMs;
-  const isResponsive = heartbeat !== undefined && !isTimedOut;
   const inService = record.state === "ACTIVE" || record.state === "DRAINING";
+  const isTimedOut =
+    detector.msSinceContact(member) >= leaseMs &&
+    !(inService && detector.isDelayedByCongestion(member, leaseMs));
+  const isResponsive = heartbeat !== undefined && !isTimedOut;
   return {
     record,
     member,
