@@ -121,11 +121,14 @@ const distantHandOver: Directed = {
     const slow = { delayMs: 160, dropChance: 0 };
     stage.cluster.network.degrade(primary.id, backup.id, slow);
     stage.cluster.network.degrade(backup.id, primary.id, slow);
-    stage.handOver(0, backup);
-    for (const until = stage.now + 3000; stage.now < until; stage.runFor(stepMs)) {
-      stage.demand(stage.shard(0).inSync.length === 2, "I22", "a healthy replica was removed");
+    // A report of arriving data extends the timeout, and can hide the fault in any one handover.
+    for (const target of [backup, primary, backup, primary]) {
+      stage.handOver(0, target);
+      for (const until = stage.now + 3000; stage.now < until; stage.runFor(stepMs)) {
+        stage.demand(stage.shard(0).inSync.length === 2, "I22", "a healthy replica was removed");
+      }
+      stage.assume(stage.primary(0) === target, "the handover has ended");
     }
-    stage.assume(stage.primary(0) === backup, "the handover has ended");
   },
 };
 
