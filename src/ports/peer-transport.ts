@@ -100,8 +100,8 @@ export type PeerTransport = {
   /** The unsent calls and responses for a node; undefined without a connection. */
   callQueue?(node: NodeId): CallQueue | undefined;
   /**
-   * Whether the link to or from a node has delivered bulk data in the last `withinMs`. The node is
-   * then alive, and a late response is probably queued behind such data.
+   * Whether the link to or from a node has delivered data in the last `withinMs`, counted in steps
+   * of 8 KiB. The node is then alive, and a late response may be queued behind that data.
    */
   isCongested?(node: NodeId, withinMs: number): boolean;
   /**

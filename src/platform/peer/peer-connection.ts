@@ -19,7 +19,7 @@ import { type HelloInfo, peerInfoOf } from "./peer-hello.js";
 /** Allows one message of the maximum size, plus some overhead. */
 export const peerFrameBytesMax = 2 * limits.messageBytesMax;
 
-/** The sender learns this often that its data still arrives, however slowly. */
+/** The shortest interval between reports that data still arrives. Each needs another 8 KiB. */
 const reportIntervalMs = 100;
 
 export type ConnectionEvents = {
