@@ -231,7 +231,7 @@ export const noPrivateAccessor: Rule = (file) =>
   );
 
 /**
- * gRPC clients must use protocol/wire/dialing. The defaults follow proxies and misparse some host
+ * gRPC clients must use protocol/stream/dialing. The defaults follow proxies and misparse some host
  * names.
  */
 export const dialledByName: Rule = (file) =>

@@ -3,7 +3,7 @@ import { createServer as createHttpServer } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { adminServiceDefinition } from "../../src/gen/services.js";
-import { dialFailure } from "../../src/protocol/wire/dialing.js";
+import { dialFailure, targetOf } from "../../src/protocol/stream/dialing.js";
 import { CacheClient } from "../../src/sdk/cache-client.js";
 import { channelTo } from "../../src/sdk/call/channel-pool.js";
 import { connect } from "../../src/sdk/index.js";
@@ -59,6 +59,17 @@ it.each(["dns", "unix", "ipv4", "constructor"])("treats `%s` as a host name", (h
   const client = channelTo(`${host}:7401`, { proxy: false });
   expect(client.getChannel().getTarget()).toBe(`holdfast:${host}:7401`);
   client.close();
+});
+
+it.each([
+  ["127.0.0.1:7401", "ipv4"],
+  ["[::1]:7401", "ipv6"],
+  ["[fe80::1%eth0]:7401", "ipv6"],
+  ["010.0.0.1:7401", "dns"],
+  ["ipv4:7401", "dns"],
+  ["10.0.0.1.example:7401", "dns"],
+])("resolves %s by the scheme %s", (address, scheme) => {
+  expect(targetOf(address)).toBe(`${scheme}:${address}`);
 });
 
 it("reports a non-gRPC port with a consistent message", async () => {

@@ -17,9 +17,9 @@ import {
 import type { NodeId } from "../../model/ids.js";
 import { credentialsFor, tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
 import type { TlsMaterial } from "../../platform/tls-material.js";
+import { directChannelOptions, targetOf } from "../../protocol/stream/dialing.js";
 import { closeStatusOf, statusOf } from "../../protocol/stream/grpc-stream.js";
 import { unsentCloseStatus } from "../../protocol/stream/unsent.js";
-import { directChannelOptions, targetOf } from "../../protocol/wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../protocol/wire/relay.js";
 import { callerOf } from "./guarded.js";
 import { MalformedRequest } from "./malformed-request.js";

@@ -2,23 +2,14 @@
 // channel does not, so a connect to a vanished address would keep the process alive for up to two
 // minutes after the client is closed.
 
-import { isIP } from "node:net";
 import { type ChannelOptions, experimental } from "@grpc/grpc-js";
+import { schemeOf } from "../../protocol/stream/dialing.js";
 
 /** The URI scheme of targets whose connections can be aborted. */
 export const abortableScheme = "holdfast";
 const signalOption = "holdfast.signal";
 
 type Uri = experimental.GrpcUri;
-
-/**
- * The scheme of the grpc-js resolver for a target. On some builds of Node.js, each DNS resolver
- * holds a file descriptor until it is garbage collected, so IP addresses do without one.
- */
-function schemeOf({ path }: Uri): string {
-  const version = isIP(experimental.splitHostPort(path)?.host ?? "");
-  return version === 0 ? "dns" : `ipv${version}`;
-}
 
 /** Resolves a host name and attaches the abort signal to each address. */
 class AbortableResolver implements experimental.Resolver {
@@ -46,7 +37,7 @@ class AbortableResolver implements experimental.Resolver {
       }));
       return listener({ ok: true, value }, ...more);
     };
-    const scheme = schemeOf(target);
+    const scheme = schemeOf(target.path);
     this.#create = () => experimental.createResolver({ ...target, scheme }, filter, options);
   }
 

@@ -2,7 +2,7 @@
 // fails or is slow, and the first successful response wins.
 
 import { CacheError } from "../../model/cache-error.js";
-import { dialHint } from "../../protocol/wire/dialing.js";
+import { dialHint } from "../../protocol/stream/dialing.js";
 import { failureOf } from "./call-failure.js";
 
 export type HedgeOptions = {

@@ -3,10 +3,10 @@
 
 import { type Client, connectivityState, type ServiceError, status } from "@grpc/grpc-js";
 import { topologyServiceDefinition } from "../../gen/services.js";
+import { dialFailure } from "../../protocol/stream/dialing.js";
 import type { CloseStatus } from "../../protocol/stream/frame-stream.js";
 import { closeStatusOf } from "../../protocol/stream/grpc-stream.js";
 import { unsentCloseStatus } from "../../protocol/stream/unsent.js";
-import { dialFailure } from "../../protocol/wire/dialing.js";
 import type { ChannelPool } from "./channel-pool.js";
 
 export type Identity = {

@@ -5,9 +5,9 @@
 
 import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
+import { targetOf } from "../../protocol/stream/dialing.js";
 import type { CloseStatus, FrameStream } from "../../protocol/stream/frame-stream.js";
 import { unsentCloseStatus } from "../../protocol/stream/unsent.js";
-import { targetOf } from "../../protocol/wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../protocol/wire/relay.js";
 import type { ClusterMap } from "../map/shard-view.js";
 import { BufferedCall, BufferedStream, type RawCall } from "./buffered-calls.js";

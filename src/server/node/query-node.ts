@@ -2,7 +2,7 @@
 
 import { type ChannelCredentials, Client, credentials } from "@grpc/grpc-js";
 import { tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
-import { dialFailure, directChannelOptions, targetOf } from "../../protocol/wire/dialing.js";
+import { dialFailure, directChannelOptions, targetOf } from "../../protocol/stream/dialing.js";
 
 /** A unary method, as the generated service tables describe it. */
 export type UnaryMethod<Request, Reply> = {

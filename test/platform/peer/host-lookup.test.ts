@@ -32,6 +32,16 @@ it.each(carriers)("reaches a peer by %s after a lookup that outlasts attempts", 
   await eventually(() => expect(transport.peerInfo(n2)).toBeDefined());
 });
 
+it.each(["127.0.0.1", "localhost"])("falls back to gRPC at %s without a resolver", async (host) => {
+  const { transport } = await startNode(n1, 0);
+  const { port } = await startNode(n2, 0, { carrier: "grpc" });
+  // Every failed attempt would leave one behind, with its descriptor.
+  const resolvers = vi.spyOn(dns.promises, "Resolver").mockImplementation(class {} as never);
+  transport.setAddress(n2, `${host}:${port}`);
+  await eventually(() => expect(transport.peerInfo(n2)).toBeDefined());
+  expect(resolvers).not.toHaveBeenCalled();
+});
+
 it("shares a lookup, and uses the last address until the name server knows better", async () => {
   const held = holdLookups();
   const resolve = (...answer: Parameters<Answer> | []) =>

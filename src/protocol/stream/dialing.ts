@@ -2,11 +2,23 @@
 // options, grpc-js would treat a host named `dns` or `unix` as a URI scheme, and send calls through
 // the environment's HTTP proxy.
 
+import { isIP } from "node:net";
+import { experimental } from "@grpc/grpc-js";
+
+/**
+ * The scheme of the grpc-js resolver for "host:port". Each DNS resolver holds memory until it is
+ * garbage collected, and on some builds of Node.js a file descriptor, so IP addresses do without.
+ */
+export function schemeOf(address: string): string {
+  const version = isIP(experimental.splitHostPort(address)?.host ?? "");
+  return version === 0 ? "dns" : `ipv${version}`;
+}
+
 /**
  * The grpc-js target for "host:port", whatever the host's name.
  * @param scheme the scheme of the address resolver
  */
-export function targetOf(address: string, scheme = "dns"): string {
+export function targetOf(address: string, scheme = schemeOf(address)): string {
   return `${scheme}:${address}`;
 }
 
