@@ -176,4 +176,6 @@ export const introducedIn = {
   busiestKeys: 9,
   /** A move does not wait for a replacement on a witness, or in a region that needs none. */
   usableSpares: 9,
+
+  // The next release
 } as const;
