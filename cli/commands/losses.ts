@@ -29,6 +29,14 @@ const promotionText =
   "promotion: a read replica may have missed deletes, so its items were dropped. " +
   "Namespaces with durable=true on_loss=restore keep theirs.";
 
+const standbyText =
+  "standby: a backup that was out of sync took over, and dropped the items that had changed " +
+  "without it. In unevictable namespaces, it also dropped locks and keys with a hash tag.";
+
+function standbyLossText({ keptItems, droppedItems }: NonNullable<LossView["standby"]>): string {
+  return droppedItems === null ? "changed items" : `${droppedItems} dropped, ${keptItems} kept`;
+}
+
 function namespacesOf(losses: readonly LossView[]): string[] {
   return [...new Set(losses.flatMap(({ staleNamespaces }) => staleNamespaces ?? []))];
 }
@@ -46,7 +54,12 @@ function totalOf(losses: readonly LossView[]): number {
   return losses.reduce((sum, { lostCount }) => sum + (lostCount === "unknown" ? 0 : lostCount), 0);
 }
 
-function takeoverText({ promotion, staleNamespaces, clean }: LossView): string {
+function isUncounted({ lostCount, isEmptied, standby }: LossView): boolean {
+  return lostCount === "unknown" && !isEmptied && !standby;
+}
+
+function takeoverText({ promotion, staleNamespaces, standby, clean }: LossView): string {
+  if (standby) return "standby";
   if (staleNamespaces) return promotion ? "promotion" : "outage";
   return clean ? "clean" : "unclean";
 }
@@ -62,9 +75,13 @@ function summaryText(losses: readonly LossView[]): string {
     new Set(losses.filter(matches).map(({ shard }) => shard)).size;
   const promotions = losses.filter(({ promotion }) => promotion);
   const dropped = totalOf(promotions);
-  const lost = totalOf(losses) - dropped;
+  // A standby's former primary counts the same changes again.
+  const lost = totalOf(losses.filter(({ standby }) => !standby)) - dropped;
+  const standbys = losses.flatMap(({ standby }) => standby ?? []);
+  const sumOf = (field: "keptItems" | "droppedItems"): number =>
+    standbys.reduce((sum, one) => sum + (one[field] ?? 0), 0);
   const emptied = shardsWith(({ isEmptied }) => isEmptied);
-  const unknown = shardsWith(({ isEmptied, lostCount }) => !isEmptied && lostCount === "unknown");
+  const unknown = shardsWith(isUncounted);
   const durable = shardsWith((loss) => loss.durable === "lossy" || loss.durable === "lost");
   const unflushed = unflushedIn(losses);
   const parts = [
@@ -73,6 +90,9 @@ function summaryText(losses: readonly LossView[]): string {
     dropped > 0 &&
       `${countText(dropped, "item")} of ${namespacesOf(promotions).join(", ")} dropped`,
     lost > 0 && `${countText(lost, "write")} lost`,
+    standbys.length > 0 &&
+      `${countText(standbys.length, "standby promotion")} dropped ` +
+        `${countText(sumOf("droppedItems"), "item")} and kept ${sumOf("keptItems")}`,
     emptied > 0 && `${countText(emptied, "shard")} lost all items in memory`,
     unknown > 0 && `${countText(unknown, "shard")} may have lost recent writes`,
   ];
@@ -86,17 +106,16 @@ export function addLosses(program: Command, register: RegisterVerb): void {
   register(losses, async (context) => {
     const losses = await context.query("losses", (admin, options) => admin.losses(options));
     const { green, red, yellow } = context.colours;
-    const count = (lost: number | "unknown") => {
-      if (lost === "unknown") return yellow(lost);
-      return lost === 0 ? green("0") : red(`${lost}`);
+    const lostText = ({ isEmptied, durable, standby, lostCount }: LossView): string => {
+      if (isEmptied) return red(durable ? "other items" : "all items");
+      if (standby) return yellow(standbyLossText(standby));
+      if (lostCount === "unknown") return yellow(lostCount);
+      return lostCount === 0 ? green("0") : red(`${lostCount}`);
     };
     // This is not a loss yet, so the JSON output omits it.
     const isText = context.options.output === "table";
     const regions = isText ? (await context.client.admin.status()).regions : null;
     const leftOut = regions?.leftOut ?? [];
-    const hasUnknown = losses.some(
-      ({ lostCount, isEmptied }) => lostCount === "unknown" && !isEmptied,
-    );
     const outcomes = new Set(losses.flatMap(({ durable }) => durable ?? []));
     return context.emit(losses, () => {
       const rows = table(
@@ -115,17 +134,18 @@ export function addLosses(program: Command, register: RegisterVerb): void {
           loss.fromEpoch,
           loss.toEpoch,
           takeoverText(loss),
-          loss.isEmptied ? red(loss.durable ? "other items" : "all items") : count(loss.lostCount),
+          lostText(loss),
           ...(outcomes.size > 0
             ? [loss.unconfirmed ? "exact, unconfirmed" : (loss.durable ?? "–")]
             : []),
         ]),
       );
-      const notes = hasUnknown ? [unknownText] : [];
+      const notes = losses.some(isUncounted) ? [unknownText] : [];
       if (unflushedIn(losses) !== "") notes.push(unflushedText);
       const stale = namespacesOf(losses.filter(({ promotion }) => !promotion));
       if (stale.length > 0) notes.push(staleText(stale));
       if (losses.some(({ promotion }) => promotion)) notes.push(promotionText);
+      if (losses.some(({ standby }) => standby)) notes.push(standbyText);
       if (outcomes.size > 0) notes.push([...outcomes].map((one) => durableTexts[one]).join("\n"));
       if (losses.some(({ unconfirmed }) => unconfirmed)) notes.push(unconfirmedText);
       if (leftOut.length > 0) notes.push(yellow(outOfSyncText(leftOut)));

@@ -113,6 +113,9 @@ export class MessageRouter {
       case "drop-request":
         process?.requests.receive(message, now);
         break;
+      case "takeover-request":
+        process?.standbys.receive(message);
+        break;
     }
     this.#deps.wake();
   }

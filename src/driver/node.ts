@@ -618,6 +618,7 @@ export class NodeDriver {
     this.#restart.advance(now);
     this.#process?.interruptions.update(now);
     this.#process?.requests.processPending(now);
+    this.#process?.standbys.processPending();
     this.#leaderDriver.onApplied(state, before, now);
     this.#wake();
   }

@@ -99,6 +99,8 @@ export const methods = [
   "near-read-8",
   "verify-shard",
   "repair-shard",
+  "add-notes",
+  "fetch-notes",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

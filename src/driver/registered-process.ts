@@ -27,10 +27,12 @@ import { positionReports } from "./shard/leader-reports.js";
 import { LeaderRequests } from "./shard/leader-requests.js";
 import { LoadEnds } from "./shard/load-ends.js";
 import { LockGuard } from "./shard/lock-guard.js";
+import { NoteCalls } from "./shard/note-calls.js";
 import type { OpenRounds } from "./shard/open-rounds.js";
 import { OutcomeExpiry } from "./shard/outcome-expiry.js";
 import { ResultTransfer } from "./shard/result-transfer.js";
 import { ShardTable } from "./shard/shard-table.js";
+import { StandbyPromotions } from "./shard/standby-promotions.js";
 import { defaultPace, Verifier } from "./shard/verifier.js";
 
 export type RegisteredProcess = {
@@ -39,7 +41,8 @@ export type RegisteredProcess = {
   readonly leases: LeaseDriver;
   readonly interruptions: Interruptions;
   readonly requests: LeaderRequests;
-  /** The periodic work of primaries: verifying replicas, and bounding counters and tables. */
+  readonly standbys: StandbyPromotions;
+  /** Periodic work, such as verifying replicas, and bounding counters and tables. */
   readonly upkeep: readonly { tick(now: Instant): void }[];
   readonly verifier: Verifier;
   readonly ages: AgeDriver;
@@ -75,7 +78,10 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const origins = new Origins(new Random(options.seed));
   const loadEnds = new LoadEnds({ self: member.node, calls, clock, origins, wake });
   const trustsOutages = options.trustsOutages === true;
+  const tuning = options.replicationTuning;
+  const notes = new NoteCalls({ self: member, calls, clock, state, tuning });
   const shards: ShardTable = new ShardTable({
+    notes,
     errors: node.errors,
     warnings: node.warnings,
     background: node.background,
@@ -133,6 +139,17 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     shard: (id) => shards.get(id),
     isTakeoverWaitOver: (shard, epoch) => leases.isTakeoverWaitOver(shard, epoch),
   });
+  const standbys = new StandbyPromotions({
+    self: member,
+    clock,
+    timers,
+    background: node.background,
+    notes,
+    state,
+    shard: (id) => (shards.isSealed ? undefined : shards.get(id)),
+    submit: (command) => submit(command, false),
+    wake,
+  });
   const regions = new RegionWatch({ self: member.node, state, voters, logger });
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
   const probe = new IndirectProbeDriver({ self: member, calls, send });
@@ -147,6 +164,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   });
   const upkeep = [
     verifier,
+    notes,
     new EpochRenewals(shards, (command) => submit(command, false)),
     new OutcomeExpiry(shards, () => state().clusterVersion, options.dedupeBytesMax),
   ];
@@ -157,6 +175,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     leases,
     interruptions,
     requests,
+    standbys,
     upkeep,
     verifier,
     ages,

@@ -909,6 +909,12 @@ export namespace cache {
             refusing: number;
 
             /**
+             * The under-replicated shards whose last backup is a standby. It can still take over, without the
+             * items that have changed since it left the in-sync set.
+             */
+            standbyOnly: number[];
+
+            /**
              * Creates a new ShardCounts instance using the specified properties.
              * @param [properties] Properties to set
              * @returns ShardCounts instance
@@ -960,6 +966,12 @@ export namespace cache {
 
                 /** Shards that reject insync writes: survive is `region`, but all in-sync replicas are in one. */
                 refusing?: (number|null)|undefined;
+
+                /**
+                 * The under-replicated shards whose last backup is a standby. It can still take over, without the
+                 * items that have changed since it left the in-sync set.
+                 */
+                standbyOnly?: (number[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5626,6 +5638,9 @@ export namespace cache {
              */
             unflushedNamespaces: string[];
 
+            /** Set if a standby took over, and dropped the items that had changed without it. */
+            standby?: (cache.v1.StandbyLoss|null)|undefined;
+
             /**
              * Creates a new Loss instance using the specified properties.
              * @param [properties] Properties to set
@@ -5703,12 +5718,86 @@ export namespace cache {
                  */
                 unflushedNamespaces?: (string[]|null)|undefined;
 
+                /** Set if a standby took over, and dropped the items that had changed without it. */
+                standby?: (cache.v1.StandbyLoss.$Properties|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a Loss. */
             type $Shape = cache.v1.Loss.$Properties;
+        }
+
+        /**
+         * Properties of a StandbyLoss.
+         * @deprecated Use cache.v1.StandbyLoss.$Properties instead.
+         */
+        interface IStandbyLoss extends cache.v1.StandbyLoss.$Properties {
+        }
+
+        /** Both counts are absent until the new primary reports them, and are estimates for a large shard. */
+        class StandbyLoss {
+
+            /**
+             * Constructs a new StandbyLoss.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.StandbyLoss.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** StandbyLoss keptItems. */
+            keptItems?: (number|null)|undefined;
+
+            /** StandbyLoss droppedItems. */
+            droppedItems?: (number|null)|undefined;
+
+            /**
+             * Creates a new StandbyLoss instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns StandbyLoss instance
+             */
+            static create(properties: cache.v1.StandbyLoss.$Shape): cache.v1.StandbyLoss & cache.v1.StandbyLoss.$Shape;
+            static create(properties?: cache.v1.StandbyLoss.$Properties): cache.v1.StandbyLoss;
+
+            /**
+             * Encodes the specified StandbyLoss message. Does not implicitly {@link cache.v1.StandbyLoss.verify|verify} messages.
+             * @param message StandbyLoss message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.StandbyLoss.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a StandbyLoss message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.StandbyLoss & cache.v1.StandbyLoss.$Shape} StandbyLoss
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.StandbyLoss & cache.v1.StandbyLoss.$Shape;
+        }
+
+        namespace StandbyLoss {
+
+            /** Properties of a StandbyLoss. */
+            interface $Properties {
+
+                /** StandbyLoss keptItems */
+                keptItems?: (number|null)|undefined;
+
+                /** StandbyLoss droppedItems */
+                droppedItems?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a StandbyLoss. */
+            type $Shape = cache.v1.StandbyLoss.$Properties;
         }
 
         /**

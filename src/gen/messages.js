@@ -1352,6 +1352,7 @@ export const cache = $root.cache = (() => {
             const ShardCounts = function (properties) {
                 this.unserved = [];
                 this.shortOfCopies = [];
+                this.standbyOnly = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1364,6 +1365,7 @@ export const cache = $root.cache = (() => {
             ShardCounts.prototype.unserved = $util.emptyArray;
             ShardCounts.prototype.shortOfCopies = $util.emptyArray;
             ShardCounts.prototype.refusing = 0;
+            ShardCounts.prototype.standbyOnly = $util.emptyArray;
 
             ShardCounts.create = function(properties) {
                 return new ShardCounts(properties);
@@ -1388,6 +1390,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(42).uint32s(message.shortOfCopies);
                 if (message.refusing != null && $Object.hasOwnProperty.call(message, "refusing") && message.refusing !== 0)
                     writer.uint32(48).uint32(message.refusing);
+                if (message.standbyOnly != null && message.standbyOnly.length)
+                    writer.uint32(58).uint32s(message.standbyOnly);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1483,6 +1487,20 @@ export const cache = $root.cache = (() => {
                                 message.refusing = value;
                             else
                                 delete message.refusing;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType === 2) {
+                                if (!(message.standbyOnly && message.standbyOnly.length))
+                                    message.standbyOnly = [];
+                                reader.uint32s(message.standbyOnly);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.standbyOnly && message.standbyOnly.length))
+                                message.standbyOnly = [];
+                            message.standbyOnly.push(reader.uint32());
                             continue;
                         }
                     }
@@ -8538,6 +8556,7 @@ export const cache = $root.cache = (() => {
             Loss.prototype.unconfirmed = false;
             Loss.prototype.promotion = false;
             Loss.prototype.unflushedNamespaces = $util.emptyArray;
+            Loss.prototype.standby = null;
 
             let $oneOfFields;
 
@@ -8592,6 +8611,8 @@ export const cache = $root.cache = (() => {
                 if (message.unflushedNamespaces != null && message.unflushedNamespaces.length)
                     for (let i = 0; i < message.unflushedNamespaces.length; ++i)
                         writer.uint32(106).string(message.unflushedNamespaces[i]);
+                if (message.standby != null && $Object.hasOwnProperty.call(message, "standby"))
+                    $root.cache.v1.StandbyLoss.encode(message.standby, writer.uint32(114).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8733,6 +8754,12 @@ export const cache = $root.cache = (() => {
                             message.unflushedNamespaces.push(reader.stringVerify());
                             continue;
                         }
+                    case 14: {
+                            if (wireType !== 2)
+                                break;
+                            message.standby = $root.cache.v1.StandbyLoss.decode(reader, reader.size(), $undefined, _depth + 1, message.standby);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -8751,6 +8778,114 @@ export const cache = $root.cache = (() => {
             };
 
             return Loss;
+        })();
+
+        v1.StandbyLoss = (function() {
+
+            const StandbyLoss = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            StandbyLoss.prototype.keptItems = null;
+            StandbyLoss.prototype.droppedItems = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(StandbyLoss.prototype, "_keptItems", {
+                get: $util.oneOfGetter($oneOfFields = ["keptItems"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(StandbyLoss.prototype, "_droppedItems", {
+                get: $util.oneOfGetter($oneOfFields = ["droppedItems"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            StandbyLoss.create = function(properties) {
+                return new StandbyLoss(properties);
+            };
+
+            StandbyLoss.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.keptItems != null && $Object.hasOwnProperty.call(message, "keptItems"))
+                    writer.uint32(8).uint64(message.keptItems);
+                if (message.droppedItems != null && $Object.hasOwnProperty.call(message, "droppedItems"))
+                    writer.uint32(16).uint64(message.droppedItems);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            StandbyLoss.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.StandbyLoss();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.keptItems = reader.uint64();
+                            message._keptItems = "keptItems";
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.droppedItems = reader.uint64();
+                            message._droppedItems = "droppedItems";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return StandbyLoss;
         })();
 
         v1.ListLossesResponse = (function() {

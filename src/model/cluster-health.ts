@@ -24,6 +24,8 @@ export type HealthInput = {
     /** The ids of unavailable and of under-replicated shards; empty if unknown. */
     readonly unserved: readonly number[];
     readonly shortOfCopies: readonly number[];
+    /** The ids of the shards whose only other replica is a standby. */
+    readonly standbyOnly?: readonly number[];
     /** Shards that refuse in-sync writes, since only one region has their replicas. */
     readonly refusing?: number;
   };
@@ -136,7 +138,7 @@ function regionProblems({ shards, leftOut = [] }: HealthInput): Problem[] {
 }
 
 function replicaProblems({ shards, members, copies }: HealthInput): Problem[] {
-  const { total, underReplicated: lacking, shortOfCopies } = shards;
+  const { total, underReplicated: lacking, shortOfCopies, standbyOnly = [] } = shards;
   // A single node cannot hold a second replica, which is not a fault of the cluster.
   if (members.length === 1) {
     return lacking === 0 ? [] : [notice("single node, so shards are not replicated")];
@@ -146,6 +148,11 @@ function replicaProblems({ shards, members, copies }: HealthInput): Problem[] {
     const which = lacking === total ? [] : shortOfCopies;
     const verb = lacking === 1 ? "lacks" : "lack";
     problems.push(severe(`${lacking} of ${total} ${verb} a copy${shardList(": ", which)}`));
+  }
+  if (standbyOnly.length > 0) {
+    const [noun, verb] = standbyOnly.length === 1 ? ["shard", "has"] : ["shards", "have"];
+    const risk = "a failover there loses the items that change until a backup has caught up";
+    problems.push(notice(`${noun} ${rangesText(standbyOnly)} ${verb} only a standby: ${risk}`));
   }
   if (copies !== undefined && copies > members.length && members.length > 0) {
     const requirement = `copies=${copies} needs ${copies} nodes`;

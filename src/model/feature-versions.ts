@@ -178,4 +178,6 @@ export const introducedIn = {
   usableSpares: 9,
 
   // The next release
+  /** A third node notes what a shard's last backup misses, so that it can still be promoted. */
+  standbys: 10,
 } as const;

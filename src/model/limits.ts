@@ -182,6 +182,8 @@ export const limits = {
   rewindBytesMax: 16 * mib,
   /** Bytes of records in flight to one backup of one shard. */
   replicationInFlightBytesMax: mib,
+  /** Bytes of the notes that a node keeps for all standbys. */
+  noteBytesMax: 16 * mib,
   /** Bytes of one snapshot or rewind chunk. */
   catchUpChunkBytes: 128 * kib,
   /** Concurrent moves per node. Each costs memory and slows the node's writes. */

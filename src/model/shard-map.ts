@@ -72,6 +72,26 @@ export const choice = struct({
 });
 export type PrimaryOverride = ValueOf<typeof choice>;
 
+/** The last backup that left the in-sync set, and the process that notes what it misses (§6.10). */
+const standby = struct({
+  member,
+  keeper: member,
+  /** The log index at which it began, which identifies it among the shard's standbys. */
+  since: counter(),
+});
+export type Standby = ValueOf<typeof standby>;
+
+const standbyPromotion = struct({
+  epoch: counter<Epoch>(),
+  /** The last record of the previous primary that the notes covered. */
+  notedThrough: counter<Sequence>(),
+});
+export type StandbyPromotion = ValueOf<typeof standbyPromotion>;
+
+/** The live items of a standby after its promotion, and those that it dropped. */
+export const promotedItems = struct({ kept: counter(), dropped: counter() });
+export type PromotedItems = ValueOf<typeof promotedItems>;
+
 /** A range of slots, its replicas, and the epoch that fences earlier primaries. */
 export const shard = struct({
   id: counter<ShardId>(),
@@ -112,8 +132,8 @@ export const shard = struct({
    */
   followers: omittable(since(2, someMembers, undefined), undefined),
   /**
-   * The last epoch that began with a read replica's items, since no in-sync replica was left. A
-   * later primary that does not have that epoch in its lineage must mark its items stale, too.
+   * The last epoch that began with the items of a read replica or a standby, since no in-sync
+   * replica was left. A later primary that lacks that epoch must not trust its items either.
    */
   staleEpoch: omittable(since(2, optional(counter<Epoch>()), undefined), undefined),
   /** Set while the shard's primary is one that was chosen explicitly. */
@@ -142,6 +162,10 @@ export const shard = struct({
   recoveryNotes: omittable(since(5, optional(recoveryNotes), undefined), undefined),
   /** Oldest first; undefined means none. */
   gaps: omittable(since(5, optional(list(recoveryGap)), undefined), undefined),
+  /** Set only while the shard has no in-sync backup, and only within one epoch. */
+  standby: omittable(since(10, optional(standby), undefined), undefined),
+  /** The last promotion of a standby; see {@link standbyPromotionOf}. */
+  fromStandby: omittable(since(10, optional(standbyPromotion), undefined), undefined),
 });
 export interface Shard extends ValueOf<typeof shard> {}
 
@@ -214,6 +238,14 @@ export function replicasOf(shard: Shard): readonly Member[] {
 export function departedMembersOf({ recoverySet, recovery, inSync }: Shard): readonly Member[] {
   if (recoverySet === undefined || recovery !== undefined) return [];
   return recoverySet.filter((one) => !hasMember(inSync, one));
+}
+
+/** The promotion with which `staleEpoch` began, if it was that of a standby. */
+export function standbyPromotionOf({
+  staleEpoch,
+  fromStandby,
+}: Shard): StandbyPromotion | undefined {
+  return fromStandby?.epoch === staleEpoch ? fromStandby : undefined;
 }
 
 /** The shard's read replicas; see {@link Shard}. */

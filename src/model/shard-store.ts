@@ -533,6 +533,8 @@ export type StoreReports = {
   sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
   /** The namespaces that may have items here, dead or alive. */
   populatedNamespaces(): readonly NamespaceId[];
+  /** The number of live items. It examines about `max` items, and extrapolates from them. */
+  countLive(max: number, now: ShardTime): number;
   /** Counts the soft-invalidated items of these namespaces. Those with none are omitted. */
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
 };

@@ -76,6 +76,11 @@ function slotOfTagged(key: Uint8Array, open: number): Slot {
   return ((isTag ? crc16(key, open + 1, close) : crc16(key)) & (slotCount - 1)) as Slot;
 }
 
+export function hasHashTag(key: Uint8Array): boolean {
+  const open = key.indexOf(openBrace);
+  return open >= 0 && key.indexOf(closeBrace, open + 1) > open + 1;
+}
+
 /** The slot of a key given as text, computed from its UTF-8 encoding. */
 export function slotOfText(key: string): Slot {
   return slotOfAscii(key) ?? slotOf(utf8(key));

@@ -1,7 +1,7 @@
 // Scans a shard for items of one kind, such as the unevictable or the durable ones, for shutdown
 // checkpoints, the write-ahead log and outage reports.
 
-import type { NamespaceId } from "../../model/ids.js";
+import type { NamespaceId, ShardTime } from "../../model/ids.js";
 import { ItemRun } from "../../model/item-run.js";
 import { type ItemClass, type ScanChunk, scanEnd } from "../../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -60,6 +60,24 @@ export function dropEvictableCollections(state: ShardState): void {
     if (isPaged && isEvictable(state, state.ownerOf(item), item)) collections.push(item);
   }
   for (const item of collections) state.remove(item, false);
+}
+
+/** Items are scanned in the order of their hashes, so the first ones are a fair sample. */
+export function countLive(state: ShardState, max: number, now: ShardTime): number {
+  const range: Handle[] = [];
+  let [to, visited, examined, live] = [0, 0, 0, 0];
+  for (; to < scanEnd && visited < max; visited += Math.max(1, range.length)) {
+    to = state.range(to, range, max - visited);
+    for (const item of range) {
+      const namespace = state.ownerOf(item);
+      if (state.isPage(namespace, item)) continue;
+      examined++;
+      if (state.isLive(namespace, item, now)) live++;
+    }
+  }
+  if (to === scanEnd || live === 0) return live;
+  const total = state.namespaces.stats().reduce((sum, { items }) => sum + items, 0);
+  return Math.round((total * live) / examined);
 }
 
 export function countStale(

@@ -64,7 +64,7 @@ import {
   pagesOfPlain,
   seedPlain,
 } from "./fast-path.js";
-import { countStale, dropEvictableCollections, scanClass } from "./item-classes.js";
+import { countLive, countStale, dropEvictableCollections, scanClass } from "./item-classes.js";
 import { fillResult, readStale, recordReads } from "./item-reads.js";
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
@@ -366,6 +366,10 @@ export class CacheShardStore implements ShardStore {
 
   dropEvictableCollections(): void {
     dropEvictableCollections(this.#state);
+  }
+
+  countLive(max: number, now: ShardTime): number {
+    return countLive(this.#state, max, now);
   }
 
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number> {

@@ -117,6 +117,11 @@ export class Backup {
     return this.#resyncReason === "cannot-apply" && this.#backoffMs < backoffMs.max;
   }
 
+  /** Whether a verification has found that its items differ from the primary's. */
+  get awaitsRepair(): boolean {
+    return this.#resyncReason === "repair";
+  }
+
   get hasPendingAck(): boolean {
     return this.#ackDue;
   }

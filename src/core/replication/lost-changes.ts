@@ -1,14 +1,33 @@
-// Recovers invalidations after a region failover (PROTOCOL §13). A returning replica lists the
-// changes that only it has before discarding them. They may have been acknowledged, so the new
-// primary logs them as invalidations.
+// Recovers invalidations after the promotion of a read replica (PROTOCOL §13) or a standby (§6.10).
+// A returning replica lists the changes that only it has before discarding them. They may have been
+// acknowledged, so the new primary logs them as invalidations.
 
 import { toHex } from "../../base/bytes.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
+import { noSequence } from "../../model/sequence.js";
+import { type Shard, standbyPromotionOf } from "../../model/shard-map.js";
+import { type LineagePoint, lastCommon } from "./lineage.js";
+import type { LostChanges } from "./message.js";
 import type { ReplicaData } from "./replica-data.js";
 
 /** Beyond this many, whole namespaces are invalidated instead. */
 const changesMax = 10_000;
+
+/** At the primary: the sequence after which another replica has lost changes, if it has any. */
+export function lostChangesAfter(
+  shard: Shard,
+  data: ReplicaData,
+  other: LineagePoint,
+): Sequence | undefined {
+  const { staleEpoch } = shard;
+  if (staleEpoch === undefined || other.lineage.some(({ epoch }) => epoch >= staleEpoch)) {
+    return undefined;
+  }
+  const noted = standbyPromotionOf(shard)?.notedThrough ?? noSequence;
+  const common = Math.max(lastCommon(data, other) ?? noSequence, noted) as Sequence;
+  return common < other.last ? common : undefined;
+}
 
 /** Converts this replica's changes after `common` into invalidations. */
 export function lostChanges(data: ReplicaData, common: Sequence): readonly DataRecord[] {
@@ -44,11 +63,27 @@ function invalidationOf(record: DataRecord): DataRecord | undefined {
   }
 }
 
+/** At the primary: the reported invalidations that it must log. */
+export function neededInvalidations(
+  shard: Shard,
+  data: ReplicaData,
+  message: LostChanges,
+): readonly DataRecord[] {
+  // Beyond a standby's notes, only asynchronous sets were acknowledged. A long list of them names
+  // whole namespaces, which would discard what the standby has saved.
+  // ⚑ returning-primary-flushes-nothing
+  const isKeysOnly = standbyPromotionOf(shard) !== undefined;
+  return message.records.filter(
+    (record) =>
+      (!isKeysOnly || record.kind === "delete") && needsInvalidation(record, message, data),
+  );
+}
+
 /**
  * Whether a reported change still needs an invalidation: its namespace has not been deleted, nor
  * its key reloaded.
  */
-export function needsInvalidation(
+function needsInvalidation(
   record: DataRecord,
   { common }: { readonly common: Sequence },
   { store }: ReplicaData,

@@ -1,12 +1,14 @@
 // Collects the output of a replica's state machine. Messages go to the driver immediately; other
 // effects, such as Raft proposals and events, are queued until the driver takes them.
 
-import type { Member } from "../../model/shard-map.js";
+import type { Member, Standby } from "../../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
 import type {
   DroppedMessage,
   InSyncProposal,
   LossReport,
+  OutgoingNotes,
+  PromotionReport,
   Release,
   ReplicaEvent,
   ReplicaReady,
@@ -20,6 +22,9 @@ class Reports implements ReplicaReady {
   proposals: InSyncProposal[] = [];
   released: Release | undefined = undefined;
   readonly lossReports: LossReport[] = [];
+  notes: OutgoingNotes | undefined = undefined;
+  lateStandby: Standby | undefined = undefined;
+  promotion: PromotionReport | undefined = undefined;
   readonly events: ReplicaEvent[] = [];
   readonly dropped: DroppedMessage[] = [];
 }
@@ -48,6 +53,18 @@ export class Outbox {
 
   reportLoss(report: LossReport): void {
     this.#pending().lossReports.push(report);
+  }
+
+  sendNotes(notes: OutgoingNotes): void {
+    this.#pending().notes = notes;
+  }
+
+  endStandby(standby: Standby): void {
+    this.#pending().lateStandby = standby;
+  }
+
+  reportPromotion(report: PromotionReport): void {
+    this.#pending().promotion = report;
   }
 
   record(event: ReplicaEvent): void {

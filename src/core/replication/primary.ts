@@ -14,6 +14,7 @@ import {
   type Member,
   type Shard,
   sameMember,
+  standbyPromotionOf,
 } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
@@ -23,8 +24,7 @@ import { Feeder, type FeederOptions } from "./feeder.js";
 import { InSyncSet } from "./in-sync.js";
 import { assertNotReleased, assertSameProcess } from "./invariants.js";
 import { LagWatch, slowLagMs } from "./lag-watch.js";
-import { lastCommon } from "./lineage.js";
-import { needsInvalidation } from "./lost-changes.js";
+import { lostChangesAfter, neededInvalidations } from "./lost-changes.js";
 import type { Ack, LostChanges, PartAck, Resume, RetainedList, RewindFetch } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import type { ReplicaProgress } from "./progress.js";
@@ -32,6 +32,8 @@ import type { Release, ReplicaProgressStatus } from "./ready.js";
 import type { ReplicaData } from "./replica-data.js";
 import { serveFetch } from "./rewind-response.js";
 import type { ResolvedSettings } from "./settings.js";
+import { NoteSender } from "./standby/note-sender.js";
+import { dropMissedItems } from "./standby/takeover.js";
 import { sendRewindTables } from "./tables-transfer.js";
 import { Pass, type PassOptions } from "./verify/pass.js";
 
@@ -101,6 +103,11 @@ export class Primary {
    * acknowledged (I13), because the successor does not wait for this node's lease to expire.
    */
   #released: Release | undefined;
+  /**
+   * Invariant: it exists while the shard's record has a standby. Only a committed entry ends the
+   * wait for the keeper, since the standby may be promoted until then.
+   */
+  #notes: NoteSender | undefined;
   #tickedAt: Instant;
   #timeLoggedAt: Instant;
   #maintainedAt: Instant = distantPast;
@@ -135,7 +142,12 @@ export class Primary {
     const feederOptions = { data, outbox, settings, pacer, contacts, regionOf, acked };
     this.#feeder = new Feeder(shard, feederOptions);
     this.#feeder.configure(shard, now);
+    this.#followStandby(now);
     this.#log({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
+    if (data.beganAsStandby) {
+      const { epoch } = standbyPromotionOf(shard) ?? shard;
+      outbox.reportPromotion({ epoch, items: dropMissedItems(data, now) });
+    }
     // ⚑ partial-primary-supersedes
     if (data.isPartial) data.supersedeOthers();
     this.#updateAcked();
@@ -151,7 +163,7 @@ export class Primary {
 
   /** Like {@link acked}, but without waiting for this replica's journal. */
   get replicated(): Sequence {
-    return this.#inSync.ackedByAll(this.#data.last, this.#ackedBy);
+    return this.#inSync.ackedByAll(this.#notes?.acked ?? this.#data.last, this.#ackedBy);
   }
 
   /** The sequence up to which no replica needs the log. */
@@ -171,7 +183,8 @@ export class Primary {
   get acksAtOnce(): boolean {
     const { store, journal } = this.#data;
     const isJournaled = store.durable.length > 0 || !journal.isReady || !this.#data.isJournaled();
-    return this.#inSync.hasNoBackups && !isJournaled;
+    // ⚑ standby-delays-batched-replies
+    return this.#inSync.hasNoBackups && !isJournaled && this.#notes === undefined;
   }
 
   /** The completed release, if any. */
@@ -186,11 +199,12 @@ export class Primary {
 
   /** Whether there is data to send to any replica. */
   get isFeeding(): boolean {
-    return this.#feeder.isFeeding;
+    return this.#feeder.isFeeding || this.#notes?.isCaughtUp === false;
   }
 
   /** Whether all replicas are caught up and no change to the in-sync set is pending. */
   get isIdle(): boolean {
+    if (this.#notes?.isCaughtUp === false) return false;
     return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.areAllCaughtUp;
   }
 
@@ -203,6 +217,7 @@ export class Primary {
   configure(shard: Shard, now: Instant): void {
     assert(shard.epoch === this.#shard.epoch, () => `a primary of ${this.#shard.epoch} goes on`);
     this.#shard = shard;
+    this.#followStandby(now);
     this.#inSync.configure(shard);
     for (const member of this.#feeder.configure(shard, now)) this.#inSync.dropCandidate(member);
     this.#updateAcked();
@@ -212,6 +227,19 @@ export class Primary {
     // ⚑ early-resume-gets-a-response
     for (const one of this.#earlyResumes.take(isReplica, now))
       this.receiveResume(one.from, one.resume, now);
+  }
+
+  /** Call this before `acked` can advance without the standby. */
+  #followStandby(now: Instant): void {
+    const { standby } = this.#shard;
+    if (standby?.since === this.#notes?.standby.since) return;
+    this.#notes = standby && new NoteSender(standby, this.#data, now);
+  }
+
+  receiveNotesAck(since: number, last: Sequence): void {
+    if (this.#notes?.standby.since !== since) return;
+    this.#notes.receiveAck(last);
+    this.#updateAcked();
   }
 
   /** Assigns sequences to the records, applies and queues them. */
@@ -237,6 +265,10 @@ export class Primary {
     this.#feeder.sendHeartbeats(now);
     this.lag.tick(this.#data.last, this.replicated, now);
     if (now - this.#maintainedAt >= maintenanceMs) this.#maintainInSync(now);
+    // ⚑ late-keeper-ends-standby
+    if (this.#notes?.takeTimeout(this.lag, this.#settings().inSyncTimeoutMs, now)) {
+      this.#outbox.endStandby(this.#notes.standby);
+    }
   }
 
   /** Records that this process ran at `now`, so that idle time is not mistaken for a pause. */
@@ -366,21 +398,19 @@ export class Primary {
   }
 
   /**
-   * Asks a replica that was ahead of this promoted read replica for the changes that only it has.
-   * They may have been acknowledged, so they must not be discarded with its data.
+   * Asks a replica that was ahead of this promoted read replica or standby for the changes that
+   * only it has. They may have been acknowledged, so they must not be discarded with its data.
    */
-  #requestLostChanges(progress: ReplicaProgress, { lineage, last }: Resume): boolean {
-    const { staleEpoch } = this.#shard;
-    if (staleEpoch === undefined || progress.hasListedLost) return false;
-    if (lineage.some(({ epoch }) => epoch >= staleEpoch)) return false;
-    const common = lastCommon(this.#data, { lineage, last }) ?? noSequence;
-    if (common >= last) return false;
+  #requestLostChanges(progress: ReplicaProgress, resume: Resume): boolean {
+    if (progress.hasListedLost) return false;
+    const common = lostChangesAfter(this.#shard, this.#data, resume);
+    if (common === undefined) return false;
     const head = { shard: this.#shard.id, epoch: this.#shard.epoch, round: progress.round };
     this.#outbox.send(progress.member, { kind: "name-lost", ...head, common });
     return true;
   }
 
-  /** Logs the invalidations that only a replica in a lost region had. */
+  /** Logs the invalidations that only a returning replica had. */
   receiveLost(from: Member, message: LostChanges, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress === undefined || message.round !== progress.round || progress.hasListedLost) {
@@ -392,7 +422,7 @@ export class Primary {
     progress.recordContact(now, true);
     progress.hasListedLost = true;
     progress.respondedAt = distantPast;
-    const records = message.records.filter((one) => needsInvalidation(one, message, this.#data));
+    const records = neededInvalidations(this.#shard, this.#data, message);
     if (records.length > 0) this.#logAll(records, now);
     this.#outbox.record({ kind: "lost-keys-invalidated", by: from, count: records.length });
   }
@@ -458,6 +488,8 @@ export class Primary {
     const isDeferred = this.#inSync.hasNoBackups || this.#data.store.durable.length > 0;
     if (this.#acked < this.#data.last && isDeferred) this.#updateAcked();
     this.#feeder.flush(now);
+    const notes = this.#notes?.take(this.#settings(), now);
+    if (notes !== undefined) this.#outbox.sendNotes(notes);
   }
 
   replicaStatuses(): readonly ReplicaProgressStatus[] {
@@ -613,7 +645,9 @@ export class Primary {
   #updateAcked(): void {
     // ⚑ primary-awaits-its-journal
     const own = this.#data.journal.safeThrough(this.#data.last);
-    const acked = this.#inSync.ackedByAll(own, this.#ackedBy);
+    // ⚑ primary-awaits-the-keeper
+    const noted = Math.min(own, this.#notes?.acked ?? own) as Sequence;
+    const acked = this.#inSync.ackedByAll(noted, this.#ackedBy);
     if (acked > this.#acked) {
       assertNotReleased(this.#released, "an acknowledgement");
       this.#acked = acked;
@@ -645,5 +679,6 @@ export class Primary {
     this.#tickedAt = now;
     if (gap <= 0) return;
     for (const progress of this.#feeder.all()) progress.discountPause(gap);
+    this.#notes?.postponeTimeout(now);
   }
 }

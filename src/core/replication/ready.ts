@@ -2,8 +2,9 @@
 // driver must process it.
 
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
-import type { Member, ShardExpectation } from "../../model/shard-map.js";
+import type { Member, PromotedItems, ShardExpectation, Standby } from "../../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
+import type { NoteBatch } from "./standby/notes.js";
 
 /** This replica's role according to the latest shard record. */
 export type ReplicaRole = "primary" | "backup" | "joining" | "follower" | "none";
@@ -37,6 +38,12 @@ export type LossReport = {
   /** The number of distinct keys whose changes were lost. */
   readonly lostCount: number;
 };
+
+/** A primary's notes for the keeper of its standby. */
+export type OutgoingNotes = { readonly standby: Standby; readonly batch: NoteBatch };
+
+/** What a standby kept and dropped when it took over; becomes a ReportPromotion command. */
+export type PromotionReport = { readonly epoch: Epoch; readonly items: PromotedItems };
 
 /** Why a replica needed a full catch-up. */
 export type ResyncReason =
@@ -90,15 +97,20 @@ export type DroppedMessage = {
  *
  * 1. checks its lease, then completes or fails the requests that wait for {@link Replica.acked};
  * 2. puts `released`, if present, into every heartbeat until the shard's epoch changes;
- * 3. sends `proposals` and `lossReports` to the control plane (the replica repeats lost proposals,
- *    but the driver must retry a loss report until it is applied);
- * 4. counts `events` and `dropped`.
+ * 3. sends `proposals`, `lateStandby` and the reports to the control plane (the replica repeats
+ *    the first two, but the driver must retry a report until it is applied);
+ * 4. sends `notes` to their keeper (the replica repeats them);
+ * 5. counts `events` and `dropped`.
  */
 export type ReplicaReady = {
   readonly proposals: readonly InSyncProposal[];
   /** Present once, when the release is complete. */
   readonly released: Release | undefined;
   readonly lossReports: readonly LossReport[];
+  readonly notes: OutgoingNotes | undefined;
+  /** A standby whose keeper has taken too long; becomes an EndStandby command. */
+  readonly lateStandby: Standby | undefined;
+  readonly promotion: PromotionReport | undefined;
   readonly events: readonly ReplicaEvent[];
   readonly dropped: readonly DroppedMessage[];
 };

@@ -6,13 +6,14 @@ import type { Instant } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { Epoch, Sequence, ShardTime } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
-import type { Member, Merge, Shard } from "../../model/shard-map.js";
+import { type Member, type Merge, type Shard, standbyPromotionOf } from "../../model/shard-map.js";
 import { type ShardStore, scanEnd } from "../../model/shard-store.js";
 import { type Lineage, lineageAt, lineageWith } from "./lineage.js";
 import type { StreamRecord } from "./message.js";
 import { noJournal, type ReplicaJournal } from "./replica-journal.js";
 import { type LogOptions, ReplicationLog } from "./replication-log.js";
 import { ShardClock } from "./shard-clock.js";
+import type { Takeover } from "./standby/takeover.js";
 
 /** The latest records that a new shard keeps for change subscribers. */
 const inheritedRecordsMax = 1024;
@@ -50,6 +51,10 @@ export class ReplicaData {
    * read replica, or on a primary that missed the epoch of such a promotion.
    */
   beganStale = false;
+  /** Like {@link beganStale}, after the promotion of a standby. Its notes then name those items. */
+  beganAsStandby = false;
+  /** At a standby that was asked to take over. The replica receives nothing while it is set. */
+  takeover: Takeover | undefined;
   /**
    * Whether it lacks evictable items that other replicas at its sequence may have, because its
    * checkpoint was truncated or did not fit into memory.
@@ -121,8 +126,10 @@ export class ReplicaData {
   prepareForEpoch(shard: Shard): void {
     const { staleEpoch } = shard;
     // ⚑ promoted-is-stale
-    this.beganStale =
+    const isBehind =
       staleEpoch !== undefined && this.lineage.every(({ epoch }) => epoch < staleEpoch);
+    this.beganAsStandby = isBehind && standbyPromotionOf(shard) !== undefined;
+    this.beganStale = isBehind && !this.beganAsStandby;
     const cold = shard.beginning === "cold";
     if (!cold && this.lineage.at(0)?.epoch === shard.coldEpoch) return;
     if (!this.isRecovered) this.clear();

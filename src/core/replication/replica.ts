@@ -45,6 +45,7 @@ import {
   serializeReplica,
 } from "./sealed-replica.js";
 import { type ReplicationSettings, type ResolvedSettings, resolveSettings } from "./settings.js";
+import { type NamespaceOfShard, Takeover } from "./standby/takeover.js";
 import type { Pass, PassOptions } from "./verify/pass.js";
 
 export type { ReplicationSettings } from "./settings.js";
@@ -165,7 +166,26 @@ export class Replica {
     if (isScanning && previous?.slots.hi !== shard.slots.hi) this.#data.clear();
     if (shard.epoch !== this.#fence.epoch) this.#beginEpoch(shard, now);
     else this.#reconfigure(shard, now);
+    if (this.#data.takeover?.since !== shard.standby?.since) this.#data.takeover = undefined;
     for (const { from, message } of this.#fence.release()) this.receive(from, message, now);
+  }
+
+  /** See {@link ReplicaData.takeover}. */
+  get takeover(): Takeover | undefined {
+    return this.#data.takeover;
+  }
+
+  /** At the shard's standby: freezes the replica until a log entry promotes or ends the standby. */
+  beginTakeover(since: number, namespaces: Iterable<NamespaceOfShard>): Takeover {
+    const isIntact = this.#backup?.awaitsRepair !== true;
+    this.#data.takeover ??= new Takeover(since, this.#data, namespaces, isIntact);
+    return this.#data.takeover;
+  }
+
+  /** At a primary: the keeper of this standby has the notes up to `last`. */
+  receiveNotesAck(since: number, last: Sequence, now: Instant): void {
+    this.#now = now;
+    this.#primary?.receiveNotesAck(since, last);
   }
 
   /** Whether `append` is allowed: primary, and no release begun. */
@@ -198,6 +218,12 @@ export class Replica {
     this.#now = now;
     if (message.shard !== this.#shardId) {
       this.#outbox.drop(from, message, "other-shard");
+      return;
+    }
+    // Any change, such as a resynchronization, would outdate what the standby has proposed.
+    // ⚑ takeover-freezes-the-replica
+    if (this.#data.takeover !== undefined) {
+      this.#outbox.drop(from, message, "taking-over");
       return;
     }
     switch (this.#fence.evaluate(message.epoch)) {
@@ -393,6 +419,11 @@ export class Replica {
   /** See {@link ReplicaData.beganStale}. */
   get beganStale(): boolean {
     return this.#data.beganStale;
+  }
+
+  /** See {@link ReplicaData.beganAsStandby}. */
+  get beganAsStandby(): boolean {
+    return this.#data.beganAsStandby;
   }
 
   /** The completed release of the current epoch: this primary must not serve (I13). */

@@ -21,6 +21,8 @@ export type ReplicationSettings = {
   readonly chunkBytes?: number;
   /** A larger record is sent in chunks. By default, none below cluster version 4 is larger. */
   readonly wholeRecordBytesMax?: number;
+  /** Bytes of the notes that a node keeps for all standbys. Default limits.noteBytesMax. */
+  readonly noteBytesMax?: number;
 };
 
 /** The sizes and timers that simulations vary. */
@@ -37,6 +39,7 @@ export function resolveSettings(settings: ReplicationSettings): ResolvedSettings
     inFlightBytesMax: limits.replicationInFlightBytesMax,
     chunkBytes: limits.catchUpChunkBytes,
     wholeRecordBytesMax: limits.messageBytesMax - 1024 * 1024,
+    noteBytesMax: limits.noteBytesMax,
     ...settings,
   };
 }

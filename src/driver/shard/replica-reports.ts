@@ -46,8 +46,9 @@ export class ReplicaReports {
   /** Handles the output of one replica. */
   handle({ shard, record }: ShardDriver, ready: ReplicaReady): void {
     const { self, submit, clock, metrics } = this.#options;
-    // The caller handles the release.
-    const { proposals, lossReports, events, dropped, released: _, ...rest } = ready;
+    // The caller handles the release and the notes.
+    const { released: _released, notes: _notes, ...reports } = ready;
+    const { proposals, lateStandby, promotion, lossReports, events, dropped, ...rest } = reports;
     allHandled(rest);
     for (const { expect, inSync } of proposals) {
       // An isolated primary is about to be replaced by the replicas that it considers dead. The
@@ -56,6 +57,15 @@ export class ReplicaReports {
       // ⚑ in-sync-kept-while-isolated
       if (shrinks && !this.#options.confirmedRecently()) continue;
       submit({ kind: "change-in-sync", expect, by: self, inSync }, false);
+    }
+    // Likewise, an isolated primary is about to be replaced by its standby.
+    if (lateStandby !== undefined && this.#options.confirmedRecently()) {
+      submit({ kind: "end-standby", shard, since: lateStandby.since, by: self }, false);
+    }
+    if (promotion !== undefined) {
+      submit({ kind: "report-promotion", shard, ...promotion }, true);
+      const message = "standbys took over, and dropped the items that they had missed";
+      this.events.record(shard, { level: "warn", message, counts: promotion.items }, clock.now());
     }
     for (const loss of lossReports) {
       if (this.#isReportDue(shard, loss.fromEpoch)) {

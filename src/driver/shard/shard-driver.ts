@@ -291,6 +291,8 @@ export class ShardDriver {
     this.#flushes.restart();
     this.#links.reconfigure(state, shard.slots);
     this.#recordOutage(shard, state, now);
+    // ⚑ promotion-is-a-link-gap
+    if (this.replica.beganAsStandby) this.#reportLossToLinks(state, now);
     this.#loads.beginEpoch(shard.takeover, now);
     this.logConfigs(state, now);
   }
@@ -454,6 +456,14 @@ export class ShardDriver {
     this.replica.receive(from, message, now);
   }
 
+  /** Primary only. The keeper of this standby has the notes up to `last`. */
+  receiveNotesAck(since: number, last: Sequence): void {
+    // A dropped replica's store may already belong to another.
+    if (this.#options.replicaOf(this.shard) !== this) return;
+    this.replica.receiveNotesAck(since, last, this.#options.clock.now());
+    this.#options.markDirty(this);
+  }
+
   /** Handles deadlines, and evicts items beyond a shrunken budget. */
   tick(now: Instant): void {
     this.replica.tick(now);
@@ -587,6 +597,13 @@ export class ShardDriver {
     const report = staleReport(state, outage, { store: this.store, shard });
     if (report !== undefined) this.#options.submit(report, true);
     const links = this.#links.forOutage(staleIds, beganStale);
+    if (links.length > 0) this.#append(links, now);
+  }
+
+  /** A promoted standby lacks the invalidations that its primary had yet to send to other clusters. */
+  #reportLossToLinks({ namespaces }: ControlState, now: Instant): void {
+    const present = [...namespaces.values()].map(({ id }) => id);
+    const links = this.#links.forOutage(present, true);
     if (links.length > 0) this.#append(links, now);
   }
 

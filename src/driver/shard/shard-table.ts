@@ -46,6 +46,7 @@ import { assignedReplicas, assignReplicas, type LoadedReplica } from "./loaded-r
 import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
 import { type LocalMerge, localMergesOf, mergeStores } from "./merged-replicas.js";
+import type { NoteCalls } from "./note-calls.js";
 import type { OpenRounds } from "./open-rounds.js";
 import { OutgoingSnapshots } from "./outgoing-snapshots.js";
 import { PairFrames } from "./pair-frames.js";
@@ -71,6 +72,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   readonly origins: Origins;
   readonly loadEnds: LoadEnds;
   readonly locks: LockGuard;
+  readonly notes: NoteCalls;
   readonly journal: Pick<JournalsOptions, "files" | "storeId" | "pace">;
   readonly state: () => ControlState;
   readonly transport: PeerTransport;
@@ -605,6 +607,7 @@ export class ShardTable {
   #execute(driver: ShardDriver, ready: ReplicaReady): void {
     // ⚑ drop-after-entry
     if (ready.released !== undefined) this.#options.onUpdate();
+    if (ready.notes !== undefined) this.#options.notes.add(driver, ready.notes);
     this.#reports.handle(driver, ready);
   }
 }

@@ -143,6 +143,11 @@ export function isRateLimitCall(call: StepPayload): boolean {
   );
 }
 
+/** Returns false if a value that begins with these bytes is neither a lock nor a rate limit. */
+export function mayBeCoordination(head: Uint8Array): boolean {
+  return head[0] === format;
+}
+
 /** Whether an item's value is a lock that has a holder or waiters. */
 export function isLockInUse(bytes: Uint8Array): boolean {
   const value = tryDecode(bytes);

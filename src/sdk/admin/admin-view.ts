@@ -84,6 +84,8 @@ export type ClusterStatus = VersionView & {
     readonly unserved: readonly number[];
     /** The ids of the under-replicated shards. Nodes of version 0.1 report none. */
     readonly shortOfCopies: readonly number[];
+    /** The ids of the shards whose only other replica is a standby; absent if there are none. */
+    readonly standbyOnly?: readonly number[];
   };
   /** Raft voters that cannot vote because their data directory was replaced. */
   readonly lostVotes: readonly string[];
@@ -201,6 +203,11 @@ export type LossView = {
   /** Set if the promotion of a read replica, not an outage, affected `staleNamespaces`. */
   readonly promotion?: true;
   /**
+   * Present if a standby took over, and dropped the items that had changed without it. The counts
+   * are null until it reports them, and are estimates for a large shard.
+   */
+  readonly standby?: { readonly keptItems: number | null; readonly droppedItems: number | null };
+  /**
    * The outcome for durable namespaces, if it differs. `closed`: a later entry has the outcome.
    * `lossy`: recent writes may be missing, and deleted items may be back.
    */
@@ -305,6 +312,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
       refusing: reply.shards?.refusing ?? 0,
       unserved: reply.shards?.unserved ?? [],
       shortOfCopies: reply.shards?.shortOfCopies ?? [],
+      ...(reply.shards?.standbyOnly?.length ? { standbyOnly: reply.shards.standbyOnly } : {}),
     },
     answeredBy: reply.answeredBy,
     lostVotes: reply.lostVotes,
@@ -390,6 +398,12 @@ export function lossViewOf(loss: cache.v1.Loss.$Properties): LossView {
     ...(loss.unconfirmed ? { unconfirmed: true as const } : {}),
     ...(loss.durable ? { durable: loss.durable as NonNullable<LossView["durable"]> } : {}),
     ...(loss.promotion ? { promotion: true } : {}),
+    ...(loss.standby && {
+      standby: {
+        keptItems: loss.standby.keptItems ?? null,
+        droppedItems: loss.standby.droppedItems ?? null,
+      },
+    }),
     ...(loss.staleNamespaces?.length ? { staleNamespaces: loss.staleNamespaces } : {}),
     ...(loss.unflushedNamespaces?.length ? { unflushedNamespaces: loss.unflushedNamespaces } : {}),
     time: loss.time ?? null,

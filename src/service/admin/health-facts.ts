@@ -8,7 +8,7 @@ import type { HealthInput } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { linkProblems, missedFlushProblem } from "../../model/links.js";
 import { excludedRegionsOf } from "../../model/settings.js";
-import type { Member } from "../../model/shard-map.js";
+import type { Member, Shard } from "../../model/shard-map.js";
 import type { NodeReport } from "./node-report.js";
 import { shardWaits } from "./shard-waits.js";
 
@@ -59,6 +59,9 @@ export function healthFacts(sources: HealthSources): HealthInput {
   const degraded = shards.filter(
     ({ inSync }) => inSync.filter(isAvailable).length < targetReplicas,
   );
+  // A standby whose node is down protects nothing.
+  const hasStandby = ({ standby }: Shard): boolean =>
+    standby !== undefined && isAvailable(standby.member);
   const reports = [...(polled?.reports.values() ?? [])];
   return {
     identityProblem: sources.identityProblem,
@@ -68,6 +71,7 @@ export function healthFacts(sources: HealthSources): HealthInput {
       underReplicated: degraded.length,
       unserved,
       shortOfCopies: degraded.map(({ id }) => id),
+      standbyOnly: shards.filter(hasStandby).map(({ id }) => id),
       refusing: shards.filter((shard) => isRefusingWrites(shard, state)).length,
     },
     leftOut: excludedRegionsOf(settings),

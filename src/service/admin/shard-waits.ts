@@ -4,11 +4,12 @@
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { awaitsCheckpoint } from "../../core/control/state/planned-stops.js";
 import { holdsItems, isCurrent, isEligible } from "../../core/control/state/registry.js";
+import { mayHoldDirtyItems } from "../../core/control/state/standby-rules.js";
 import { unevictableNamespacesIn } from "../../core/control/state/unevictable-wait.js";
 import { rangesText } from "../../model/id-ranges.js";
 import type { NodeId } from "../../model/ids.js";
 import type { NodeReport } from "./node-report.js";
-import { irreplaceableText, listText, mayHaveUnflushed } from "./removal-loss.js";
+import { irreplaceableText, listText } from "./removal-loss.js";
 
 /**
  * Describes the waits for stopped nodes, unevictable items and checkpoints.
@@ -54,12 +55,14 @@ function subjectOf(ids: readonly number[]): string {
 }
 
 function absenceWaits(state: ControlState, coldStarts: NodeReport["coldStarts"]): string[] {
-  const hasUnflushed = [...state.namespaces.values()].some(mayHaveUnflushed);
   const waits = state.shards.flatMap((shard) => {
     if (shard.inSync.some((member) => isEligible(state.nodes, member))) return [];
     const nodes = shard.inSync.filter((one) => isCurrent(state.nodes, one)).map(({ node }) => node);
     const namespaces = nodes.length === 0 ? [] : unevictableNamespacesIn(state, shard);
-    const isWaiting = namespaces.length > 0 || hasUnflushed || awaitsCheckpoint(state.nodes, shard);
+    const isWaiting =
+      namespaces.length > 0 ||
+      mayHoldDirtyItems(state, shard) ||
+      awaitsCheckpoint(state.nodes, shard);
     return isWaiting && nodes.length > 0 ? { id: shard.id, nodes, namespaces } : [];
   });
   if (waits.length === 0) return [];
@@ -77,9 +80,15 @@ function absenceWaits(state: ControlState, coldStarts: NodeReport["coldStarts"])
   const failover = coldStarts === undefined ? undefined : failoverCommand(state, nodes);
   const shards = ids.flatMap((id) => state.shards[id] ?? []);
   const effect = failover === undefined ? "discards all" : "can lose the";
+  const hasStandbys = shards.every(
+    ({ standby }) => standby && isEligible(state.nodes, standby.member),
+  );
+  const loss = hasStandbys
+    ? "promotes a standby, which lacks the recently changed items, all locks and all queues"
+    : `${effect} items there${irreplaceableText(state, shards)}`;
   const advice =
     `start ${nodes.length === 1 ? "it" : "them"} to keep the data, since ending the wait with ` +
-    `${failover ?? removal} ${effect} items there${irreplaceableText(state, shards)}`;
+    `${failover ?? removal} ${loss}`;
   return [`${subject}${time} for ${listText(nodes)} to return with the ${items}: ${advice}`];
 }
 

@@ -196,6 +196,16 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
   "add-links": { names: texts },
   "miss-flush": { name: text },
   "dismiss-flush": { name: text, through: fc.option(fc.nat(), { nil: undefined }) },
+  "end-standby": { shard: fc.nat(), since: counter, by: member },
+  "promote-standby": {
+    by: member,
+    items: items({ expect: expectation, keptThrough: counter, notedThrough: counter }),
+  },
+  "report-promotion": {
+    shard: fc.nat(),
+    epoch: counter,
+    items: fc.record({ kept: counter, dropped: counter }),
+  },
   "remove-link": { name: text },
   "put-incoming-link": { link: fc.record(incomingLink), replaces: texts },
   "report-stale": {

@@ -72,6 +72,7 @@ export function statusMessage(
       ...shards,
       unserved: [...shards.unserved],
       shortOfCopies: [...shards.shortOfCopies],
+      standbyOnly: [...(shards.standbyOnly ?? [])],
     },
     answeredBy: self,
     delays: [...delays],
@@ -185,7 +186,8 @@ export function lossMessages({
 }
 
 function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {
-  const { shard, fromEpoch, toEpoch, clean, keptThrough, lostCount } = loss;
+  const { shard, fromEpoch, toEpoch, clean, keptThrough, lostCount, standby } = loss;
+  const items = standby?.items;
   return {
     shard,
     fromEpoch,
@@ -198,6 +200,9 @@ function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {
     durable: loss.durable ?? "",
     promotion: loss.isPromotion === true,
     unconfirmed: loss.isUnconfirmed === true,
+    standby: standby
+      ? { keptItems: items?.kept ?? null, droppedItems: items?.dropped ?? null }
+      : null,
   };
 }
 

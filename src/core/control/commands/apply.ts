@@ -50,6 +50,12 @@ import { settleOperations } from "./settle-operations.js";
 import { applyChangeCopies, applyChangeInSync } from "./shards.js";
 import { applyBeginSplit, applySplit } from "./splits.js";
 import {
+  applyEndStandby,
+  applyPromoteStandby,
+  applyReportPromotion,
+  updateStandbys,
+} from "./standbys.js";
+import {
   applyAddToken,
   applyChangeGrants,
   applyCreateUser,
@@ -90,6 +96,7 @@ export function applyCommand(
     if (by !== undefined) recordStartedOperations(draft, state);
     settleOperations(draft, state);
     updateRecoverySets(draft, state);
+    updateStandbys(draft, state);
     const { nodes, namespaces, settings } = draft;
     const isSame = nodes === state.nodes && namespaces === state.namespaces;
     if (!isSame || settings !== state.settings) resizeAutoNamespaces(draft);
@@ -166,6 +173,12 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyRemoveLink(draft, command);
     case "put-incoming-link":
       return applyPutIncomingLink(draft, command);
+    case "end-standby":
+      return applyEndStandby(draft, command);
+    case "promote-standby":
+      return applyPromoteStandby(draft, command);
+    case "report-promotion":
+      return applyReportPromotion(draft, command);
     case "report-stale":
       return applyReportStale(draft, command);
     case "raise-lock-ttl":

@@ -35,7 +35,7 @@ import type {
 import { incomingLink } from "../../../model/links.js";
 import { namespaceConfig } from "../../../model/namespace-config.js";
 import { eventScopes, journalModes, settings } from "../../../model/settings.js";
-import { member, registration, shardExpectation } from "../../../model/shard-map.js";
+import { member, promotedItems, registration, shardExpectation } from "../../../model/shard-map.js";
 import { grant } from "../../../model/user.js";
 
 const expect = shardExpectation;
@@ -410,6 +410,21 @@ const command = union({
   "miss-flush": kindSince(9, struct({ name: text() })),
   /** Ends the report of skipped flushes, unless one is later than the index `through`. */
   "dismiss-flush": kindSince(9, struct({ name: text(), through: optional(counter()) })),
+  /** Sent by a primary whose keeper is late, or by a standby that will not take over. */
+  "end-standby": kindSince(10, struct({ shard: counter<ShardId>(), since: counter(), by: member })),
+  /** A standby has its notes, and takes over shards that have no in-sync replica left. */
+  "promote-standby": kindSince(
+    10,
+    struct({
+      by: member,
+      items: list(struct({ expect, keptThrough: counter(), notedThrough: counter<Sequence>() })),
+    }),
+  ),
+  /** The standby that was promoted at this epoch has counted its items. */
+  "report-promotion": kindSince(
+    10,
+    struct({ shard: counter<ShardId>(), epoch: counter<Epoch>(), items: promotedItems }),
+  ),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -429,6 +444,9 @@ export type ChangeCopies = CommandOf<"change-copies">;
 export type ChangeInSync = CommandOf<"change-in-sync">;
 export type ChangeFollowers = CommandOf<"change-followers">;
 export type PromoteFollowers = CommandOf<"promote-followers">;
+export type EndStandby = CommandOf<"end-standby">;
+export type PromoteStandby = CommandOf<"promote-standby">;
+export type ReportPromotion = CommandOf<"report-promotion">;
 export type BeginHandOver = CommandOf<"begin-hand-over">;
 export type HandOverShard = CommandOf<"hand-over-shard">;
 export type Transfer = CommandOf<"transfer">;

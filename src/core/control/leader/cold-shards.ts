@@ -13,6 +13,7 @@ import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
 import { awaitsCheckpoint } from "../state/planned-stops.js";
 import { isEligible } from "../state/registry.js";
+import { mayHoldDirtyItems } from "../state/standby-rules.js";
 import { unevictableWaitMs } from "../state/unevictable-wait.js";
 import { orphanedShards } from "./failover.js";
 import type { IndirectProbe } from "./indirect-probe.js";
@@ -24,6 +25,7 @@ import {
   wasInUnreachableRegions,
 } from "./regions/unreachable-regions.js";
 import type { LeaderView } from "./roster.js";
+import { type OutgoingTakeover, StandbyRequests } from "./standby-requests.js";
 
 /**
  * While no shard is served, how long to wait for more nodes after the latest registration. The
@@ -53,6 +55,7 @@ export class ColdStarts {
   readonly #inUnreachableRegions = new Set<ShardId>();
   /** When each shard became due for promotion of a read replica. */
   readonly #promotableSince = new Map<ShardId, Instant>();
+  readonly #standbys = new StandbyRequests();
   /** Since when some node could take an empty shard; undefined while none can. */
   #hasTargetSince: Instant | undefined;
 
@@ -70,27 +73,32 @@ export class ColdStarts {
 
   /**
    * Proposes the cold starts that are due; before `isNewLeader` ends, only for shards that never
-   * had an epoch. Returns the shards that should promote a read replica instead.
+   * had an epoch. Returns the shards that should promote a read replica instead, and the requests
+   * for standbys.
    */
   plan(
     cluster: LeaderView,
     proposals: ProposalTracker,
     evidence: ReachabilityEvidence,
-  ): readonly Shard[] {
+  ): { readonly promotable: readonly Shard[]; readonly requests: readonly OutgoingTakeover[] } {
     const orphaned = orphanedShards(cluster, proposals);
     this.#trackOrphans(orphaned, cluster, evidence.isNewLeader);
     const hasTarget = targetNodes(cluster).length > 0;
     this.#hasTargetSince = hasTarget ? (this.#hasTargetSince ?? cluster.time.now) : undefined;
     this.deadlines.clear();
-    if (orphaned.length === 0 || this.#isSettling(cluster)) return [];
-    const due = orphaned.filter((shard) => this.#isDue(shard, cluster, evidence));
+    const lost = orphaned.length === 0 || this.#isSettling(cluster) ? [] : orphaned;
+    const { due, requests } = this.#standbys.plan(
+      evidence.isNewLeader ? [] : lost,
+      lost.filter((shard) => this.#isDue(shard, cluster, evidence)),
+      cluster,
+    );
     const promotable = due.filter((shard) => this.#isPromotable(shard, cluster));
     this.#proposeColdStarts(
       due.filter((shard) => !promotable.includes(shard)),
       cluster,
       proposals,
     );
-    return promotable;
+    return { promotable, requests };
   }
 
   #proposeColdStarts(due: readonly Shard[], cluster: LeaderView, proposals: ProposalTracker): void {
@@ -166,7 +174,7 @@ export class ColdStarts {
     if (onNoReplica === "wait") return false;
     // The shard may hold unflushed write-behind changes, which only an operator may discard ⚑.
     // ⚑ dirty-never-starts-cold
-    if (mayHoldDirtyItems(state)) return false;
+    if (mayHoldDirtyItems(state, shard)) return false;
     const since = this.#orphanedSince.get(shard.id) ?? time.now;
     // The first node of a region that is reachable again does not end the wait for the others.
     // ⚑ region-is-awaited
@@ -208,12 +216,6 @@ export class ColdStarts {
     this.#promotableSince.set(shard.id, since);
     return !time.hasPassed(after(since, promotionMsMax));
   }
-}
-
-function mayHoldDirtyItems({ namespaces }: ControlState): boolean {
-  return [...namespaces.values()].some(
-    ({ config, mayHaveBacklog }) => config.writePolicy === "write_behind" || mayHaveBacklog,
-  );
 }
 
 /** The nodes that can start an empty shard. One that is loading its checkpoint serves nothing. */

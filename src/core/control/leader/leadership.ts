@@ -224,8 +224,8 @@ export class Leadership {
     messages.push(...this.#sendProbes(cluster, proposals));
     const absent = this.#absences.at(cluster);
     planUnrecordedStops(cluster, proposals);
-    const promotable = this.#coldStarts.plan(cluster, proposals, { isNewLeader, probe });
-    messages.push(...this.#promotions.plan(promotable, cluster, proposals));
+    const lost = this.#coldStarts.plan(cluster, proposals, { isNewLeader, probe });
+    messages.push(...lost.requests, ...this.#promotions.plan(lost.promotable, cluster, proposals));
     this.#nodes.plan(cluster, proposals);
     messages.push(...this.#handOvers.plan(cluster, proposals));
     this.#merging.plan(cluster, proposals);

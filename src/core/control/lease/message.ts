@@ -218,6 +218,22 @@ const leaseMessage = union(
         heard: list(member),
       }),
     ),
+    /** The leader asks a standby to take over shards, repeatedly until they have a primary. */
+    "takeover-request": kindSince(
+      10,
+      struct({
+        /** The log index at which the shards had no in-sync replica that could serve. */
+        index: counter(),
+        items: list(
+          struct({
+            shard: counter<ShardId>(),
+            since: counter(),
+            /** Whether the shard would otherwise start empty now. */
+            isLastResort: flag,
+          }),
+        ),
+      }),
+    ),
   },
   1,
 );
@@ -240,6 +256,7 @@ export type PositionQuery = MessageOf<"position-query">;
 export type PositionResponse = MessageOf<"position-answer">;
 export type ReleaseRequest = MessageOf<"release-request">;
 export type DropRequest = MessageOf<"drop-request">;
+export type TakeoverRequest = MessageOf<"takeover-request">;
 export type IndirectProbeQuery = MessageOf<"hearing-query">;
 export type IndirectProbeResponse = MessageOf<"hearing-answer">;
 

@@ -32,7 +32,7 @@ import type {
 } from "../../../model/ids.js";
 import { namespaceConfig, type ReadMode } from "../../../model/namespace-config.js";
 import { defaultSettings, settings } from "../../../model/settings.js";
-import { member, nodeState, registration, shard } from "../../../model/shard-map.js";
+import { member, nodeState, promotedItems, registration, shard } from "../../../model/shard-map.js";
 import { type User, type Users, user } from "../../../model/user.js";
 import { type OperationRecord, type Operations, operation } from "./operation.js";
 import { inKeyOrder } from "./ordered.js";
@@ -152,6 +152,11 @@ const loss = struct({
   isUnconfirmed: omittable(since(5, optional(flag), undefined), undefined),
   /** Set if the promotion of a read replica, not an outage, made the items of `staleIn` stale. */
   isPromotion: omittable(since(7, optional(flag), undefined), undefined),
+  /** Set if a standby took over. It reports its items once it has begun the epoch. */
+  standby: omittable(
+    since(10, optional(struct({ items: optional(promotedItems) })), undefined),
+    undefined,
+  ),
 });
 export type LossRecord = ValueOf<typeof loss>;
 

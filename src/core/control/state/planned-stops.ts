@@ -33,6 +33,6 @@ export function isQuorumEnding(
 }
 
 /** Before cluster version 9, only `leftAt` records a stop. */
-function isStopped({ isAwaited, leftAt, drained }: NodeRecord): boolean {
+export function isStopped({ isAwaited, leftAt, drained }: NodeRecord): boolean {
   return isAwaited === true || (leftAt !== undefined && !drained);
 }

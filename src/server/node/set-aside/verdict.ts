@@ -52,13 +52,15 @@ export function holderOf(
   return areServed ? "primaries" : "unknown";
 }
 
-/** Whether the shard has started empty, or from a read replica, after this epoch. */
+/** Whether the shard has started empty, or from a read replica or standby, after this epoch. */
 function wasReset(shard: Shard, epoch: number, { losses }: ControlState): boolean {
   if ((shard.staleEpoch ?? 0) > epoch) return true;
   if (shard.coldEpoch <= epoch) return false;
   if (shard.coldEpoch !== shard.merge?.epoch) return true;
   // A merge overwrites both epochs and renumbers shards, so any shard's reset counts.
-  return losses.some((loss) => loss.toEpoch > epoch && (loss.isPromotion || isColdStart(loss)));
+  return losses.some(
+    (loss) => loss.toEpoch > epoch && (loss.isPromotion || loss.standby || isColdStart(loss)),
+  );
 }
 
 function isUnjournaled({ config }: NamespaceRecord, { settings }: ControlState): boolean {
