@@ -10,8 +10,8 @@ import type { SimNetwork } from "../world/sim/sim-network.js";
 import type { SimNode } from "../world/sim/sim-node.js";
 import { countCheck, Violation } from "./violation.js";
 
-/** The parts of the simulated cluster that this checker reads. */
-type ObservedCluster = {
+/** The parts of the simulated cluster that the checkers of cold starts read. */
+export type ObservedCluster = {
   readonly now: number;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly network: SimNetwork;
@@ -133,7 +133,7 @@ function isProcess({ running }: SimNode, { incarnation }: Member): boolean {
 }
 
 /** Whether messages have passed both ways for the given time, and both processes were awake. */
-function reaches(
+export function reaches(
   cluster: ObservedCluster,
   one: SimNode,
   other: SimNode,

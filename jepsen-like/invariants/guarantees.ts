@@ -100,6 +100,14 @@ const invariants: Readonly<Record<string, readonly [name: string, statement: str
   ],
   I57: ["lossless restarts", "graceful stops and starts lose no in-sync write, and undo no delete"],
   I58: ["verification", "replicas are reported as equal or diverged only if they are"],
+  I59: [
+    "safe promotion",
+    "a promoted standby serves no item that was changed up to an acknowledged in-sync write",
+  ],
+  I60: [
+    "surviving replica",
+    "a stall before a crash loses only the items that changed meanwhile, if a third node is healthy",
+  ],
 };
 
 /** The statement of each checker and invariant, by its identifier. */

@@ -165,6 +165,18 @@ export class RecordLedger {
     return this.#of(shard).epochs;
   }
 
+  /** Tells whether a sequence is in the log of an epoch's primary; never if it did not begin. */
+  historyOf(shard: ShardLife, epoch: number): (sequence: number) => boolean {
+    const { epochs, lateEpochs } = this.#of(shard);
+    const all = [...epochs, ...lateEpochs];
+    const start = all.find((one) => one.epoch === epoch);
+    if (start === undefined) return () => false;
+    const bounds = boundsOf(all, start).set(start.ordinal, Number.POSITIVE_INFINITY);
+    return (sequence) =>
+      sequence <= (start.mergedThrough ?? 0) ||
+      sequence <= (bounds.get(ordinalOf(sequence as never)) ?? 0);
+  }
+
   record(shard: ShardLife, sequence: number): LedgerRecord | undefined {
     return this.#of(shard).records.get(sequence);
   }

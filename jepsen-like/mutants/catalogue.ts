@@ -34,6 +34,7 @@ import { requestMutants } from "./catalogue-requests.js";
 import { restartMutants } from "./catalogue-restarts.js";
 import { serviceMutants } from "./catalogue-service.js";
 import { splitMutants } from "./catalogue-splits.js";
+import { standbyMutants } from "./catalogue-standbys.js";
 import { stepMutants } from "./catalogue-steps.js";
 import { streamMutants } from "./catalogue-stream.js";
 import { tagMutants } from "./catalogue-tags.js";
@@ -51,6 +52,7 @@ export const catalogue: readonly Mutant[] = [
   ...catchUpMutants,
   ...streamMutants,
   ...failoverMutants,
+  ...standbyMutants,
   ...moveMutants,
   ...memoryMutants,
   ...overloadMutants,

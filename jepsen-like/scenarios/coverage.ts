@@ -8,6 +8,8 @@ import type { SimCluster } from "../world/sim/sim-cluster.js";
 export type Coverage = {
   readonly failover: number;
   readonly coldStart: number;
+  /** Shards that a standby took over and served. */
+  readonly standbyPromotion: number;
   readonly resumption: number;
   /** New epochs of primaries that had used half of their sequences. */
   readonly renewal: number;
@@ -79,6 +81,7 @@ export type Coverage = {
 export const noCoverage: Coverage = {
   failover: 0,
   coldStart: 0,
+  standbyPromotion: 0,
   resumption: 0,
   renewal: 0,
   leaseExpiredUnderClient: 0,
@@ -146,6 +149,7 @@ export function coverageOf(cluster: SimCluster): Coverage {
   return {
     failover: rows("failover"),
     coldStart: rows("cold-start"),
+    standbyPromotion: cluster.promotedItems.count,
     resumption: history.filter((row) => reportedKind(row) === "failover" && row.from === row.to)
       .length,
     renewal: rows("renewal"),

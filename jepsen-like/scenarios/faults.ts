@@ -3,6 +3,7 @@
 
 import { crashInWrite, fillDisk, flipBit, hangDisk, slowDisk } from "./faults/disk-faults.js";
 import { anyNode, type Fault, shuffled, somePrimary } from "./faults/fault.js";
+import { crashAfter, stalls } from "./faults/gray-faults.js";
 import { handOver, pauseInPhase, soonAfterHandOver } from "./faults/hand-over-faults.js";
 import {
   breakJournal,
@@ -159,6 +160,10 @@ export const faults = {
   "hot-key": (context) => hotKey(context),
   "memory-pressure": (context) => memoryPressure(context),
   "flip-policies": (context) => flipPolicies(context),
+  "crash-after-pause": (context) => crashAfter(context, stalls.pause),
+  "crash-after-cut": (context) => crashAfter(context, stalls.cut),
+  "crash-after-one-way-cut": (context) => crashAfter(context, stalls.oneWayCut),
+  "crash-after-packet-loss": (context) => crashAfter(context, stalls.packetLoss),
   "power-off": (context) => cutPower(context, [anyNode(context)]),
   "power-off-all": (context) => cutPower(context, [...context.cluster.nodes.values()]),
   "full-journal": (context) => breakJournal(somePrimary(context), "full"),
@@ -189,7 +194,10 @@ export const journalFaultNames = allNames.filter((name) => /power-off|journal/.t
 /** Operators' mistakes at a restart. */
 export const mistakeNames = allNames.filter((name) => name.startsWith("mistake-"));
 
-/** The faults of every cluster. */
-export const faultNames = allNames.filter(
-  (name) => !regionFaultNames.includes(name) && !journalFaultNames.includes(name),
-);
+/** A stall of a backup, followed by a failure of its primary. */
+export const grayFaultNames = allNames.filter((name) => name.startsWith("crash-after-"));
+
+const specialNames = [...regionFaultNames, ...journalFaultNames, ...grayFaultNames];
+
+/** The single faults of every cluster. */
+export const faultNames = allNames.filter((name) => !specialNames.includes(name));

@@ -49,6 +49,10 @@ export type Plan = {
   readonly redisClients?: number;
   /** How long the cluster waits for stopped nodes; the setting's default when absent. */
   readonly returnWaitMs?: number;
+  /** How long shards with unevictable items wait for their primary; the default when absent. */
+  readonly recoveryTimeoutMs?: number;
+  /** Whether the workload's namespaces all evict, and keep their policies. */
+  readonly isCacheOnly?: boolean;
   /** Clients of a durable namespace, in clusters that begin with this release; none when absent. */
   readonly durable?: DurablePlan;
   /** The namespaces that are preloaded with data of every kind; none when absent. */

@@ -62,6 +62,10 @@ function handOversOf(operations: Operations): ReadonlyMap<number, HandOverRecord
   return new Map(all.map((one) => [one.id, one]));
 }
 
+function evicting({ eviction: _, ...config }: Record<string, string>): Record<string, string> {
+  return config;
+}
+
 function describe(error: unknown): SeedReport["failure"] {
   if (error instanceof Violation) return { by: error.invariant, message: error.message };
   if (!(error instanceof Error)) return { by: "error", message: String(error) };
@@ -126,12 +130,13 @@ class Run {
     if (this.#data !== undefined) this.#awaitVersion(supportedVersions.newest);
     this.#createNamespaces();
     this.#setHome();
-    const { returnWaitMs } = this.#plan;
+    const { returnWaitMs, recoveryTimeoutMs, isCacheOnly } = this.#plan;
+    if (recoveryTimeoutMs !== undefined) this.#changeSettings({ recoveryTimeoutMs }, 4);
     if (returnWaitMs !== undefined) this.#changeSettings({ returnWaitMs }, 3);
     if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
     this.#startDurable();
     this.#data?.start();
-    this.#data?.keepChanging();
+    if (!isCacheOnly) this.#data?.keepChanging();
     this.#load.start();
     this.#nested?.start(this.#plan.nestedWriters ?? 0);
     const [first] = cluster.nodes.values();
@@ -227,7 +232,9 @@ class Run {
 
   #createNamespaces(): void {
     const cluster = this.#cluster;
-    const namespaces = workloadNamespaces.map((one) => ({ name: one.name, config: configOf(one) }));
+    const namespaces = workloadNamespaces
+      .map((one) => ({ name: one.name, config: configOf(one) }))
+      .map((one) => (this.#plan.isCacheOnly ? { ...one, config: evicting(one.config) } : one));
     if ((this.#plan.loaders ?? 0) > 0) namespaces.push(this.#loadedNamespace());
     if (this.#nested !== undefined) namespaces.push(...nestedNamespaces);
     if (this.#redis !== undefined) namespaces.push(redisNamespace);
@@ -316,7 +323,7 @@ class Run {
         this.#counts[name] = count;
         const { trace } = cluster;
         const lastsMs = fault.lastsMs ?? duration;
-        if (/suspend|pause|stall/.test(name)) this.#pausedMs += lastsMs;
+        if (/suspend|pause|stall|crash-after/.test(name)) this.#pausedMs += lastsMs;
         if (fault.whom.endsWith("(hold)")) this.#heldMs += lastsMs;
         this.#shiftedMs += fault.shiftsTimeMs ?? 0;
         trace.event(cluster.now, `fault ${name} ${fault.whom} for ${Math.round(lastsMs)} ms`);

@@ -29,6 +29,8 @@ export type Scenario = {
   readonly redisClients?: number;
   /** Whether every simulated cluster has a durable namespace, and faults of its journal. */
   readonly isDurable?: boolean;
+  /** Whether it has the plan of gray-plan.ts. */
+  readonly hasStandbys?: boolean;
   /**
    * Nodes and shards of a live cluster; default three and twelve. The seed decides simulated ones.
    */
@@ -100,6 +102,13 @@ export const scenarios: readonly Scenario[] = [
     namespaces: ["strict"],
     faults: /^kill|stop-and-re|pause-primary|isolate-primary|cut-from-backups|-shards?$|hand-over$/,
     isDurable: true,
+  },
+  {
+    name: "standby",
+    summary: "a simulated backup stalls and its primary fails; only changed items may be lost",
+    defining: /^crash-after-/,
+    isSimulated: true,
+    hasStandbys: true,
   },
   { name: "expiry", summary: "items expire at their TTL and not before", namespaces: ["mortal"] },
   {

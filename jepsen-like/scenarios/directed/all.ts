@@ -60,6 +60,8 @@ import { restartScenarios } from "./restarts.js";
 import { serviceScenarios } from "./service-requests.js";
 import { slowBackupScenarios } from "./slow-backups.js";
 import { splitScenarios } from "./splits.js";
+import { standbyNoteScenarios } from "./standby-notes.js";
+import { standbyRoleScenarios } from "./standby-roles.js";
 import { stepScenarios } from "./steps.js";
 import { tagSkipScenarios } from "./tag-skips.js";
 import { tagScenarios } from "./tags.js";
@@ -144,4 +146,6 @@ export const directedScenarios: readonly Directed[] = [
   ...writeBehindRowScenarios,
   ...catchUpScenarios,
   ...verificationScenarios,
+  ...standbyNoteScenarios,
+  ...standbyRoleScenarios,
 ];

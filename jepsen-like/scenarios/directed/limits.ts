@@ -124,7 +124,7 @@ function requireGone(stage: Stage, shard: number, key: string): void {
   const colds = stage.cluster.coldStartsOf(slotOf(utf8(key)));
   stage.demand(colds.length > 0, "I20", "the cold start is in the history");
   const isRecorded = stage.cluster.control.newest.losses.some(
-    (loss) => loss.shard === shard && !loss.clean && loss.keptThrough === 0,
+    (loss) => loss.shard === shard && !loss.clean && (loss.keptThrough === 0 || loss.standby),
   );
   stage.demand(isRecorded, "I20", "the loss is recorded as not clean");
   requireDetected(stage, "linearizability", { coldStarts: [] });

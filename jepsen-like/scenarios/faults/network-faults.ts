@@ -128,11 +128,18 @@ export function degrade(
   extra: { delayMs: number; dropChance: number },
 ): Injected {
   const node = anyNode(context);
-  const { network } = context.cluster;
-  const links = linksBetween([node], others(context, node));
+  return degradeLinks(context, linksBetween([node], others(context, node)), node.id, extra);
+}
+
+export function degradeLinks(
+  { cluster: { network } }: FaultContext,
+  links: readonly Link[],
+  whom: string,
+  extra: { delayMs: number; dropChance: number },
+): Injected {
   for (const [from, to] of links) network.degrade(from, to, extra);
   return {
-    whom: node.id,
+    whom,
     undo: () => {
       for (const [from, to] of links) network.degrade(from, to, { delayMs: 0, dropChance: 0 });
     },

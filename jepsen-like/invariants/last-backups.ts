@@ -1,0 +1,126 @@
+// Checks that no shard starts empty while the process of its last backup still has the items
+// (invariant I60). It follows that backup itself, so it also fails a cluster that names no standby.
+
+import type { ControlState } from "../../src/core/control/state/control-state.js";
+import { hasItemsIn } from "../../src/core/control/state/durable-namespaces.js";
+import { isEligible } from "../../src/core/control/state/registry.js";
+import { introducedIn } from "../../src/model/feature-versions.js";
+import type { NodeId, ShardId } from "../../src/model/ids.js";
+import { hasMember, type Member, type Shard, sameMember } from "../../src/model/shard-map.js";
+import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
+import { type ObservedCluster, reaches } from "./cold-starts.js";
+import { demand } from "./violation.js";
+
+/** The last backup that left a shard's in-sync set in the current epoch. */
+type LastBackup = {
+  readonly epoch: number;
+  readonly since: number;
+  readonly primary: Member;
+  readonly backup: Member;
+  /** The keeper if one was named, and otherwise every node that could have been one. */
+  keepers: readonly Member[];
+};
+
+export class LastBackups {
+  readonly #cluster: ObservedCluster;
+  readonly #shards = new Map<ShardId, LastBackup>();
+
+  constructor(cluster: ObservedCluster) {
+    this.#cluster = cluster;
+  }
+
+  onStateChange(state: ControlState, before: ControlState): void {
+    for (const shard of state.shards) {
+      const earlier = before.shards[shard.id];
+      const last = this.#shards.get(shard.id);
+      const isEmptied = shard.coldEpoch > before.appliedIndex && shard.beginning === "cold";
+      if (last !== undefined && isEmptied) this.#check(shard.id, last, before);
+      if (last !== undefined && !remains(last, shard, state, before)) this.#shards.delete(shard.id);
+      if (earlier !== undefined && earlier !== shard) this.#follow(shard, earlier, state);
+    }
+  }
+
+  /** A backup that is, or must be, resynchronized no longer has all items. */
+  stepEnded({ driver }: RunningNode): void {
+    for (const [id, { backup, primary }] of this.#shards) {
+      if (!sameMember(driver.member, backup) && !sameMember(driver.member, primary)) continue;
+      const own = this.#processOf(backup)?.running?.driver.shard(id)?.replica;
+      const floor = driver.shard(id)?.replica.records.floor ?? 0;
+      if (own?.position().complete !== true || floor > own.acked()) this.#shards.delete(id);
+    }
+  }
+
+  #follow(shard: Shard, earlier: Shard, state: ControlState): void {
+    const { primary, inSync, standby } = shard;
+    const left = earlier.inSync.filter((one) => !hasMember(inSync, one));
+    const backup = standby?.member ?? left.find((one) => hasMember(shard.backups, one));
+    if (inSync.length !== 1 || earlier.inSync.length < 2 || !primary || !backup) return;
+    const others = [...state.nodes.values()]
+      .filter(({ id }) => id !== primary.node && id !== backup.node)
+      .map(({ id, incarnation }) => ({ node: id, incarnation }));
+    const keepers = standby === undefined ? others : [standby.keeper];
+    const last = { epoch: shard.epoch, since: this.#cluster.now, primary, backup, keepers };
+    if (remains(last, shard, state, state)) this.#shards.set(shard.id, last);
+  }
+
+  #check(id: ShardId, last: LastBackup, { settings }: ControlState): void {
+    const cluster = this.#cluster;
+    const [leader, backup] = [cluster.leader(), this.#processOf(last.backup)];
+    // A scenario may drop individual messages on a connected link.
+    if (leader === undefined || backup === undefined || cluster.network.intercept) return;
+    const recentMs = 3 * settings.leaseWaitMs;
+    const isNear = (one: SimNode, other: SimNode): boolean =>
+      reaches(cluster, one, other, recentMs);
+    const keeper = last.keepers
+      .map((member) => this.#processOf(member))
+      .find((node) => {
+        if (node === undefined || !this.#couldKeepNotes(node, last)) return false;
+        return isNear(node, backup) && isNear(node, leader) && isNear(backup, leader);
+      });
+    demand(keeper === undefined, "I60", () => {
+      const reason = `its last backup ${backup.id} has its items, and ${keeper?.id} could keep notes`;
+      return `shard ${id} starts empty although ${reason}`;
+    });
+  }
+
+  /** Whether no injected fault has affected the node, or its links to the primary, meanwhile. */
+  #couldKeepNotes({ id, running }: SimNode, { primary, since }: LastBackup): boolean {
+    const { network } = this.#cluster;
+    const openSince = (from: NodeId, to: NodeId): number => network.openSince(from, to);
+    const times = [openSince(id, primary.node), openSince(primary.node, id)];
+    return Math.max(running?.process.awakeSince ?? Number.POSITIVE_INFINITY, ...times) <= since;
+  }
+
+  #processOf(member: Member): SimNode | undefined {
+    const node = this.#cluster.nodes.get(member.node);
+    const driver = node?.running?.driver;
+    return sameMember(driver?.member, member) && driver?.leaving === false ? node : undefined;
+  }
+}
+
+/** Whether the backup must still be able to take over. Forgets the keepers that were fenced. */
+function remains(
+  last: LastBackup,
+  shard: Shard,
+  state: ControlState,
+  before: ControlState,
+): boolean {
+  if (shard.epoch !== last.epoch || shard.inSync.length > 1) return false;
+  last.keepers = last.keepers.filter((keeper) => isEligible(state.nodes, keeper));
+  // A primary that returns from its fence begins a new epoch.
+  const hasReturned =
+    !isEligible(before.nodes, last.primary) && isEligible(state.nodes, last.primary);
+  const isStopped = state.nodes.get(last.backup.node)?.leftAt !== undefined;
+  return !hasReturned && !isStopped && getsStandby(shard, state);
+}
+
+function getsStandby({ slots }: Shard, state: ControlState): boolean {
+  const { copies, home, onNoReplica } = state.settings;
+  if (state.clusterVersion < introducedIn.standbys) return false;
+  if (copies < 2 || home !== "" || onNoReplica === "wait") return false;
+  return [...state.namespaces.values()].every((namespace) => {
+    const { durable, writePolicy } = namespace.config;
+    const isJournaled = durable || writePolicy === "write_behind" || namespace.mayHaveBacklog;
+    return !isJournaled || !hasItemsIn(namespace, slots);
+  });
+}
