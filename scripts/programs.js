@@ -42,6 +42,10 @@ const bench = {
     file: "test/bench/failover/run.ts",
     summary: "Time without a primary after a crash or handover",
   },
+  failures: {
+    file: "test/bench/failures/run.ts",
+    summary: "Items kept and errors under pauses and cut links; needs root",
+  },
   grpc: { file: "test/bench/grpc/run.ts", summary: "Latency of unary gRPC reads from Go" },
   "hit-ratio": {
     file: "test/bench/hit-ratio.ts",

@@ -2,7 +2,7 @@
 // codes.
 
 import { rmSync } from "node:fs";
-import { loadavg } from "node:os";
+import { constants, loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { integerFlag, UsageError } from "../../src/server/config/flags.js";
 import { type Machine, machineInfo, machineText } from "./machine.js";
@@ -32,6 +32,8 @@ export type BenchOptions = {
   readonly items: number;
   /** Only for `latency`: the SVG file to write, if not empty. */
   readonly plot: string;
+  /** Only for `failures`: the number of runs of each case. By default, the run length decides. */
+  readonly runs: number | undefined;
 };
 
 /** The result of a benchmark: text for people and one object for programs. */
@@ -74,9 +76,9 @@ export function runBench(
 
 /** Runs `main`, then exits: with `process.exitCode`, 2 after a usage error, or 1 after another. */
 export function runMain(name: string, main: () => Promise<void>): void {
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+  for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const) {
     // Nodes exit when their parent does, and exit handlers remove the directories.
-    process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
+    process.once(signal, () => process.exit(128 + constants.signals[signal]));
   }
   Promise.resolve()
     .then(main)
@@ -183,6 +185,7 @@ function benchOptions(parts: readonly string[]): BenchOptions {
     megabytes: "0",
     items: 0,
     plot: "",
+    runs: "",
   });
   return {
     ...flags,
@@ -190,6 +193,7 @@ function benchOptions(parts: readonly string[]): BenchOptions {
     processes: integerFlag("--processes", flags.processes, 1, 16),
     idle: integerFlag("--idle", flags.idle, 0, 50_000),
     megabytes: integerFlag("--megabytes", flags.megabytes, 0, 4000),
+    runs: flags.runs === "" ? undefined : integerFlag("--runs", flags.runs, 1, 100),
     basePort: flags["base-port"],
     only: chosenParts(flags.only, parts),
   };

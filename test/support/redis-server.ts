@@ -25,7 +25,7 @@ export function redisPrograms(): { program: string; name: string; major: number 
 }
 
 /** The newest of those servers that is Redis itself. */
-export function newestRedis(): { program: string; name: string } | undefined {
+export function newestRedis(): { program: string; name: string; major: number } | undefined {
   const servers = redisPrograms().filter(({ name }) => name.startsWith("Redis"));
   return servers.sort((a, b) => b.major - a.major)[0];
 }

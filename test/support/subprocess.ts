@@ -76,6 +76,8 @@ type SubprocessOptions = {
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly execArgv?: readonly string[];
+  /** A command that replaces itself with Node.js, such as `unshare --net`. */
+  readonly launcher?: readonly string[];
   /** The functions that the child may call. */
   readonly handlers?: Handlers;
 };
@@ -91,12 +93,14 @@ export class Subprocess<Remote extends Handlers> extends Channel<Remote> {
   /** Runs a program in the repository's root, and waits until it calls {@link serve}. */
   static async start<Remote extends Handlers>(
     program: string,
-    { args = [], env, execArgv = [], handlers = {} }: SubprocessOptions = {},
+    { args = [], env, execArgv = [], launcher = [], handlers = {} }: SubprocessOptions = {},
   ): Promise<Subprocess<Remote>> {
+    const [execPath, ...before] = [...launcher, process.execPath, ...execArgv];
     const child = fork(program, args, {
       cwd: repoRoot,
       env: { ...process.env, ...env },
-      execArgv: [...execArgv, ...(program.endsWith(".ts") ? ["--import", "tsx"] : [])],
+      execPath,
+      execArgv: [...before, ...(program.endsWith(".ts") ? ["--import", "tsx"] : [])],
       stdio: ["ignore", "ignore", "inherit", "ipc"],
     });
     // A child that is starting or computing would not notice the disconnect.
