@@ -178,4 +178,6 @@ export const introducedIn = {
   usableSpares: 9,
 
   // The next release
+  /** A Redis listener asks the leader whether a node that it has lost is alive. */
+  listenerProbes: 10,
 } as const;

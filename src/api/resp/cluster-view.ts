@@ -11,7 +11,10 @@ import type { Peers } from "./peers.js";
 export type ClusterViewOptions = {
   readonly self: NodeId;
   readonly map: () => ShardMap;
-  readonly peers: Pick<Peers, "addressOf" | "awaitAddresses" | "isReachable" | "suspectedNodes">;
+  readonly peers: Pick<
+    Peers,
+    "addressOf" | "awaitAddresses" | "isIsolatedFrom" | "isReachable" | "suspectedNodes"
+  >;
   /** Whether a primary serves the shard, as far as this node knows. */
   readonly isServed: (shard: ShardId) => boolean;
 };
@@ -198,8 +201,9 @@ export class ClusterView {
   async #groups(pinnedSlot: Slot | undefined): Promise<NodeGroup[]> {
     await this.#options.peers.awaitAddresses();
     const byOwner = new Map<NodeId, Shard[]>();
+    const isIsolated = this.#isIsolated();
     for (const shard of this.#shards(pinnedSlot)) {
-      const owner = this.#ownerOf(shard.primary);
+      const owner = this.#ownerOf(isIsolated ? this.#likelyPrimary(shard) : shard.primary);
       if (byOwner.get(owner)?.push(shard) === undefined) byOwner.set(owner, [shard]);
     }
     return [...byOwner].map(([owner, shards]) => {
@@ -212,6 +216,25 @@ export class ClusterView {
         nodes: nodes.filter((one, at) => at === 0 || !one.isFailed),
       };
     });
+  }
+
+  /** Whether this node has lost its lease and all its backups, which are probably taking over. */
+  #isIsolated(): boolean {
+    const { self, peers, map } = this.#options;
+    const own = map().shards.filter(({ primary }) => primary?.node === self);
+    const holders = new Set(own.flatMap(({ inSync }) => inSync.map(({ node }) => node)));
+    holders.delete(self);
+    return peers.isIsolatedFrom([...holders]);
+  }
+
+  /**
+   * An isolated node cannot learn of the failover, and would attract clients for as long as it is
+   * isolated. If the backup has not taken over, it redirects them.
+   */
+  #likelyPrimary({ primary, inSync }: Shard): Member | undefined {
+    const { self } = this.#options;
+    if (primary?.node !== self) return primary;
+    return inSync.find(({ node }) => node !== self) ?? primary;
   }
 
   /** For a single-slot database, that slot's shard is reported as serving every slot. */

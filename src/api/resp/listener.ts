@@ -300,6 +300,8 @@ export class RedisListener {
       // Do not redirect clients to a port that could not be bound.
       address: () => (this.#openPorts.has("cluster") ? advertised : ""),
       isConnected: (id) => node.options.ports.transport.peerInfo(id) !== undefined,
+      holdsLease: () => node.holdsLease(),
+      leader: () => node.leader,
       receive: (request) => this.#receive(request),
       rows: ({ of, names, viewer }) => {
         if (of === "rejection") {

@@ -18,12 +18,13 @@ import {
 import { after, distantPast, type Instant, isSameInterval } from "../../base/time.js";
 import type { PeerCalls } from "../../driver/peer-calls.js";
 import { introducedIn } from "../../model/feature-versions.js";
-import type { Incarnation, NodeId } from "../../model/ids.js";
+import { type Incarnation, type NodeId, nodeName } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Timers } from "../../ports/timers.js";
 import { textOf } from "../../redis/types/args.js";
 import { queryNodes } from "../../service/admin/query-nodes.js";
+import { LostNodes } from "./lost-nodes.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { ExpiredKey } from "./push/expiry-reports.js";
 import type { RemoteSubscribersOptions } from "./push/remote-subscribers.js";
@@ -70,14 +71,17 @@ const requestShape = union({
   expired: struct({ keys: list(struct({ namespace: text(), key: bytes })) }),
   /** Requests a lease on the receiver's subscriber table. Since cluster version 6. */
   "table-lease": leaseRequest,
+  /** Asks whether the receiver reaches another node's listener. Since cluster version 10. */
+  probe: struct({ node: nodeName }),
 });
-export type PeerRequest = ValueOf<typeof requestShape>;
+type AnyRequest = ValueOf<typeof requestShape>;
+export type PeerRequest = Exclude<AnyRequest, { kind: "probe" }>;
 const peerRequest = message(requestShape);
 const peerResponse = message(
   struct({
     /** "host:port" of the cluster port; empty means none. */
     address: text(),
-    /** The number of subscribers that received the message, or 1 for a granted lease. */
+    /** The number of subscribers that received the message; 1 for a granted lease or a reached node. */
     receivers: counter(),
   }),
 );
@@ -107,6 +111,9 @@ export type PeersOptions = {
   readonly address: () => string;
   /** Whether there is a connection to another node. */
   readonly isConnected: (node: NodeId) => boolean;
+  readonly holdsLease: () => boolean;
+  /** The Raft leader, if one is known. */
+  readonly leader: () => NodeId | undefined;
   /** Executes another node's request, and returns the number of receivers. */
   readonly receive: (request: PeerRequest) => MaybeAsync<number>;
   readonly rows: (request: RowsRequest) => PeerRows;
@@ -119,11 +126,8 @@ const retryIntervalMs = 1000;
 const unawaitedMs = 50;
 /** How long a client waits for a node's address. Many clients time out after a second. */
 const addressWaitMs = 200;
-/**
- * How long a disconnected node is presumed dead. By then it would have been failed over, so if it
- * is still a primary, only this node cannot reach it.
- */
-const suspectedMs = 3000;
+/** The timeout for asking the leader about a lost node. */
+const probeTimeoutMs = 500;
 /** The interval between checks for lost nodes, unless a client triggers a check. */
 const pollMs = 500;
 const versionNeeded = 2;
@@ -132,8 +136,7 @@ export class Peers {
   readonly #options: PeersOptions;
   /** The cluster ports of other nodes, each with the process that announced it. */
   readonly #addresses = new Map<NodeId, { readonly of: Incarnation; readonly address: string }>();
-  /** When the connection to each node was lost. */
-  readonly #lostAt = new Map<NodeId, Instant>();
+  readonly #lost: LostNodes;
   /**
    * Connected nodes whose last request timed out. They are not awaited until they respond again,
    * since a powered-off machine would delay every message.
@@ -146,7 +149,9 @@ export class Peers {
 
   constructor(options: PeersOptions) {
     this.#options = options;
-    const { address, receive, rows } = options;
+    const { address, receive, rows, clock, isConnected, holdsLease } = options;
+    const isReachedByLeader = (node: NodeId): Promise<boolean> => this.#isReachedByLeader(node);
+    this.#lost = new LostNodes({ clock, isConnected, holdsLease, isReachedByLeader });
     options.calls.serve("door-rows", ({ payload, reply }) => {
       reply(rowsResponse.encode(rows(rowsRequest.decode(payload))));
     });
@@ -155,7 +160,8 @@ export class Peers {
     });
     options.calls.serve("door", ({ payload, reply }) => {
       const requested = peerRequest.decode(payload);
-      void andThen(receive(requested), (receivers) => {
+      const result = requested.kind === "probe" ? this.#probe(requested.node) : receive(requested);
+      void andThen(result, (receivers) => {
         reply(peerResponse.encode({ address: address(), receivers }));
       });
     });
@@ -163,11 +169,13 @@ export class Peers {
 
   /**
    * The cluster port of a node, "host:port"; undefined if it has none, has not announced it yet, or
-   * has just disconnected. Requests for its slots are then proxied by this node.
+   * is presumed dead. Requests for its slots are then proxied by this node.
    */
   addressOf(node: NodeId): string | undefined {
     if (node === this.#options.self) return this.#options.address() || undefined;
-    return this.#isSuspected(node) ? undefined : this.#addresses.get(node)?.address || undefined;
+    return this.#lost.isSuspected(node)
+      ? undefined
+      : this.#addresses.get(node)?.address || undefined;
   }
 
   isReachable(node: NodeId): boolean {
@@ -176,26 +184,19 @@ export class Peers {
 
   /** The recently disconnected nodes, to which clients are not redirected. */
   suspectedNodes(): NodeId[] {
-    return [...this.#lostAt.keys()].filter((node) => this.#isSuspected(node));
+    return this.#lost.suspected();
   }
 
-  #isSuspected(node: NodeId): boolean {
-    const { isConnected, clock } = this.#options;
-    if (isConnected(node)) {
-      this.#lostAt.delete(node);
-      return false;
-    }
-    const now = clock.now();
-    const lostAt = this.#lostAt.get(node) ?? now;
-    this.#lostAt.set(node, lostAt);
-    return now < lostAt + suspectedMs;
+  /** See {@link LostNodes.isIsolatedFrom}. */
+  isIsolatedFrom(nodes: readonly NodeId[]): boolean {
+    return this.#lost.isIsolatedFrom(nodes);
   }
 
   /** Queries nodes that have not announced their address. Call this every tick. */
   tick(now: Instant): void {
     if (!isSameInterval(this.#checkedAt, now, pollMs)) {
       this.#checkedAt = now;
-      for (const node of this.#addresses.keys()) this.#isSuspected(node);
+      this.#noticeLosses();
     }
     const map = this.#options.map();
     const isSettled = map === this.#lastMap && this.#timedOut.size === 0;
@@ -209,10 +210,18 @@ export class Peers {
     this.#send({ kind: "address" }, unknown).catch(() => undefined);
   }
 
-  /** Resolves once all primaries' addresses are known, or after a short timeout. */
+  /** Resolves once it is known where to send each primary's clients, or after a short timeout. */
   async awaitAddresses(): Promise<void> {
-    const unknown = this.#unresolvedNodes();
-    if (unknown.length > 0) await this.#send({ kind: "address" }, unknown, addressWaitMs);
+    this.#noticeLosses();
+    const addresses = this.#send({ kind: "address" }, this.#unresolvedNodes(), addressWaitMs);
+    const { pendingChecks } = this.#lost;
+    if (pendingChecks.size > 0) {
+      await new Promise<unknown>((resolve) => {
+        this.#options.timers.after(addressWaitMs, () => resolve(undefined));
+        void Promise.all(pendingChecks).then(resolve);
+      });
+    }
+    await addresses;
   }
 
   /** Sends messages to the subscribers of other nodes. Resolves with their number. */
@@ -322,6 +331,32 @@ export class Peers {
     return [...sums.values()];
   }
 
+  #noticeLosses(): void {
+    for (const node of this.#addresses.keys()) this.#lost.isSuspected(node);
+  }
+
+  /** The leader grants the leases, so a primary that it reaches will keep its shards. */
+  async #isReachedByLeader(node: NodeId): Promise<boolean> {
+    const { self, clusterVersion } = this.#options;
+    const leader = this.#options.leader();
+    if (leader === undefined || leader === self || leader === node) return false;
+    if (clusterVersion() < introducedIn.listenerProbes) return false;
+    return (await this.#send({ kind: "probe", node }, [leader], probeTimeoutMs)) === 1;
+  }
+
+  /** Resolves to 1 if the node responds and its cluster port is open, otherwise to 0. */
+  #probe(to: NodeId): Promise<number> {
+    const { calls, clock } = this.#options;
+    const payload = peerRequest.encode({ kind: "address" });
+    const deadline = after(clock.now(), probeTimeoutMs);
+    return new Promise((resolve) => {
+      calls.call(
+        { to, method: "door", payload, deadline, decode: peerResponse.decode },
+        (outcome) => resolve(Number(outcome.kind === "answered" && outcome.answer.address !== "")),
+      );
+    });
+  }
+
   #otherNodes(): NodeId[] {
     const { nodes } = this.#options.map();
     const members = [...nodes.values()].filter(({ state }) => state !== "GONE");
@@ -337,7 +372,7 @@ export class Peers {
     });
   }
 
-  #send(body: PeerRequest, nodes: readonly NodeId[], waitMs = responseTimeoutMs): Promise<number> {
+  #send(body: AnyRequest, nodes: readonly NodeId[], waitMs = responseTimeoutMs): Promise<number> {
     const { calls, clock, clusterVersion, map, isConnected } = this.#options;
     if (nodes.length === 0 || clusterVersion() < versionNeeded) return Promise.resolve(0);
     const request = {

@@ -34,10 +34,12 @@ async function setUp() {
       },
     } as never,
     clock: { now: () => state.now, wall: () => 0 },
-    timers: {} as never,
+    timers: { after: () => undefined } as never,
     clusterVersion: () => 2,
     address: () => "127.0.0.1:7551",
     isConnected: () => state.isConnected,
+    holdsLease: () => true,
+    leader: () => undefined,
     receive: () => 0,
     rows: () => [],
   });

@@ -71,6 +71,8 @@ class Cluster {
       map: () => ({ nodes: this.#members, shards: [] }) as never,
       clusterVersion: () => this.#version,
       address: () => "",
+      holdsLease: () => true,
+      leader: () => undefined,
       rows: () => [],
       receive: (request) => {
         this.requests.push(`${request.kind} ${self}`);
