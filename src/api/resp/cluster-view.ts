@@ -199,9 +199,9 @@ export class ClusterView {
 
   /** All slots, grouped by owning node. */
   async #groups(pinnedSlot: Slot | undefined): Promise<NodeGroup[]> {
-    await this.#options.peers.awaitAddresses();
+    const addresses = this.#options.peers.awaitAddresses();
+    const [isIsolated] = await Promise.all([this.#isIsolated(), addresses]);
     const byOwner = new Map<NodeId, Shard[]>();
-    const isIsolated = this.#isIsolated();
     for (const shard of this.#shards(pinnedSlot)) {
       const owner = this.#ownerOf(isIsolated ? this.#likelyPrimary(shard) : shard.primary);
       if (byOwner.get(owner)?.push(shard) === undefined) byOwner.set(owner, [shard]);
@@ -219,7 +219,7 @@ export class ClusterView {
   }
 
   /** Whether this node has lost its lease and all its backups, which are probably taking over. */
-  #isIsolated(): boolean {
+  #isIsolated(): Promise<boolean> {
     const { self, peers, map } = this.#options;
     const own = map().shards.filter(({ primary }) => primary?.node === self);
     const holders = new Set(own.flatMap(({ inSync }) => inSync.map(({ node }) => node)));

@@ -12,6 +12,8 @@ export type LostNodesOptions = {
   readonly holdsLease: () => boolean;
   /** Resolves to false if the leader cannot be asked. Never rejects. */
   readonly isReachedByLeader: (node: NodeId) => Promise<boolean>;
+  /** Whether a node responds within a time that a client can wait. Never rejects. */
+  readonly ping: (node: NodeId) => Promise<boolean>;
 };
 
 type Loss = {
@@ -32,6 +34,8 @@ export class LostNodes {
   readonly #losses = new Map<NodeId, Loss>();
   /** The questions to the leader that are in flight. */
   readonly pendingChecks = new Set<Promise<void>>();
+  /** The round of pings in flight, which all waiting clients share. */
+  #pings: Promise<boolean> | undefined;
 
   constructor(options: LostNodesOptions) {
     this.#options = options;
@@ -48,10 +52,28 @@ export class LostNodes {
     return [...this.#losses.keys()].filter((node) => this.isSuspected(node));
   }
 
-  /** Whether this node has lost its lease, and then its connections to all of these nodes. */
-  isIsolatedFrom(nodes: readonly NodeId[]): boolean {
-    if (this.#options.holdsLease()) return false;
-    return nodes.every((node) => this.#lossOf(node)?.followsLeaseLoss === true);
+  /**
+   * Whether this node has no lease and reaches none of these nodes. A node that disconnected while
+   * the lease was still valid has probably failed itself, so it is no sign of isolation.
+   */
+  async isIsolatedFrom(nodes: readonly NodeId[]): Promise<boolean> {
+    const { holdsLease, isConnected } = this.#options;
+    if (holdsLease()) return false;
+    if (nodes.some((node) => this.#lossOf(node)?.followsLeaseLoss === false)) return false;
+    // Connections time out only well after the failover.
+    this.#pings ??= this.#isAnyResponding(nodes.filter(isConnected)).finally(() => {
+      this.#pings = undefined;
+    });
+    return !(await this.#pings) && !holdsLease();
+  }
+
+  #isAnyResponding(nodes: readonly NodeId[]): Promise<boolean> {
+    return new Promise((resolve) => {
+      const pings = nodes.map(async (node) => {
+        if (await this.#options.ping(node)) resolve(true);
+      });
+      void Promise.all(pings).then(() => resolve(false));
+    });
   }
 
   #lossOf(node: NodeId): Loss | undefined {

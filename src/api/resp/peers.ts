@@ -150,8 +150,13 @@ export class Peers {
   constructor(options: PeersOptions) {
     this.#options = options;
     const { address, receive, rows, clock, isConnected, holdsLease } = options;
-    const isReachedByLeader = (node: NodeId): Promise<boolean> => this.#isReachedByLeader(node);
-    this.#lost = new LostNodes({ clock, isConnected, holdsLease, isReachedByLeader });
+    this.#lost = new LostNodes({
+      clock,
+      isConnected,
+      holdsLease,
+      isReachedByLeader: (node) => this.#isReachedByLeader(node),
+      ping: (node) => this.#ping(node, addressWaitMs),
+    });
     options.calls.serve("door-rows", ({ payload, reply }) => {
       reply(rowsResponse.encode(rows(rowsRequest.decode(payload))));
     });
@@ -160,7 +165,10 @@ export class Peers {
     });
     options.calls.serve("door", ({ payload, reply }) => {
       const requested = peerRequest.decode(payload);
-      const result = requested.kind === "probe" ? this.#probe(requested.node) : receive(requested);
+      const result =
+        requested.kind === "probe"
+          ? this.#ping(requested.node, probeTimeoutMs).then(Number)
+          : receive(requested);
       void andThen(result, (receivers) => {
         reply(peerResponse.encode({ address: address(), receivers }));
       });
@@ -188,7 +196,7 @@ export class Peers {
   }
 
   /** See {@link LostNodes.isIsolatedFrom}. */
-  isIsolatedFrom(nodes: readonly NodeId[]): boolean {
+  isIsolatedFrom(nodes: readonly NodeId[]): Promise<boolean> {
     return this.#lost.isIsolatedFrom(nodes);
   }
 
@@ -344,15 +352,16 @@ export class Peers {
     return (await this.#send({ kind: "probe", node }, [leader], probeTimeoutMs)) === 1;
   }
 
-  /** Resolves to 1 if the node responds and its cluster port is open, otherwise to 0. */
-  #probe(to: NodeId): Promise<number> {
-    const { calls, clock } = this.#options;
+  /** Whether the node responds in time, and its cluster port is open. */
+  #ping(to: NodeId, timeoutMs: number): Promise<boolean> {
+    const { calls, clock, clusterVersion } = this.#options;
+    if (clusterVersion() < versionNeeded) return Promise.resolve(false);
     const payload = peerRequest.encode({ kind: "address" });
-    const deadline = after(clock.now(), probeTimeoutMs);
+    const deadline = after(clock.now(), timeoutMs);
     return new Promise((resolve) => {
       calls.call(
         { to, method: "door", payload, deadline, decode: peerResponse.decode },
-        (outcome) => resolve(Number(outcome.kind === "answered" && outcome.answer.address !== "")),
+        (outcome) => resolve(outcome.kind === "answered" && outcome.answer.address !== ""),
       );
     });
   }

@@ -31,6 +31,8 @@ type Call = { to: NodeId; payload: Uint8Array; decode: (payload: Uint8Array) => 
 class Listeners {
   holdsLease = true;
   isLeaderFrozen = false;
+  /** Whether packets are lost, on connections that have not timed out yet. */
+  losesPackets = false;
   readonly timers: (() => void)[] = [];
   readonly #cuts = new Set<string>();
   readonly #handlers = new Map<NodeId, CallHandler>();
@@ -63,6 +65,7 @@ class Listeners {
     const call = ({ to, payload, decode }: Call, done: (outcome: unknown) => void): void => {
       const reply = (bytes: Uint8Array) => done({ kind: "answered", answer: decode(bytes) });
       if (!isConnected(to)) done({ kind: "unsent" });
+      else if (this.losesPackets) done({ kind: "timed-out" });
       else if (to !== leader || !this.isLeaderFrozen) {
         setImmediate(() => this.#handlers.get(to)?.({ from: self, payload, remaining: 1, reply }));
       }
@@ -134,6 +137,14 @@ it("lists an isolated node's slots under their backups, until it has a lease aga
   expect(await listeners.owners()).toEqual([b, leader, b, leader]);
   listeners.holdsLease = true;
   expect(await listeners.owners()).toEqual([a, a, b, leader]);
+});
+
+it("notices isolation before its connections time out", async () => {
+  const listeners = await setUp();
+  listeners.losesPackets = true;
+  expect(await listeners.owners()).toEqual([a, a, b, leader]);
+  listeners.holdsLease = false;
+  expect(await listeners.owners()).toEqual([b, leader, b, leader]);
 });
 
 it("keeps its own slots if its backups were killed", async () => {
