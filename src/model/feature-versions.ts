@@ -180,4 +180,6 @@ export const introducedIn = {
   // The next release
   /** A Redis listener asks the leader whether a node that it has lost is alive. */
   listenerProbes: 10,
+  /** Heartbeats name the backups that a primary cannot reach, and the leader replaces them. */
+  silentBackups: 10,
 } as const;

@@ -77,9 +77,14 @@ function isRepeat(heartbeat: Heartbeat | undefined, last: Heartbeat | undefined)
     last !== undefined &&
     heartbeat.leaving === last.leaving &&
     heartbeat.hasBadDisk === last.hasBadDisk &&
+    silentNodesOf(heartbeat) === silentNodesOf(last) &&
     heartbeat.gaveUpThrough === last.gaveUpThrough &&
     heartbeat.released.length + last.released.length === 0
   );
+}
+
+function silentNodesOf({ silentBackups }: Heartbeat): string | undefined {
+  return silentBackups?.map(({ node }) => node).join();
 }
 
 /** Whether the states are equivalent for planning. Many entries change only the request table. */

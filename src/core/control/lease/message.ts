@@ -104,6 +104,10 @@ const memoryReport = struct({
   shards: list(struct({ shard: counter<ShardId>(), bytes: counter(), hasUnevictable: flag })),
 });
 
+/** A node that a primary without an in-sync backup has been unable to reach. */
+const silentBackup = struct({ node: nodeName, forMs: counter() });
+export type SilentBackup = ValueOf<typeof silentBackup>;
+
 /** The part of a heartbeat that the driver provides. */
 const heartbeatContent = struct({
   /** `appliedIndex` of the node's control state, and the state's hash there. */
@@ -125,6 +129,8 @@ const heartbeatContent = struct({
   memory: omittable(since(5, optional(memoryReport), undefined), undefined),
   /** Whether the node cannot keep journals, because its disk is nearly full or fails. */
   hasBadDisk: omittable(since(6, optional(flag), undefined), undefined),
+  /** Undefined means none. */
+  silentBackups: omittable(since(10, optional(list(silentBackup)), undefined), undefined),
 });
 
 /** Every message of peer kind "lease". Add new kinds at the end: each is encoded as its index. */

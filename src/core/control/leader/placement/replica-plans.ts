@@ -2,6 +2,7 @@
 // replicas (state/sites.ts). Plans take effect through Raft.
 
 import { appendTo } from "../../../../base/maps.js";
+import { machineOf, zoneOf } from "../../../../model/failure-domains.js";
 import type { NodeId, ShardId } from "../../../../model/ids.js";
 import { followersOf, type Member, replicasOf, type Shard } from "../../../../model/shard-map.js";
 import type { ControlState, NodeRecord } from "../../state/control-state.js";
@@ -17,16 +18,18 @@ export type ReplicaPlan = { readonly shard: Shard; readonly join: readonly Membe
  * not count and none is put there; replicas on all other nodes count, in sync or not. Complete
  * shards are left out.
  * @param leaving the node that a shard's replica is leaving: excluded for that shard alone
+ * @param unreachable the nodes that a shard's primary cannot reach: also excluded for it alone
  */
 export function planReplicas(
   state: ControlState,
   shards: readonly Shard[],
   excluding: ReadonlySet<NodeId> = new Set(),
   leaving: (shard: Shard) => NodeId | undefined = () => undefined,
+  unreachable: (shard: Shard) => readonly NodeId[] = () => [],
 ): readonly ReplicaPlan[] {
   const joins = new Map<ShardId, Member[]>();
   for (const site of sitesOf(state, excluding)) {
-    planSite(site, { state, shards, excluding, leaving, joins });
+    planSite(site, { state, shards, excluding, leaving, unreachable, joins });
   }
   return shards.flatMap((shard) => {
     const join = joins.get(shard.id);
@@ -39,10 +42,12 @@ type PlanContext = {
   readonly shards: readonly Shard[];
   readonly excluding: ReadonlySet<NodeId>;
   readonly leaving: (shard: Shard) => NodeId | undefined;
+  readonly unreachable: (shard: Shard) => readonly NodeId[];
   readonly joins: Map<ShardId, Member[]>;
 };
 
-function planSite(site: Site, { state, shards, excluding, leaving, joins }: PlanContext): void {
+function planSite(site: Site, context: PlanContext): void {
+  const { state, shards, excluding, leaving, unreachable, joins } = context;
   const nodes = activeNodes(state, excluding).filter((node) => isAtSite(site, node));
   const topology = new NodeTopology(nodes, [...state.nodes.values()]);
   const replicaCount = Math.min(site.copies, nodes.length);
@@ -54,14 +59,20 @@ function planSite(site: Site, { state, shards, excluding, leaving, joins }: Plan
     // The node that the replica is leaving must not be chosen again.
     const departing = leaving(shard);
     const holders = replicasOf(shard).map(({ node }) => node);
-    const counted = holders.filter((node) => isCounted(node) && node !== departing);
+    const cutOff = unreachable(shard);
+    const counted = holders.filter(
+      (node) => isCounted(node) && node !== departing && !cutOff.includes(node),
+    );
     // A read replica already has the data.
     const preferred = [...followersOf(shard), ...(placement[shard.id] ?? [])]
       .map(({ node }) => node)
       .filter(isCounted);
     while (counted.length < site.copies) {
+      const candidates = topology.candidatesFor(shard.id, preferred);
       const node = topology.chooseOwner(
-        topology.candidatesFor(shard.id, preferred),
+        cutOff.length === 0
+          ? candidates
+          : likelyReachable([...candidates], { counted, cutOff }, state),
         counted,
         loads,
         departing,
@@ -73,6 +84,26 @@ function planSite(site: Site, { state, shards, excluding, leaving, joins }: Plan
       loads.add(record.id);
     }
   }
+}
+
+/**
+ * The candidates other than the unreachable ones. Their whole zone or machine may be cut off, so a
+ * third one takes precedence over an even load.
+ */
+function likelyReachable(
+  candidates: readonly NodeId[],
+  { counted, cutOff }: Readonly<Record<"counted" | "cutOff", readonly NodeId[]>>,
+  { nodes }: ControlState,
+): readonly NodeId[] {
+  const recordsOf = (ids: readonly NodeId[]) => ids.flatMap((id) => nodes.get(id) ?? []);
+  const others = candidates.filter((id) => !cutOff.includes(id));
+  for (const domainOf of [zoneOf, machineOf]) {
+    const used = new Set(recordsOf([...counted, ...cutOff]).map(domainOf));
+    const elsewhere = recordsOf(others).filter((node) => !used.has(domainOf(node)));
+    // ⚑ third-zone-comes-first
+    if (elsewhere.length > 0) return elsewhere.map(({ id }) => id);
+  }
+  return others;
 }
 
 /** Cached full placements, keyed by node set. */

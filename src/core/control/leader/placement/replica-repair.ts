@@ -1,6 +1,6 @@
-// Keeps every shard at its replication factor (PROTOCOL §6.8). It replaces lost replicas after a
-// delay, and drops surplus ones once the primary has removed them from the in-sync set. It also
-// asks primaries to remove the replicas of nodes that are shutting down.
+// Keeps every shard at its replication factor (PROTOCOL §6.8). It replaces lost and unreachable
+// replicas after a delay, and drops surplus ones once the primary has removed them from the in-sync
+// set. It also asks primaries to remove the replicas of nodes that are shutting down.
 
 import { appendTo } from "../../../../base/maps.js";
 import { after, type Instant } from "../../../../base/time.js";
@@ -25,10 +25,11 @@ import type { AbsentNodes } from "../absences.js";
 import { canWaitForRestart, writeRequirementsOf } from "../awaited-replicas.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
-import { isBlockedByDisk } from "./bad-disks.js";
+import { isBlockedByDisk, needsJournal } from "./bad-disks.js";
+import { type CutBackups, cutBackupsOf } from "./cut-backups.js";
 import { departureBatchSize } from "./departures.js";
 import { affordablePlans, fitWithoutEviction } from "./rebuild-cost.js";
-import { planReplicas } from "./replica-plans.js";
+import { planReplicas, type ReplicaPlan } from "./replica-plans.js";
 
 type ReplicaChange = ChangeCopies["items"][number];
 type DropItem = DropRequest["items"][number];
@@ -94,8 +95,15 @@ export class ReplicaRepair {
     const badDisks = roster.badDisks();
     const unusable = new Set([...lost, ...badDisks]);
     const blocked: Shard[] = [];
+    const cut = new Map<Shard, CutBackups>();
     for (const shard of state.shards) {
       if (proposals.isShardBusy(shard.id) || !roster.isServed(shard)) continue;
+      const cutBackups = cutBackupsOf(shard, absent, cluster);
+      // ⚑ silent-backup-is-replaced
+      if (cutBackups !== undefined) {
+        cut.set(shard, cutBackups);
+        continue;
+      }
       // ⚑ bad-disk-is-replaced
       if (badDisks.length > 0 && this.#canReplaceBlocked(shard, unusable, cluster)) {
         blocked.push(shard);
@@ -135,6 +143,7 @@ export class ReplicaRepair {
       ...affordablePlans(plan(lacking.short, lost), canWait, areMoreDue, cluster),
       ...plan(lacking.urgent, all),
       ...plan(blocked, unusable),
+      ...this.#planAroundCuts(cut, absent, cluster),
       ...plan(lacking.stranded, new Set([...all, ...draining.map(({ id }) => id)])),
     ];
     // A cluster that is about to stop gains nothing for which it should evict items.
@@ -143,6 +152,34 @@ export class ReplicaRepair {
       const ready = join.filter((member) => roster.isLive(member));
       return ready.length === 0 ? [] : [{ expect: expectationOf(shard), join: ready, drop: [] }];
     });
+  }
+
+  /** Replaces unreachable backups. They stay listed until a replacement is in sync. */
+  #planAroundCuts(
+    cut: ReadonlyMap<Shard, CutBackups>,
+    absent: AbsentNodes,
+    cluster: LeaderView,
+  ): readonly ReplicaPlan[] {
+    if (cut.size === 0) return [];
+    const { state, roster } = cluster;
+    const badDisks = roster.badDisks();
+    const plans = planReplicas(
+      state,
+      [...cut.keys()],
+      new Set([...absent.lost, ...absent.awaited]),
+      (shard) => this.#moveSource(shard),
+      (shard) => [
+        ...(cut.get(shard)?.unreachable ?? []),
+        ...(badDisks.length > 0 && needsJournal(shard, state) ? badDisks : []),
+      ],
+    );
+    const needs = writeRequirementsOf(state);
+    // A link gets as long to return as a node does.
+    const canWait = (shard: Shard): boolean =>
+      (cut.get(shard)?.forMs ?? 0) < state.settings.returnWaitMs &&
+      canWaitForRestart(shard, { needs, absent }, state);
+    // ⚑ cut-evicts-nothing
+    return affordablePlans(plans, canWait, false, cluster);
   }
 
   /** Whether a bad disk leaves the shard short of a replica that another node could hold. */
