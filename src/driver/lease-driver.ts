@@ -17,6 +17,7 @@ import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
 import { primaryReports } from "./shard/leader-reports.js";
 import type { ShardTable } from "./shard/shard-table.js";
+import type { SilentBackups } from "./silent-backups.js";
 
 /** Milliseconds without a lease after which a node counts as partitioned from the majority. */
 const partitionedAfterMs = 1000;
@@ -31,6 +32,7 @@ export type LeaseDriverOptions = {
   readonly state: () => ControlState;
   readonly shards: () => ShardTable;
   readonly origins: Origins;
+  readonly silentBackups: Pick<SilentBackups, "poll">;
   readonly leader: () => NodeId | undefined;
   readonly isMuted: (now: Instant) => boolean;
   readonly raftTerm: () => Term;
@@ -195,6 +197,7 @@ export class LeaseDriver {
         origins: this.#options.origins.report(now),
         raftTerm: this.#options.raftTerm(),
         memory,
+        silentBackups: this.#options.silentBackups.poll(now),
         hasBadDisk:
           state.clusterVersion >= introducedIn.diskReports &&
           this.#options.shards().journals.hasBadDisk,

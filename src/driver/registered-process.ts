@@ -32,6 +32,7 @@ import { OutcomeExpiry } from "./shard/outcome-expiry.js";
 import { ResultTransfer } from "./shard/result-transfer.js";
 import { ShardTable } from "./shard/shard-table.js";
 import { defaultPace, Verifier } from "./shard/verifier.js";
+import { SilentBackups } from "./silent-backups.js";
 
 export type RegisteredProcess = {
   readonly member: Member;
@@ -122,6 +123,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     metrics,
     state,
     shards: () => shards,
+    silentBackups: new SilentBackups({ self: member, calls, transport, state }),
     origins,
     leader,
     raftTerm,

@@ -77,6 +77,7 @@ describe("an outage", () => {
       state: () => machine.state,
       shards: () => ({ all: () => [], memory: {} }) as unknown as ShardTable,
       origins: new Origins(new Random(1)),
+      silentBackups: { poll: () => undefined },
       leader: () => nodeId("n1"),
       raftTerm: () => 1 as never,
       send: () => void sent++,
