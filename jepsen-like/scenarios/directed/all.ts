@@ -9,6 +9,7 @@ import { bootstrapScenarios } from "./bootstraps.js";
 import { catchUpScenarios } from "./catch-ups.js";
 import { configScenarios } from "./config-scenarios.js";
 import { coordinationScenarios } from "./coordination.js";
+import { cutLinkScenarios } from "./cut-links.js";
 import type { Directed } from "./directed.js";
 import { duplicateIdScenarios } from "./duplicate-node-id.js";
 import { durableRecoveryScenarios } from "./durable-recoveries.js";
@@ -104,6 +105,7 @@ export const directedScenarios: readonly Directed[] = [
   ...memoryScenarios,
   ...workingSetScenarios,
   ...slowBackupScenarios,
+  ...cutLinkScenarios,
   ...removalScenarios,
   ...movedNodeScenarios,
   ...duplicateIdScenarios,

@@ -8,7 +8,7 @@ import { replicasOf } from "../../../src/model/shard-map.js";
 import { healthFacts } from "../../../src/service/admin/health-facts.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { pickRoles } from "./parts.js";
+import { pickRoles, rolesOffLeader } from "./parts.js";
 import { threeRegions } from "./regions.js";
 import { fullSyncs } from "./restarts.js";
 import type { Stage } from "./stage.js";
@@ -362,6 +362,24 @@ const shortAbsence: Directed = {
   },
 };
 
+const cutInFullCache: Directed = {
+  name: "full-cache-outlasts-a-cut",
+  rule: "§6.8 a rebuild that would evict waits for a cut link, until return_wait has passed",
+  knobs: { shards: 6, settings: { ...twoReplicas, returnWaitMs: 10_000 }, nodeBytes: mib },
+  script(stage) {
+    create(stage, "pages", pool);
+    write(stage, { namespace: "pages", count: 2 * perMib });
+    stage.runFor(1000);
+    const before = storedBytes(stage);
+    const { shard, primary, backups } = rolesOffLeader(stage);
+    stage.cut([primary], backups);
+    stage.runFor(8000);
+    const left = storedBytes(stage);
+    stage.demand(left >= before, "I42", `${left} of ${before} bytes are left`);
+    stage.eventually("a reachable backup", () => isRebuilt(stage, shard, backups[0]), 20_000);
+  },
+};
+
 const outdatedReturn: Directed = {
   name: "full-node-returns-outdated",
   rule: "§12 items that are set aside never keep a catch-up paused",
@@ -458,6 +476,7 @@ const idleNamespace: Directed = {
 
 export const fullCacheScenarios: readonly Directed[] = [
   shortAbsence,
+  cutInFullCache,
   outdatedReturn,
   urgentRebuild,
   stalledSessions,
