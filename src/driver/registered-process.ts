@@ -34,6 +34,7 @@ import { ResultTransfer } from "./shard/result-transfer.js";
 import { ShardTable } from "./shard/shard-table.js";
 import { StandbyPromotions } from "./shard/standby-promotions.js";
 import { defaultPace, Verifier } from "./shard/verifier.js";
+import { SilentBackups } from "./silent-backups.js";
 
 export type RegisteredProcess = {
   readonly member: Member;
@@ -128,6 +129,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     metrics,
     state,
     shards: () => shards,
+    silentBackups: new SilentBackups({ self: member, calls, transport, state }),
     origins,
     leader,
     raftTerm,
