@@ -4,6 +4,7 @@ import { controlSamples } from "./samples/control.js";
 import { eighthSamples } from "./samples/eighth.js";
 import { fifthSamples } from "./samples/fifth.js";
 import { fourthSamples } from "./samples/fourth.js";
+import { ninthSamples } from "./samples/ninth.js";
 import { raftSamples } from "./samples/raft.js";
 import { recordSamples } from "./samples/records.js";
 import { secondSamples } from "./samples/second.js";
@@ -25,6 +26,7 @@ export const samplesByVersion: readonly Samples[] = [
   sixthSamples,
   seventhSamples,
   eighthSamples,
+  ninthSamples,
 ];
 
 /** Looks up a sample by format and name, with the cluster version that introduced it. */
