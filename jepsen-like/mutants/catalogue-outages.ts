@@ -69,6 +69,20 @@ export const outageMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "unknown-downtime-expires",
+    rule: "§12 an unknown downtime ages nothing",
+    at: "unknown-downtime-ages-nothing",
+    change: valued("30 * 24 * 3_600_000"),
+    test: "test/simulation/clock-set-back.test.ts",
+  },
+  {
+    name: "unknown-downtime-is-trusted",
+    rule: "§12 an unknown downtime exceeds every trusted_outage",
+    at: "unknown-downtime-is-distrusted",
+    change: valued("0"),
+    test: "test/simulation/clock-set-back.test.ts",
+  },
+  {
     name: "late-tag-removes-data",
     rule: "§14 a late tag invalidation spares only copies",
     at: "late-tag-spares-only-copies",

@@ -1,18 +1,33 @@
-// How much restored items age during a downtime, which only the wall clock measures (PROTOCOL §12).
-// Shard time never decreases and ends after 17.4 years, so a wrong clock must not use much of it.
+// Measures a downtime, for which a node has only its wall clock (PROTOCOL §12). Shard time never
+// decreases, so items that a wrong clock has aged cannot be brought back.
 
 import type { Duration } from "../base/time.js";
 import { limits } from "../model/limits.js";
+import type { Logger } from "../ports/logger.js";
 
-/** Longer than most TTLs and outages. */
-const assumedDowntimeMs: Duration = 30 * 24 * 3_600_000;
+export type Downtime = {
+  /** How far a restored shard's time advances. */
+  readonly ageMs: Duration;
+  /** The length of the outage that is compared with `trusted_outage`. */
+  readonly outageMs: Duration;
+};
 
-/** False if the clock moved backwards, or was off by decades, as after a reset to 1970. */
-export function isPlausibleDowntime(measuredMs: number): boolean {
-  return measuredMs >= 0 && measuredMs < limits.ttlMsMax;
-}
+/** Nothing expires early, and nothing that may be outdated is trusted. */
+const unknownDowntime: Downtime = {
+  // ⚑ unknown-downtime-ages-nothing
+  ageMs: 0,
+  // ⚑ unknown-downtime-is-distrusted
+  outageMs: limits.ttlMsMax + 1,
+};
 
-/** How far a restored shard's time advances. */
-export function elapsedShardTime(measuredMs: number): Duration {
-  return isPlausibleDowntime(measuredMs) ? measuredMs : assumedDowntimeMs;
+/**
+ * The downtime between two readings of the wall clock. It is unknown, and a warning is logged, if
+ * the clock moved backwards or was off by ten years or more, as after a reset to 1970.
+ */
+export function measureDowntime(stoppedAt: number, startedAt: number, logger: Logger): Downtime {
+  const downtimeMs = Math.floor(startedAt - stoppedAt);
+  const isPlausible = downtimeMs >= 0 && downtimeMs < limits.ttlMsMax;
+  if (isPlausible) return { ageMs: downtimeMs, outageMs: downtimeMs };
+  logger.warn("the clock jumped during the downtime; items may expire late", { downtimeMs });
+  return unknownDowntime;
 }

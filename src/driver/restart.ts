@@ -14,12 +14,11 @@ import type { ControlState, NodeRecord } from "../core/control/state/control-sta
 import { currentRecord, isEligible } from "../core/control/state/registry.js";
 import { rangesText } from "../model/id-ranges.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
-import { limits } from "../model/limits.js";
 import { maxLeaseDuration } from "../model/settings.js";
 import { hasMember, type Member, type Shard } from "../model/shard-map.js";
 import type { Background } from "./background.js";
 import { CheckpointLoad } from "./checkpoint-load.js";
-import { elapsedShardTime, isPlausibleDowntime } from "./downtime.js";
+import { type Downtime, measureDowntime } from "./downtime.js";
 import type { NodeOptions } from "./node-options.js";
 import { assignedReplicas, assignReplicas, type LoadedReplica } from "./shard/loaded-replicas.js";
 import type { ShardTable } from "./shard/shard-table.js";
@@ -60,7 +59,7 @@ type Restore = {
   /** Undefined if the registration used up the checkpoint, as before cluster version 9. */
   readonly checkpoint: NodeRecord["checkpoint"];
   readonly startedAt: Instant;
-  readonly downtimeMs: Duration;
+  readonly downtime: Downtime;
   load: CheckpointLoad;
   /** `blocked` means that a shard's last replica cannot be loaded. */
   phase: "loading" | "blocked" | "activating";
@@ -120,12 +119,9 @@ export class WarmRestart {
       this.#summary = undefined;
       return;
     }
-    const downtimeMs = Math.floor(clock.wall() - summary.wall);
-    if (!isPlausibleDowntime(downtimeMs)) {
-      logger.warn("the clock jumped during the downtime; items age by 30 days", { downtimeMs });
-    }
+    const downtime = measureDowntime(summary.wall, clock.wall(), logger);
     shards.isLoading = true;
-    const times = { startedAt: clock.now(), downtimeMs, submittedAt: distantPast };
+    const times = { startedAt: clock.now(), downtime, submittedAt: distantPast };
     const load = this.#startLoad(registered);
     this.#restore = { shards, registered, checkpoint, load, phase: "loading", ...times };
   }
@@ -239,7 +235,7 @@ export class WarmRestart {
 
   #activate(restore: Restore, now: Instant): void {
     const { checkpoints, logger } = this.#options.ports;
-    const { load, shards, registered, downtimeMs } = restore;
+    const { load, shards, registered, downtime } = restore;
     this.#restore = undefined;
     this.#summary = undefined;
     shards.activate(
@@ -248,7 +244,7 @@ export class WarmRestart {
     );
     if (registered.length === 0) return;
     const tookMs = Math.round(now - restore.startedAt);
-    const fields = { shards: load.loaded.length, awayMs: downtimeMs, tookMs };
+    const fields = { shards: load.loaded.length, awayMs: downtime.ageMs, tookMs };
     if (fields.shards > 0) logger.info("shutdown checkpoint restored", fields);
     const reason = load.shortage;
     const missing = registered.length - load.loaded.length;
@@ -308,15 +304,12 @@ function hasActivatedReplica({ inSync }: Shard, nodes: ControlState["nodes"]): b
   return inSync.some((one) => isEligible(nodes, one) && !nodes.get(one.node)?.checkpoint);
 }
 
-/**
- * Advances a replica's clock. Its outage includes any wait after the load, and an unknown downtime
- * exceeds every `trusted_outage`.
- */
+/** Advances a replica's clock. Its outage includes any wait after the load. */
 function withDowntime(loaded: LoadedReplica, restore: Restore, now: Instant): LoadedReplica {
   const { replica } = loaded;
-  const { downtimeMs, startedAt, load } = restore;
-  const elapsedMs = elapsedShardTime(downtimeMs) + Math.floor(now - startedAt);
+  const { downtime, startedAt, load } = restore;
+  const elapsedMs = downtime.ageMs + Math.floor(now - startedAt);
   const time = (replica.time + elapsedMs) as ShardTime;
-  const awayMs = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs + Math.floor(now - load.progressAt);
+  const awayMs = downtime.outageMs + Math.floor(now - load.progressAt);
   return { ...loaded, replica: { ...replica, time, outageMs: (replica.outageMs ?? 0) + awayMs } };
 }

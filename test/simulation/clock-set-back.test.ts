@@ -2,9 +2,12 @@
 // permit stale items only in shards for which it becomes the first primary.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
+import { createNamespaces, statusOf } from "../../jepsen-like/scenarios/directed/outages.js";
+import { call, setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
 import { stopAll } from "../../jepsen-like/scenarios/directed/restarts.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
+import { limits } from "../../src/model/limits.js";
 
 const shards = [0, 1, 2];
 const expiring = { namespace: "mortal" };
@@ -84,6 +87,49 @@ it.each([
     stage.perform({ key, action: { f: "set", value, ttlMs: 600_000 }, ...expiring });
     expect(stage.get(key, expiring)).toBe(value);
   }
+});
+
+const dayMs = 24 * 3_600_000;
+const wrongClocks = [
+  { name: "back", jumpMs: -120_000 },
+  { name: "ahead by decades", jumpMs: 50 * 365 * dayMs },
+];
+
+it.each(
+  wrongClocks.flatMap((clock) => [
+    { ...clock, source: "checkpoint" },
+    { ...clock, source: "journal" },
+  ]),
+)("ages no item of a $source after the clocks were set $name", ({ jumpMs, source }) => {
+  const stage = populatedCluster();
+  const nodes = stage.others();
+  createNamespaces(stage, { sessions: { eviction: "none", durable: "true" } });
+  const [long, short] = [stage.keyIn(0, "long"), stage.keyIn(0, "short")];
+  call(stage, stage.primary(0), setRequest(long, "v", { namespace: "sessions", ttl: 14 * dayMs }));
+  call(stage, stage.primary(0), setRequest(short, "v", { namespace: "sessions", ttl: 60_000 }));
+  stage.runFor(2000);
+  if (source === "checkpoint") stopAll(stage);
+  else for (const node of nodes) stage.kill(node);
+  for (const node of nodes) node.jumpWall(jumpMs);
+  stage.cluster.bootAll();
+  const statuses = (): string[] => [long, short].map((key) => statusOf(stage, "sessions", key));
+  stage.runFor(20_000);
+  expect(statuses()).toEqual(["HIT", "HIT"]);
+  stage.runFor(60_000);
+  expect(statuses()).toEqual(["HIT", "MISS"]);
+});
+
+it.each(wrongClocks)("trusts no outage after the clocks were set $name", ({ jumpMs }) => {
+  const stage = populatedCluster();
+  const nodes = stage.others();
+  createNamespaces(stage, { rows: { trusted_outage: `${limits.ttlMsMax}ms` } });
+  const key = stage.keyIn(0);
+  call(stage, stage.primary(0), setRequest(key, "v", { namespace: "rows" }));
+  stopAll(stage);
+  for (const node of nodes) node.jumpWall(jumpMs);
+  stage.cluster.bootAll();
+  stage.eventually("a healthy cluster", () => stage.isHealthy());
+  expect(statusOf(stage, "rows", key)).toBe("MISS");
 });
 
 /** The primary of shard 1 restarts alone, and is handed the shard again. */

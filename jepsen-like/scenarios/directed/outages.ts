@@ -25,7 +25,10 @@ import {
 import { threeRegions } from "./regions.js";
 import type { Stage } from "./stage.js";
 
-function createNamespaces(stage: Stage, configs: Record<string, Record<string, string>>): void {
+export function createNamespaces(
+  stage: Stage,
+  configs: Record<string, Record<string, string>>,
+): void {
   for (const [name, settings] of Object.entries(configs)) {
     const config = { max_bytes: "1mb", ...settings };
     const isCreated = stage.admin(stage.leader(), `namespace ${name}`, (admin, options, done) => {
@@ -60,7 +63,7 @@ function failsFast(
   return hasFailed;
 }
 
-function statusOf(stage: Stage, namespace: string, key: string): string {
+export function statusOf(stage: Stage, namespace: string, key: string): string {
   return statusText(call(stage, stage.leader(), getRequest(key, "linearizable", namespace)));
 }
 

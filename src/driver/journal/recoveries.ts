@@ -20,7 +20,7 @@ import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
-import { elapsedShardTime } from "../downtime.js";
+import { measureDowntime } from "../downtime.js";
 import type { Catalog } from "./catalog.js";
 import { Replay, type ReplayDeps } from "./replay.js";
 import type { SegmentAncestry } from "./shard-journal.js";
@@ -166,11 +166,10 @@ export class Recoveries {
    * store.
    */
   adopt({ id, restored }: Shard): RecoveredData {
-    const { engine, clock } = this.#deps;
+    const { engine, clock, logger } = this.#deps;
     const replayed = this.#attempts.get(id)?.replayed ?? [];
-    // If the clock moved backwards, prefer expiring items late to expiring them early.
     const timeOf = ({ time, wall }: RecoverableRange) =>
-      time + elapsedShardTime(Math.max(0, Math.floor(clock.wall() - wall)));
+      time + measureDowntime(wall, clock.wall(), logger).ageMs;
     const times = replayed.map(timeOf);
     const time = Math.max(1, ...times) as ShardTime;
     const merge = { last: ((restored?.start ?? 1) - 1) as Sequence, time };
