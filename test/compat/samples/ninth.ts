@@ -9,7 +9,7 @@ import { secondSamples } from "./second.js";
 const head = { shard: 300, epoch: 2 ** 32 + 70, round: 2 };
 const sequence = 5 * 2 ** 32 + 900;
 const [one, two] = [member("n1", 5), member("n2", 2 ** 33)];
-const { change } = secondSamples.command["change-settings"]?.command as { change: object };
+const { change } = (secondSamples.command["change-settings"]?.command ?? {}) as { change?: object };
 
 const commands = {
   "change-settings with auto_verify": {
