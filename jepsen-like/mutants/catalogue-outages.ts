@@ -1,6 +1,6 @@
 // Mutants of the rules for outages that outlast a failover.
 
-import { alwaysFalse, alwaysTrue, dropped, replaced, valued } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued, whenFalseOnly } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const outageMutants: readonly Mutant[] = [
@@ -81,6 +81,30 @@ export const outageMutants: readonly Mutant[] = [
     at: "unknown-downtime-is-distrusted",
     change: valued("0"),
     test: "test/simulation/clock-set-back.test.ts",
+  },
+  {
+    name: "outage-outdates-permanent-keys",
+    rule: "§12 an outage spares the items that a volatile policy cannot evict",
+    at: "outage-spares-permanent-keys",
+    change: whenFalseOnly,
+    scenarios: ["outage-under-volatile-policy"],
+    seedsMax: 3,
+  },
+  {
+    name: "outage-spares-expiring",
+    rule: "§12 an outage makes the items that a volatile policy can evict stale",
+    at: "outage-outdates-expiring",
+    change: dropped,
+    scenarios: ["outage-under-volatile-policy"],
+    seedsMax: 3,
+  },
+  {
+    name: "ttl-outdates-outage-survivor",
+    rule: "§12 an item that an outage spared can get a TTL",
+    at: "outage-survivor-takes-ttl",
+    change: valued("stamps.expiring"),
+    scenarios: ["outage-under-volatile-policy"],
+    seedsMax: 3,
   },
   {
     name: "late-tag-removes-data",

@@ -396,6 +396,8 @@ export const dataRecord = union({
    * Earlier flushes keep the effect that they have had. Used since cluster version 9.
    */
   "settle-flushes": struct({ namespace }),
+  /** Like `distrust-loaded`, but also for items with a TTL. Used since cluster version 10. */
+  "distrust-expiring": struct({ namespaces: list(counter<NamespaceId>()) }),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;

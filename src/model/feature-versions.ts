@@ -178,4 +178,6 @@ export const introducedIn = {
   usableSpares: 9,
 
   // The next release
+  /** Under a volatile policy, an outage spares the items without a TTL. */
+  volatileOutages: 10,
 } as const;

@@ -31,9 +31,14 @@ export function isVolatile(policy: EvictionPolicy): boolean {
   return policy === "volatile-lru" || policy === "volatile-lfu";
 }
 
+/** Whether a policy never evicts an item, which may therefore exist nowhere else. */
+export function isUnevictableItem(policy: EvictionPolicy, hasTtl: boolean): boolean {
+  return policy === "none" || (!hasTtl && isVolatile(policy));
+}
+
 /** Whether a namespace never evicts some or all of its items. */
-export function isUnevictable({ eviction }: NamespaceConfig): boolean {
-  return eviction === "none" || isVolatile(eviction);
+export function isUnevictable({ eviction }: Pick<NamespaceConfig, "eviction">): boolean {
+  return isUnevictableItem(eviction, false);
 }
 
 /** When a write is acknowledged (PROTOCOL §5). */

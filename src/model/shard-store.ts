@@ -533,7 +533,7 @@ export type StoreReports = {
   sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
   /** The namespaces that may have items here, dead or alive. */
   populatedNamespaces(): readonly NamespaceId[];
-  /** Counts the soft-invalidated items of these namespaces. Those with none are omitted. */
+  /** Counts the stale, unevictable items of these namespaces. Those with none are omitted. */
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
 };
 

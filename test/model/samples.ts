@@ -180,6 +180,10 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
     }),
     fc.record({ kind: kind("fence"), namespace: namespace() }),
     fc.record({ kind: kind("settle-flushes"), namespace: namespace() }),
+    fc.record({
+      kind: kind("distrust-expiring"),
+      namespaces: fc.array(namespace(), { maxLength: 5 }),
+    }),
   );
 }
 

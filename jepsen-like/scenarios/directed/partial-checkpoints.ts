@@ -1,7 +1,8 @@
 // Scenarios for shutdown checkpoints that omit evictable items, and for outages of the whole
 // cluster (PROTOCOL §12).
 
-import { fromUtf8 } from "../../../src/base/bytes.js";
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import type { DataRequest } from "../../../src/model/data-request.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -97,4 +98,43 @@ const outage: Directed = {
   },
 };
 
-export const partialCheckpointScenarios: readonly Directed[] = [partial, outage];
+const volatileOutage: Directed = {
+  name: "outage-under-volatile-policy",
+  rule: "§12 an outage treats items without a TTL under a volatile policy as with eviction=none",
+  knobs,
+  script(stage) {
+    const namespace = "carts";
+    const ttl = 3_600_000;
+    const run = (request: DataRequest) => call(stage, stage.primary(0), request);
+    create(stage, namespace, { eviction: "volatile-lru" });
+    put(stage, namespace, "plain");
+    put(stage, namespace, "renewed");
+    put(stage, namespace, "expiring", { ttl });
+    put(stage, namespace, "tagged", { tags: ["row"] });
+    const counter = "0";
+    put(stage, namespace, counter, { loadStamp: Number.MAX_SAFE_INTEGER });
+    const write = { namespace, ttl, writeConcern: undefined, identity: undefined };
+    const counted = run({ kind: "increment", key: utf8(counter), delta: 0, initial: 0, ...write });
+    stage.assume(counted.kind === "reply", "the loaded item is incremented");
+    const keys = ["plain", "renewed", "expiring", "tagged", counter];
+    const check = (when: string): void => {
+      const fresh = keys.filter((key) => has(stage, namespace, key));
+      stage.demand(`${fresh}` === "plain,renewed", "I23", `after ${when}, [${fresh}] are fresh`);
+    };
+    stopAll(stage);
+    stage.runFor(61_000);
+    start(stage, stage.others());
+    check("the outage");
+    const reported = () => stage.cluster.control.newest.losses.find(({ staleIn }) => staleIn);
+    stage.eventually("a loss record", () => reported() !== undefined);
+    const count = reported()?.lostCount;
+    stage.demand(count === 2, "I20", `the loss record has ${count} items`);
+    run({ kind: "touch", key: utf8("renewed"), ...write });
+    check("a touch");
+    stopAll(stage);
+    start(stage, stage.others());
+    check("another restart");
+  },
+};
+
+export const partialCheckpointScenarios: readonly Directed[] = [partial, outage, volatileOutage];

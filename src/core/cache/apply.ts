@@ -112,6 +112,11 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
         state.namespace(id)?.soft.distrustLoaded({ sequence, time: context.now });
       }
       return;
+    case "distrust-expiring":
+      for (const id of record.namespaces) {
+        state.namespace(id)?.soft.distrustExpiring({ sequence, time: context.now });
+      }
+      return;
     case "tag-floor":
       applyTagFloor(state, record, sequence);
       return;

@@ -8,13 +8,12 @@ import type { ShardState } from "./shard-state.js";
 /** Whether the item may exist nowhere else, because it is unevictable or unflushed. */
 export function isOnlyCopy(state: ShardState, namespace: Namespace, item: Handle): boolean {
   if (item === none) return false;
-  if (!namespace.evicts || state.isDirty(namespace, item)) return true;
-  return namespace.isVolatile && state.items.expiresAt(item) === 0;
+  return namespace.pins(state.items.expiresAt(item)) || state.isDirty(namespace, item);
 }
 
 /** Whether {@link isOnlyCopy} may hold for any item of the namespace. */
 export function mayHaveOnlyCopies({ dirty }: ShardState, namespace: Namespace): boolean {
-  return !namespace.evicts || namespace.isVolatile || dirty.sizeOf(namespace.id).items > 0;
+  return namespace.mayRefuse || dirty.sizeOf(namespace.id).items > 0;
 }
 
 /** Only write-behind fences a namespace, and the fence invalidates all earlier items. */

@@ -70,6 +70,7 @@ export function countStale(
   for (const item of state.all()) {
     const namespace = state.ownerOf(item);
     if (!ids.has(namespace.id) || state.isPage(namespace, item)) continue;
+    if (!namespace.pins(state.items.expiresAt(item))) continue;
     if (namespace.softenedBy(item) === undefined || state.isDead(namespace, item)) continue;
     counts.set(namespace.id, (counts.get(namespace.id) ?? 0) + 1);
   }

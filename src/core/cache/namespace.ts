@@ -9,6 +9,8 @@ import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.
 import type { MemoryAccount } from "../../model/memory/room.js";
 import {
   type EvictionPolicy,
+  isUnevictable,
+  isUnevictableItem,
   isVolatile,
   type StoredConfig,
 } from "../../model/namespace-config.js";
@@ -158,7 +160,12 @@ export class Namespace {
 
   /** Whether the namespace can fill up with unevictable items. */
   get mayRefuse(): boolean {
-    return !this.evicts || this.isVolatile;
+    return isUnevictable(this.config);
+  }
+
+  /** Whether the policy never evicts an item with this expiry. */
+  pins(expiresAt: ShardTime): boolean {
+    return isUnevictableItem(this.config.eviction, expiresAt !== 0);
   }
 
   /** Whether unevictable items use pooled memory on a primary. */
@@ -320,6 +327,7 @@ export class Namespace {
       items.isTagged(item) ? items.tags(item) : [],
       isLoaded,
       isCached,
+      items.expiresAt(item) !== 0,
     );
     return mark !== undefined && !this.evicts && this.#isLockInUse(item) ? undefined : mark;
   }

@@ -585,5 +585,8 @@ export class ShardJournal implements ReplicaJournal {
 /** Whether a record may change the items of these namespaces, apart from the passing of time. */
 export function affects(record: DataRecord, namespaces: readonly NamespaceId[]): boolean {
   if ("namespace" in record) return namespaces.includes(record.namespace);
+  if (record.kind === "distrust-expiring") {
+    return record.namespaces.some((id) => namespaces.includes(id));
+  }
   return record.kind === "distrust" || record.kind === "distrust-loaded";
 }

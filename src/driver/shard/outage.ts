@@ -3,12 +3,14 @@
 
 import type { Command } from "../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
 import type { DataRecord } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import {
   initialNamespaceConfig,
   isUnevictable,
+  isVolatile,
   type NamespaceConfig,
 } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
@@ -21,14 +23,19 @@ export type Outage = {
   readonly beganStale: boolean;
 };
 
-type StaleRecord = Extract<DataRecord, { kind: "distrust" | "distrust-loaded" }>;
+type StaleRecord = Extract<DataRecord, { kind: `distrust${string}` }>;
 
 /** The first records of the primary that ends the outage. */
-export function outageRecords({ namespaces }: ControlState, outage: Outage): StaleRecord[] {
-  const stale: Record<Scope, NamespaceId[]> = { none: [], loaded: [], all: [] };
-  for (const { id, config } of namespaces.values()) stale[scopeOf(config, outage)].push(id);
+export function outageRecords(state: ControlState, outage: Outage): StaleRecord[] {
+  const stale: Record<Scope, NamespaceId[]> = { none: [], loaded: [], expiring: [], all: [] };
+  for (const { id, config } of state.namespaces.values()) {
+    stale[scopeOf(config, outage, state.clusterVersion)].push(id);
+  }
   const records: StaleRecord[] = [{ kind: "distrust", namespaces: stale.all }];
   if (stale.loaded.length > 0) records.push({ kind: "distrust-loaded", namespaces: stale.loaded });
+  if (stale.expiring.length > 0) {
+    records.push({ kind: "distrust-expiring", namespaces: stale.expiring });
+  }
   return records;
 }
 
@@ -63,8 +70,8 @@ export function staleReport(
   if (clusterVersion < version) return undefined;
   const populated = new Set(store.populatedNamespaces());
   const isAffected = ({ id, config }: NamespaceRecord): boolean =>
-    (beganStale ? isUnevictable(config) : config.eviction === "none") &&
-    scopeOf(config, outage) !== "none" &&
+    isUnevictable(config) &&
+    scopeOf(config, outage, clusterVersion) !== "none" &&
     populated.has(id);
   const affected = [...namespaces.values()].filter(isAffected);
   if (affected.length === 0) return undefined;
@@ -76,14 +83,21 @@ export function staleReport(
   return { kind: "report-stale", ...report, ...(beganStale && { isPromotion: true }) };
 }
 
-/** `loaded` covers the items that have tags or were stored by a load. */
-type Scope = "none" | "loaded" | "all";
+/**
+ * `loaded` covers the items that have tags or were stored by a load, and `expiring` also those with
+ * a TTL.
+ */
+type Scope = "none" | "loaded" | "expiring" | "all";
 
-function scopeOf(config: NamespaceConfig, { outageMs, beganStale }: Outage): Scope {
+function scopeOf(config: NamespaceConfig, outage: Outage, version: ClusterVersion): Scope {
+  const { outageMs, beganStale } = outage;
   // The promotion's loss record indicates that durable items may be older.
   if (beganStale) return config.durable && config.onLoss === "restore" ? "none" : "all";
   if (config.trustedOutageMs === 0 || outageMs <= config.trustedOutageMs) return "none";
   const hasWorker = config.origin !== "none" || config.writePolicy !== "cache";
-  const isPrimaryData = config.durable || (config.trustedOutageAuto && config.eviction === "none");
-  return isPrimaryData && !hasWorker ? "loaded" : "all";
+  const isPrimaryData = config.durable || (config.trustedOutageAuto && isUnevictable(config));
+  if (hasWorker || !isPrimaryData) return "all";
+  if (!isVolatile(config.eviction)) return "loaded";
+  // ⚑ outage-spares-permanent-keys
+  return version >= introducedIn.volatileOutages ? "expiring" : "all";
 }

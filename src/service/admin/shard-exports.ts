@@ -21,7 +21,7 @@ import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { itemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
-import { isVolatile, type NamespaceConfig } from "../../model/namespace-config.js";
+import { isUnevictableItem, type NamespaceConfig } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
 import { fewTagsMax } from "../../model/tag-limit.js";
@@ -246,7 +246,7 @@ function checkTagCounts(
   for (const { namespace, tags, expiresAt } of items) {
     if (tags.length <= fewTagsMax) continue;
     const eviction = session.atRisk.get(namespace) ?? "none";
-    if (eviction === "none" || (isVolatile(eviction) && expiresAt === 0)) session.isLossy = true;
+    if (isUnevictableItem(eviction, expiresAt !== 0)) session.isLossy = true;
     else session.omitted++;
   }
 }

@@ -17,7 +17,7 @@ import {
   shardUsage,
   unevictableBytesOf,
 } from "../../model/memory/room.js";
-import { isVolatile } from "../../model/namespace-config.js";
+import { isUnevictable } from "../../model/namespace-config.js";
 import { queryNodes } from "../admin/query-nodes.js";
 
 /** The response timeout for other nodes. */
@@ -41,9 +41,7 @@ export class DrainCheck {
     leaving: NodeId,
     respond: (refusal: CacheError | undefined) => void,
   ): void {
-    const mayPin = [...state.namespaces.values()].some(
-      ({ config }) => config.eviction === "none" || isVolatile(config.eviction),
-    );
+    const mayPin = [...state.namespaces.values()].some(({ config }) => isUnevictable(config));
     if (
       !mayPin ||
       state.clusterVersion < introducedIn.grants ||

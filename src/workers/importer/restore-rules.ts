@@ -2,7 +2,11 @@
 // origin nor revive cached copies whose invalidations came after the export.
 
 import { invalid } from "../../model/cache-error.js";
-import { isUnevictable, isVolatile, type NamespaceConfig } from "../../model/namespace-config.js";
+import {
+  isUnevictable,
+  isUnevictableItem,
+  type NamespaceConfig,
+} from "../../model/namespace-config.js";
 import type { DatabaseChoice } from "./databases.js";
 import type { RdbFile, RdbKey } from "./rdb-file.js";
 
@@ -49,8 +53,7 @@ export function omissionOf(
     return undefined;
   }
   if (key.state === "loaded" || (key.tags?.length ?? 0) > 0 || hasOrigin(config)) return "stale";
-  const { eviction } = config;
-  const isEvictable = isVolatile(eviction) ? key.expiresAt !== undefined : eviction !== "none";
+  const isEvictable = !isUnevictableItem(config.eviction, key.expiresAt !== undefined);
   return isEvictable && !config.trustedOutageAuto ? "stale" : undefined;
 }
 

@@ -35,6 +35,8 @@ export const softMarks = struct({
   loadedDistrusted: since(4, optional(softMark), undefined),
   /** The latest soft gap of a link, which exempts rate limits. */
   gap: since(5, optional(softMark), undefined),
+  /** The mark for an outage after which the items with a TTL were distrusted too. */
+  expiringDistrusted: since(10, optional(softMark), undefined),
 });
 type SoftMarks = ValueOf<typeof softMarks>;
 
@@ -58,6 +60,7 @@ export class SoftStamps implements SoftMarks {
   forgotten: SoftMark | undefined;
   distrusted: SoftMark | undefined;
   loadedDistrusted: SoftMark | undefined;
+  expiringDistrusted: SoftMark | undefined;
   gap: SoftMark | undefined;
   readonly #tags = new Map<string, SoftMark>();
 
@@ -80,6 +83,12 @@ export class SoftStamps implements SoftMarks {
   distrustLoaded({ sequence, time }: SoftMark): void {
     this.newest = sequence;
     this.loadedDistrusted = { sequence, time, graceMs: outageGraceMs };
+  }
+
+  /** Distrusts the same items, and those that have a TTL. */
+  distrustExpiring(mark: SoftMark): void {
+    this.distrustLoaded(mark);
+    this.expiringDistrusted = this.loadedDistrusted;
   }
 
   recordGap(mark: SoftMark): void {
@@ -111,6 +120,7 @@ export class SoftStamps implements SoftMarks {
     tags: readonly string[],
     isLoaded = true,
     isCached = true,
+    hasTtl = true,
   ): SoftMark | undefined {
     if (stamp >= this.newest) return undefined;
     let last = this.whole;
@@ -120,6 +130,8 @@ export class SoftStamps implements SoftMarks {
     consider(this.distrusted);
     if (isCached) consider(this.gap);
     if (isLoaded || tags.length > 0) consider(this.loadedDistrusted);
+    // ⚑ outage-outdates-expiring
+    if (hasTtl) consider(this.expiringDistrusted);
     if (tags.length > 0) consider(this.forgotten);
     for (const tag of tags) consider(this.#tags.get(tag));
     return last !== undefined && last.sequence > stamp ? last : undefined;
@@ -130,15 +142,21 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** Replaces the state with another replica's. */
-  load({ whole, forgotten, tags, distrusted, loadedDistrusted, gap }: SoftMarks): void {
+  load(from: SoftMarks): void {
+    const { whole, forgotten, tags, distrusted, loadedDistrusted, expiringDistrusted, gap } = from;
     this.gap = gap;
     this.whole = whole;
     this.forgotten = forgotten;
     this.#tags.clear();
     for (const [tag, mark] of tags) this.#tags.set(tag, mark);
-    this.distrusted = distrusted && { ...distrusted, graceMs: outageGraceMs };
-    this.loadedDistrusted = loadedDistrusted && { ...loadedDistrusted, graceMs: outageGraceMs };
+    this.distrusted = withOutageGrace(distrusted);
+    this.loadedDistrusted = withOutageGrace(loadedDistrusted);
+    this.expiringDistrusted = withOutageGrace(expiringDistrusted);
     const marks = [whole, gap, forgotten, distrusted, loadedDistrusted, ...this.#tags.values()];
     this.newest = Math.max(0, ...marks.map((mark) => mark?.sequence ?? 0)) as Sequence;
   }
+}
+
+function withOutageGrace(mark: SoftMark | undefined): SoftMark | undefined {
+  return mark && { ...mark, graceMs: outageGraceMs };
 }

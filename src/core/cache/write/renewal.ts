@@ -3,6 +3,7 @@
 
 import type { NamespaceId, Sequence, ShardTime } from "../../../model/ids.js";
 import type { Handle } from "../eviction/item-access.js";
+import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
 import type { Decision } from "./decision.js";
 
@@ -25,26 +26,30 @@ export function renewedExpiry(
 }
 
 /**
- * The stamp of a rewritten live item. One that survived a link's gap for lack of a TTL needs a
- * newer stamp, or the gap would invalidate it once it has one.
+ * The stamp of a rewritten live item. One that survived a link's gap or an outage for lack of a TTL
+ * needs a newer stamp, or it would be invalid once it has one.
  */
 export function renewedStamp({ state, namespace }: Decision, item: Handle): Sequence {
-  return Math.max(state.items.stamp(item), namespace.stamps.expiring) as Sequence;
+  return Math.max(state.items.stamp(item), lastExpiringMark(namespace)) as Sequence;
 }
 
-/**
- * Whether the item survived a link's gap for lack of a TTL, so that setting one requires a rewrite.
- */
-export function hasSurvivedGap({ state, namespace }: Decision, item: Handle): boolean {
+/** Whether the item survived for lack of a TTL, so that setting one requires a rewrite. */
+export function wasSpared({ state, namespace }: Decision, item: Handle): boolean {
   // ⚑ spared-survives-expire
-  return state.items.stamp(item) < namespace.stamps.expiring;
+  return state.items.stamp(item) < lastExpiringMark(namespace);
+}
+
+/** The last record that invalidated the items with a TTL, or made them stale; 0 if none. */
+function lastExpiringMark({ stamps, soft }: Namespace): number {
+  // ⚑ outage-survivor-takes-ttl
+  return Math.max(stamps.expiring, soft.expiringDistrusted?.sequence ?? 0);
 }
 
 /** Whether neither rule can affect a renewal to this TTL. */
 export function mayRenewTo(state: ShardState, id: NamespaceId, ttlMs: number): boolean {
   const namespace = state.usedNamespace(id);
   if (namespace === undefined) return false;
-  if (namespace.stamps.expiring !== 0 && namespace.persistentBytes > 0) return false;
+  if (lastExpiringMark(namespace) !== 0 && namespace.persistentBytes > 0) return false;
   const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
   return lagMs === 0 || ttlMs + lagMs <= namespace.config.ttlMaxMs;
 }

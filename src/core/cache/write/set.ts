@@ -24,7 +24,7 @@ import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import type { Namespace } from "../namespace.js";
 import { type Decision, storedOutcome, type Target } from "./decision.js";
-import { hasSurvivedGap, renewedExpiry, renewedStamp } from "./renewal.js";
+import { renewedExpiry, renewedStamp, wasSpared } from "./renewal.js";
 import {
   checkIncrement,
   checkSet,
@@ -152,7 +152,7 @@ export function decideIncrement(
     expiresAt: expiry,
     stamp: item?.stamp ?? decision.last,
     // A restore must not omit the count. Without eviction, an outage still outdates its base.
-    isLoaded: namespace.evicts ? undefined : item?.isLoaded,
+    isLoaded: namespace.pins(expiry) ? item?.isLoaded : undefined,
     insync: decision.isInsync(item !== undefined),
     dedupe: decision.dedupe(outcome),
   });
@@ -188,7 +188,7 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
   }
   const expiry = renewedExpiry(decision, target.live, decision.expiry(target, request.ttl));
   const outcome: MutationOutcome = { status: "TOUCHED", value: 0, expiresAt: expiry };
-  if (hasSurvivedGap(decision, target.live)) {
+  if (wasSpared(decision, target.live)) {
     const item = decision.state.items.fields(target.live);
     return planWrite(decision, target, outcome, {
       ...rareFields.of(item),

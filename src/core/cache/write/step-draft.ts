@@ -155,7 +155,7 @@ export class Draft implements StepItem {
       sourceVersion: optionalFields.sourceVersion,
       insync,
       pages: this.pages?.state(),
-      isLoaded: isNew || namespace.evicts ? undefined : optionalFields.isLoaded,
+      isLoaded: !isNew && namespace.pins(expiresAt) ? optionalFields.isLoaded : undefined,
       // A new rare field fails to compile until it is named here.
     } satisfies Record<keyof typeof rareFields.usual | "kind" | "key" | "value" | "stamp", unknown>;
   }

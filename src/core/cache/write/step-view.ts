@@ -26,7 +26,7 @@ import { type Handle, none } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
 import { scanKeys } from "../scan.js";
 import { type Decision, dirtyMessage, type Target } from "./decision.js";
-import { hasSurvivedGap, renewedExpiry } from "./renewal.js";
+import { renewedExpiry, wasSpared } from "./renewal.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
 import type { ItemWrite } from "./room.js";
 import { Draft } from "./step-draft.js";
@@ -180,7 +180,7 @@ export class StepView implements StepItems {
     if (draft.change !== "set") {
       draft.change = "touch";
       draft.expiry = renewedExpiry(this.#decision, live, draft.expiry);
-      if (hasSurvivedGap(this.#decision, live)) {
+      if (wasSpared(this.#decision, live)) {
         this.set(key, draft.value, { ttl: "keep", tags: [], pages: this.pages(key) });
       }
     }

@@ -1,7 +1,7 @@
 // Transfers part of one namespace's memory budget to another atomically, so that the total is
 // constant and no third namespace can claim it in between.
 
-import { isVolatile, type NamespaceConfig } from "../../../model/namespace-config.js";
+import { isUnevictable, type NamespaceConfig } from "../../../model/namespace-config.js";
 import { formatSize } from "../../../model/quantity.js";
 import type { NamespaceRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
@@ -79,8 +79,7 @@ export function sizeRefusal(
 
 /** Returns the setting that implies that the items may exist nowhere else. */
 function onlyCopySetting(config: NamespaceConfig): string | undefined {
-  if (config.eviction === "none" || isVolatile(config.eviction))
-    return `eviction=${config.eviction}`;
+  if (isUnevictable(config)) return `eviction=${config.eviction}`;
   if (config.writePolicy === "write_behind") return "write_policy=write_behind";
   const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
   return config.writeConcern === "insync" && !hasOrigin ? "write_concern=insync" : undefined;

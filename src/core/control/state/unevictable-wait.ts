@@ -2,7 +2,7 @@
 // (PROTOCOL §6.7).
 
 import type { Duration } from "../../../base/time.js";
-import { isVolatile } from "../../../model/namespace-config.js";
+import { isUnevictable } from "../../../model/namespace-config.js";
 import type { Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "./control-state.js";
 import { hasItemsIn } from "./durable-namespaces.js";
@@ -16,9 +16,8 @@ const waitMsMax: Duration = 120_000;
 /** Decided by configuration, since the first such item may be newer than any report. */
 export function unevictableNamespacesIn({ namespaces }: ControlState, { slots }: Shard): string[] {
   return [...namespaces].flatMap(([name, namespace]) => {
-    const { eviction, durable } = namespace.config;
-    const keepsItems = eviction === "none" || isVolatile(eviction);
-    return keepsItems && !durable && hasItemsIn(namespace, slots) ? name : [];
+    const { config } = namespace;
+    return isUnevictable(config) && !config.durable && hasItemsIn(namespace, slots) ? name : [];
   });
 }
 
