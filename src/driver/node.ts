@@ -348,6 +348,11 @@ export class NodeDriver {
     this.#directory.learnAddress(node, address);
   }
 
+  /** The same for an address that only another node's registry vouches for. */
+  addListedAddress(node: NodeId, address: string): void {
+    this.#directory.addListedAddress(node, address);
+  }
+
   /** Voters whose data directory differs from the registered one, so that they cannot vote. */
   get lostVotes(): readonly NodeId[] {
     return this.#lostVotes.list(this.machine.state);

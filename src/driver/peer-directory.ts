@@ -13,6 +13,8 @@ export class PeerDirectory {
   #state: ControlState = initialControlState;
   /** Addresses that nodes have reported since the registry's last update. */
   readonly #learned = new Map<NodeId, string>();
+  /** Addresses from other nodes' registries, which may be older than those. */
+  readonly #listed = new Map<NodeId, string>();
   /** The nodes that the registry lists as removed. */
   #gone: readonly NodeId[] = [];
 
@@ -52,6 +54,7 @@ export class PeerDirectory {
     for (const { id, address } of state.nodes.values()) {
       if (before.nodes.get(id)?.address === address) continue;
       this.#learned.delete(id);
+      this.#listed.delete(id);
       this.#updateTransport(id);
     }
   }
@@ -76,9 +79,9 @@ export class PeerDirectory {
   }
 
   /**
-   * Records a process's self-reported address. Waiting for the registry could deadlock ⚑: updating
-   * it needs a leader, whose election may need this node's vote. The report may come from a
-   * replaced process, so the address is used only while the registered one is unreachable.
+   * Records an address that a process has reported, or responded at. Waiting for the registry could
+   * deadlock ⚑: updating it needs a leader, whose election may need this node's vote. The process
+   * may be a replaced one, so the address is used only while the registered one is unreachable.
    */
   learnAddress(node: NodeId, address: string): void {
     // ⚑ peer-reports-its-address
@@ -87,11 +90,19 @@ export class PeerDirectory {
     this.#updateTransport(node);
   }
 
+  /** Records the address that another node's registry lists. It replaces none that was learned. */
+  addListedAddress(node: NodeId, address: string): void {
+    if (this.#listed.get(node) === address) return;
+    this.#listed.set(node, address);
+    this.#updateTransport(node);
+  }
+
   #updateTransport(node: NodeId): void {
     const { self, peers, firstAddresses, ports } = this.#options;
     if (node === self.id) return;
     const registered = this.#state.nodes.get(node)?.address;
-    const candidates = [registered, this.#learned.get(node), firstAddresses.get(node)];
+    const others = [this.#learned, this.#listed, firstAddresses].map((one) => one.get(node));
+    const candidates = [registered, ...others];
     const fixed = peers.get(node);
     // A voter that never registered may have no address.
     const addresses = new Set(

@@ -40,7 +40,12 @@ const reportAfterMs = 700;
  * The result of a search. `silent`: no node responds. `leaderless`: a node responds, but has no
  * leader.
  */
-type SearchResult = { readonly clusterId: string; readonly voters: readonly ConfiguredVoter[] } & (
+type SearchResult = {
+  readonly clusterId: string;
+  /** The ID of the node that responded. */
+  readonly answeredBy: string;
+  readonly voters: readonly ConfiguredVoter[];
+} & (
   | { readonly kind: "cluster" }
   | { readonly kind: "silent" | "leaderless"; readonly reason: string }
 );
@@ -49,6 +54,7 @@ const silent = (reason: string): SearchResult => ({
   kind: "silent",
   reason,
   clusterId: "",
+  answeredBy: "",
   voters: [],
 });
 
@@ -128,8 +134,10 @@ export async function refreshAddresses(
     const own = node.state.clusterId ?? node.options.start.clusterId;
     if (node.stopped || own === undefined || found.clusterId === "") return;
     if (found.clusterId === own) {
+      // Without a leader, no registry has learned of a move, not even of the responding node's.
+      if (isNodeId(found.answeredBy)) node.learnAddress(found.answeredBy, address);
       for (const one of found.voters)
-        if (one.address !== "") node.learnAddress(one.id, one.address);
+        if (one.address !== "") node.addListedAddress(one.id, one.address);
       return;
     }
     addresses.delete(address);
@@ -211,22 +219,23 @@ async function queryCluster(
     throw new UsageError(`node ID ${newId} is in use at ${taken.address}; choose another --id`);
   }
   const voters = raft.members.filter((member) => member.voter).map(voterOf);
-  const { clusterId } = status;
+  const { clusterId, answeredBy } = status;
+  const found = { clusterId, answeredBy, voters };
   if (clusterId === "" || (status.leader ?? "") === "" || voters.length === 0) {
     const names = voters.map(({ id }) => id).join(", ");
     const isBootstrapped = voters.length > 0;
     const problem = isBootstrapped
       ? `its cluster has no Raft leader; it needs a majority of its voters ${names}`
       : "its cluster is not bootstrapped yet";
-    const reason = `${status.answeredBy} at ${address} answers, but ${problem}`;
-    return { kind: "leaderless", reason, clusterId, voters };
+    const reason = `${answeredBy} at ${address} answers, but ${problem}`;
+    return { kind: "leaderless", reason, ...found };
   }
   // A node that began with these voters could reach no peer.
   if (!voters.some((voter) => voter.id === status.leader && voter.address !== "")) {
-    const reason = `${status.answeredBy} at ${address} does not know its leader's address yet`;
-    return { kind: "leaderless", reason, clusterId, voters };
+    const reason = `${answeredBy} at ${address} does not know its leader's address yet`;
+    return { kind: "leaderless", reason, ...found };
   }
-  return { kind: "cluster", clusterId, voters };
+  return { kind: "cluster", ...found };
 }
 
 function voterOf(member: cache.v1.RaftMember.$Properties): ConfiguredVoter {

@@ -101,6 +101,16 @@ it("recovery is advised for a replaced disk, but not for a silent voter", async 
   );
 });
 
+it("voters that all return at other addresses find each other through --join", async () => {
+  const voters = `a@${addresses["a"]},b@${addresses["b"]}`;
+  const before = [await start("a", { voters }), await start("b", { voters })];
+  await Promise.all(before.map(({ serves }) => serves()));
+  for (const one of before) await one.stop();
+  addresses = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
+  const [a, b] = [await start("a"), await start("b", { join: addresses["a"] })];
+  await Promise.all([a.serves(), b.serves()]);
+});
+
 it("a node that an earlier release renamed names the former ID that is still a member", () => {
   const self = { id: "new", storeId: "own", state: "ACTIVE" };
   const records = [
