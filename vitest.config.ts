@@ -31,6 +31,7 @@ const longFiles = {
     "test/workers/link/{link-state,link-worker,region-failover}.test.ts",
     "test/server/config/documented-fields.test.ts",
     "test/server/{local-cluster,memory,reload}.test.ts",
+    "test/server/node/unreadable-checkpoint.test.ts",
     "test/server/processes/processes.test.ts",
     "test/redis/parity/parity.test.ts",
     "test/redis/{forwarded-runs,large-steps,long-steps}.test.ts",

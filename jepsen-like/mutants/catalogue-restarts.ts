@@ -283,6 +283,22 @@ export const restartMutants: readonly Mutant[] = [
     seedsMax: 150,
   },
   {
+    name: "failed-read-is-final",
+    rule: "§12 a checkpoint that cannot be read is read again",
+    at: "failed-read-is-repeated",
+    change: alwaysFalse,
+    scenarios: ["restart-with-read-errors"],
+    seedsMax: 3,
+  },
+  {
+    name: "rereads-never-end",
+    rule: "§12 a checkpoint is read again only for return_wait",
+    at: "rereads-have-one-deadline",
+    change: without(1, { of: 2 }),
+    scenarios: ["restart-with-read-errors"],
+    seedsMax: 3,
+  },
+  {
     name: "resharding-outdates-checkpoint",
     rule: "§12 a checkpoint survives a split or merge that commits after it",
     at: "checkpoint-follows-resharding",

@@ -27,6 +27,8 @@ export class CheckpointLoad {
   lacksMemory = false;
   /** Why the rest of the file was not read. */
   error: string | undefined;
+  /** Whether the system refused to read it, so that another attempt may succeed. */
+  isUnreadable = false;
   readonly #options: CheckpointLoadOptions;
   readonly #reader: CheckpointReader;
   readonly #unfinished = new Set<ShardId>();
@@ -65,6 +67,7 @@ export class CheckpointLoad {
     checkpoints.read(
       (part) => this.#addPart(part),
       (error) => {
+        if (!this.isOver) this.isUnreadable = error?.isUnreadable === true;
         this.end(error?.message);
         onEnd();
       },

@@ -235,6 +235,7 @@ export class NodeDriver {
       voters: () => this.#raft.membership().voters,
       votes: () => this.voters.votes,
       knowsLeader: () => this.leader !== undefined,
+      mayRegister: () => this.#restart.readSummary(),
       sealed: () => this.#restart.replicasOf(this.state.clusterId),
     });
   }

@@ -41,6 +41,7 @@ export class Registration {
   #restarts = 0;
   /** The checkpoint summary to register with; see {@link WarmRestart}. */
   readonly #sealed: (() => SealedReplicas | undefined) | undefined;
+  readonly #mayRegister: (() => boolean) | undefined;
   #wasRegistered = false;
   #nextAttemptAt: Instant = distantPast;
   /** The number of registrations that are logged but not yet applied locally. */
@@ -58,9 +59,12 @@ export class Registration {
       readonly knowsLeader: () => boolean;
       /** The replicas in the shutdown checkpoint of this node's previous process. */
       readonly sealed?: () => SealedReplicas | undefined;
+      /** False while those replicas are not known yet. */
+      readonly mayRegister?: () => boolean;
     },
   ) {
     this.#sealed = sources.sealed;
+    this.#mayRegister = sources.mayRegister;
     this.#voters = sources.voters;
     this.#isVoter = sources.votes;
     this.#knowsLeader = sources.knowsLeader;
@@ -114,6 +118,7 @@ export class Registration {
       );
       return;
     }
+    if (this.#mayRegister?.() === false) return;
     // An initial voter has the log from bootstrap on. Other nodes receive the log only after
     // registering. So does a node with a voter's name but another store, since the cluster may have
     // removed it.

@@ -39,8 +39,9 @@ type Summary = ReturnType<typeof checkpointSummary.decode>;
 /** The timeout for reading the next part, unless the checkpoint has a shard's last replica. */
 const readTimeoutMs: Duration = 30_000;
 const resubmitMs: Duration = 500;
+const rereadMs: Duration = 1000;
 /** After this many leases, a peer that had crashed is fenced. */
-const fenceLeases = 3;
+export const fenceLeases = 3;
 const unreadableMessage = "cannot read the shutdown checkpoint; starting empty";
 
 type WarmRestartOptions = Pick<NodeOptions, "ports" | "engine"> & {
@@ -64,6 +65,8 @@ type Restore = {
   /** `blocked` means that a shard's last replica cannot be loaded. */
   phase: "loading" | "blocked" | "activating";
   submittedAt: Instant;
+  /** Set once a read has failed and was repeated. `at` is when the first one did. */
+  failedRead?: { readonly at: Instant; readonly reason: string };
 };
 
 export class WarmRestart {
@@ -72,11 +75,21 @@ export class WarmRestart {
   readonly #options: WarmRestartOptions;
   #summary: Summary | undefined;
   #restore: Restore | undefined;
+  #isSummaryRead = false;
   #isStopping = false;
 
   constructor(options: WarmRestartOptions) {
     this.#options = options;
-    this.#summary = this.#readSummary();
+    this.readSummary();
+  }
+
+  /** Returns false while the summary is pending, when registering would use up the checkpoint. */
+  readSummary(): boolean {
+    if (this.#isSummaryRead) return true;
+    if (this.#options.ports.checkpoints?.pending !== undefined) return false;
+    this.#summary = this.#decodeSummary();
+    this.#isSummaryRead = true;
+    return true;
   }
 
   /** The checkpointed replicas, if they belong to this cluster, for the registration. */
@@ -95,8 +108,12 @@ export class WarmRestart {
 
   /** Why the node waits for an operator instead of activating its replicas. */
   get problem(): string | undefined {
-    if (this.#restore?.phase !== "blocked") return undefined;
-    return `cannot load the shutdown checkpoint: ${obstacleOf(this.#restore.load)}`;
+    const restore = this.#restore;
+    const obstacle =
+      restore?.phase === "blocked"
+        ? (restore.failedRead?.reason ?? obstacleOf(restore.load))
+        : this.#options.ports.checkpoints?.pending;
+    return obstacle && `cannot load the shutdown checkpoint: ${obstacle}`;
   }
 
   /** Whether stopping now would lose replicas, because their checkpoint is used up. */
@@ -189,18 +206,28 @@ export class WarmRestart {
 
   /** Whether the load has ended, and nothing that it lacks is worth waiting for. */
   #isLoaded(restore: Restore, now: Instant): boolean {
-    const { load, checkpoint } = restore;
-    if (load.isOver && !load.lacksMemory) return true;
+    const { load, checkpoint, failedRead } = restore;
+    if (load.isOver && !load.lacksMemory && !load.isUnreadable) return true;
     if (!load.isOver && now < after(load.progressAt, readTimeoutMs)) {
-      restore.phase = "loading";
+      if (failedRead === undefined) restore.phase = "loading";
       return false;
     }
     const waitMs = this.#options.state().settings.returnWaitMs - (checkpoint?.blockedMs ?? 0);
-    const leftMs = checkpoint === undefined ? 0 : after(load.progressAt, waitMs) - now;
+    const leftMs = checkpoint === undefined ? 0 : after(waitingSince(restore), waitMs) - now;
     // ⚑ last-replica-awaits-memory
-    if (leftMs > 0 && this.#awaitLastReplicas(restore, now, leftMs)) return false;
-    load.end(obstacleOf(load));
-    return true;
+    const waits = leftMs > 0 && this.#awaitLastReplicas(restore, now, leftMs);
+    if (!waits) load.end(obstacleOf(load));
+    // ⚑ failed-read-is-repeated
+    if (waits && restore.load.isUnreadable) this.#reread(restore, now);
+    return !waits;
+  }
+
+  #reread(restore: Restore, now: Instant): void {
+    const { load } = restore;
+    if (now < after(load.progressAt, rereadMs)) return;
+    restore.failedRead = { at: waitingSince(restore), reason: load.shortage };
+    load.discard();
+    restore.load = this.#startLoad(load.wanted);
   }
 
   /** Returns false if every shard can do without the replicas that were not loaded. */
@@ -217,7 +244,7 @@ export class WarmRestart {
     if (missing.length === 0) return false;
     const needed = assignedReplicas(assignReplicas(registered, last, self));
     const isNeeded = (one: SealedReplica) => needed.some(({ shard }) => shard === one.shard);
-    if (load.isOver && !load.loaded.every(isNeeded)) {
+    if (load.isOver && load.lacksMemory && !load.loaded.every(isNeeded)) {
       // The last replicas may fit without those that other nodes have too.
       load.discard();
       restore.load = this.#startLoad(needed);
@@ -280,7 +307,7 @@ export class WarmRestart {
     logger.info("shutdown checkpoint ignored", { reason });
   }
 
-  #readSummary(): Summary | undefined {
+  #decodeSummary(): Summary | undefined {
     const { checkpoints, logger } = this.#options.ports;
     let reason = checkpoints?.damage;
     try {
@@ -296,6 +323,12 @@ export class WarmRestart {
   }
 }
 
+/** When the load stopped making progress. Reading the same parts again is none. */
+function waitingSince({ failedRead, load }: Restore): Instant {
+  // ⚑ rereads-have-one-deadline
+  return failedRead?.at ?? load.progressAt;
+}
+
 function obstacleOf(load: CheckpointLoad): string {
   return load.isOver ? load.shortage : `the disk has not responded for ${readTimeoutMs / 1000} s`;
 }
@@ -307,9 +340,9 @@ function hasActivatedReplica({ inSync }: Shard, nodes: ControlState["nodes"]): b
 /** Advances a replica's clock. Its outage includes any wait after the load. */
 function withDowntime(loaded: LoadedReplica, restore: Restore, now: Instant): LoadedReplica {
   const { replica } = loaded;
-  const { downtime, startedAt, load } = restore;
+  const { downtime, startedAt } = restore;
   const elapsedMs = downtime.ageMs + Math.floor(now - startedAt);
   const time = (replica.time + elapsedMs) as ShardTime;
-  const awayMs = downtime.outageMs + Math.floor(now - load.progressAt);
+  const awayMs = downtime.outageMs + Math.floor(now - waitingSince(restore));
   return { ...loaded, replica: { ...replica, time, outageMs: (replica.outageMs ?? 0) + awayMs } };
 }

@@ -23,18 +23,29 @@ const readBytes = 4 * 1024 * 1024;
 /** The space for the summary, and for the Raft entries of a stop and a start. */
 const spareBytes = 1024 * 1024;
 
+export type CheckpointFile = Checkpoints & {
+  /** Why the system refused to read the summary. The file may then be intact, despite `damage`. */
+  readonly refusal: NodeJS.ErrnoException | undefined;
+};
+
+type Summary = Partial<Pick<CheckpointFile, "summary" | "damage" | "refusal">> & {
+  /** Where the last part begins. */
+  readonly at?: number;
+};
+
 /** Opens the previous process's checkpoint in a data directory, if there is one. */
-export async function openCheckpoints(directory: string): Promise<Checkpoints> {
+export async function openCheckpoints(directory: string): Promise<CheckpointFile> {
   const path = join(directory, fileName);
   const summary = await readSummary(path);
   let discarded: Promise<void> = Promise.resolve();
   return {
     summary: summary?.summary,
     damage: summary?.damage,
+    refusal: summary?.refusal,
     read(onPart, done, schedule = runAtOnce) {
       readParts(path, summary?.at ?? 0, onPart, schedule).then(
         () => done(undefined),
-        errorHandler(done),
+        (error: unknown) => done({ ...storeErrorOf(error), isUnreadable: isSystemError(error) }),
       );
     },
     discard() {
@@ -46,19 +57,25 @@ export async function openCheckpoints(directory: string): Promise<Checkpoints> {
     write(contents, done) {
       discarded
         .then(() => writeCheckpoint(path, contents))
-        .then(() => done(undefined), errorHandler(done));
+        .then(
+          () => done(undefined),
+          (error: unknown) => done(storeErrorOf(error)),
+        );
     },
   };
 }
 
-function errorHandler(done: (error: StoreError) => void): (error: unknown) => void {
-  return (error) => done({ message: error instanceof Error ? error.message : String(error) });
+function storeErrorOf(error: unknown): StoreError {
+  return { message: error instanceof Error ? error.message : String(error) };
 }
 
-/** The last part and where it begins, or why there is none; undefined when there is no file. */
-async function readSummary(
-  path: string,
-): Promise<{ summary?: Uint8Array; at?: number; damage?: string } | undefined> {
+/** Whether a system call failed, which says nothing about the file's contents. */
+function isSystemError(error: unknown): error is NodeJS.ErrnoException {
+  return error instanceof Error && "syscall" in error;
+}
+
+/** The last part, or why there is none; undefined when there is no file. */
+async function readSummary(path: string): Promise<Summary | undefined> {
   let file: FileHandle | undefined;
   try {
     file = await open(path, "r");
@@ -68,8 +85,9 @@ async function readSummary(
     const at = size - trailerBytes - headerBytes - end.readUInt32LE(0);
     return { summary: await readPartAt(file, at), at };
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    return code === "ENOENT" ? undefined : { damage: message };
+    const refusal = isSystemError(error) ? error : undefined;
+    if (refusal?.code === "ENOENT") return undefined;
+    return { damage: storeErrorOf(error).message, refusal };
   } finally {
     await file?.close();
   }

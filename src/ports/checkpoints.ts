@@ -18,21 +18,26 @@ export type CheckpointContents = {
   summary(partCount: number): Uint8Array;
 };
 
+/** `isUnreadable` means that the system refused the read, so that the data may be intact. */
+export type ReadError = StoreError & { readonly isUnreadable?: boolean };
+
 /** Reads the previous process's checkpoint, and stores this process's. */
 export type Checkpoints = {
   /** The checkpoint's last part; undefined if the checkpoint is missing or incomplete. */
   readonly summary: Uint8Array | undefined;
   /** Why the existing checkpoint cannot be used. */
   readonly damage?: string | undefined;
+  /** Set while reading the summary fails, and is retried. `summary` may change when it ends. */
+  readonly pending?: string | undefined;
   /**
    * Passes every part except the last to `onPart`, in order; the bytes are valid only during the
    * call. Stops when `onPart` returns false. Finally calls `done`, with an error if the data is
-   * damaged.
+   * damaged or unreadable.
    * @param schedule paces the parts that were read together. Default: they are passed at once.
    */
   read(
     onPart: (part: Uint8Array) => boolean,
-    done: (error: StoreError | undefined) => void,
+    done: (error: ReadError | undefined) => void,
     schedule?: StepScheduler,
   ): void;
   /**

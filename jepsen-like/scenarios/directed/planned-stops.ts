@@ -159,6 +159,28 @@ const smallMemory: Directed = {
   },
 };
 
+const readErrors: Directed = {
+  name: "restart-with-read-errors",
+  rule: "§12 a last replica that cannot be read is tried again, but only for return_wait",
+  knobs: single,
+  script(stage) {
+    const node = stage.node(1);
+    stage.changeSettings({ returnWaitMs });
+    const count = writeSessions(stage);
+    for (const isRepaired of [true, false]) {
+      stop(stage, node);
+      node.disk.failsCheckpointReads = true;
+      startLoading(stage, node);
+      stage.runFor(0.9 * returnWaitMs);
+      const { checkpointProblem = "" } = stage.running(node).driver;
+      stage.demand(checkpointProblem.includes("EIO"), "I57", "the node names no read error");
+      node.disk.failsCheckpointReads = !isRepaired;
+      startAll(stage);
+      stage.demand(count() === (isRepaired ? 100 : 0), "I57", "the wrong sessions exist");
+    }
+  },
+};
+
 const fullDisk: Directed = {
   name: "restart-with-a-full-disk",
   rule: "§12 a node saves the replicas that fit, and its stop fails if others were in sync",
@@ -299,6 +321,7 @@ export const plannedStopScenarios: readonly Directed[] = [
   stopInActivation,
   olderVersion,
   smallMemory,
+  readErrors,
   fullDisk,
   lastNodeKilled,
   lastWrites,

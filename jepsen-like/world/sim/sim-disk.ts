@@ -58,6 +58,8 @@ export class SimDisk {
   partMsMax = 3;
   /** The space for a checkpoint. A quota shows only when a write fails. */
   checkpointRoom = { roomBytes: Number.POSITIVE_INFINITY, isQuota: false };
+  /** Whether reading a checkpoint fails after its first part, although the file is intact. */
+  failsCheckpointReads = false;
   /** When a fault last damaged the checkpoint, or replaced it with an older one. */
   checkpointTamperedAt = Number.NEGATIVE_INFINITY;
   /** How far the latest process has read the checkpoint. */
@@ -227,6 +229,8 @@ export class SimDisk {
         const step = (at: number): void => {
           const part = previous.parts[at];
           if (at === previous.damagedAt) done({ message: "a part is damaged" });
+          else if (at > 0 && this.failsCheckpointReads)
+            done({ message: "EIO", isUnreadable: true });
           else if (part === undefined || at === previous.parts.length - 1 || !onPart(part)) {
             this.checkpointRead = "all";
             done(undefined);

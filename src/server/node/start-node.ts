@@ -27,7 +27,6 @@ import type { cache as messages } from "../../gen/messages.js";
 import { supportedVersions } from "../../model/cluster-version.js";
 import type { LinkHealth } from "../../model/links.js";
 import { settingsForLease } from "../../model/settings.js";
-import { openCheckpoints } from "../../platform/checkpoint-file.js";
 import { watchDescriptors } from "../../platform/descriptor-watch.js";
 import { AddressInUseError, busyAddresses } from "../../platform/free-ports.js";
 import { JournalDirectory } from "../../platform/journal-directory.js";
@@ -62,6 +61,7 @@ import { prepareStart } from "./prepare-start.js";
 import { notReadyReason, servesStale, unhealthyReason } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
 import { CheckpointRetention, makeRoomForStart } from "./set-aside/checkpoint-retention.js";
+import { CurrentCheckpoint } from "./set-aside/current-checkpoint.js";
 import { OldCheckpoints } from "./set-aside/old-checkpoints.js";
 import { StartUp } from "./start-up.js";
 import { warnOfIgnoredFlags } from "./start-warnings.js";
@@ -87,7 +87,10 @@ type StartConfig = NodeConfig & {
   readonly print?: (line: string) => void;
 };
 
-type OpenDirectory = OpenLogStore & { readonly start: NodeStart };
+type OpenDirectory = OpenLogStore & {
+  readonly start: NodeStart;
+  readonly checkpoint: CurrentCheckpoint;
+};
 
 /**
  * Starts a node.
@@ -107,6 +110,7 @@ export async function startNode(
   for (const line of deletions) given.print?.(line);
   const opened = await openLogStore(given.data);
   try {
+    const checkpoint = await CurrentCheckpoint.open(given.data);
     const prepared = await prepareStart(given, opened, (line) => given.print?.(line));
     const config = { ...given, ...prepared.config };
     const metrics = new PrometheusMetrics();
@@ -118,7 +122,7 @@ export async function startNode(
     });
     await requireFreePorts(config);
     const reload = new Reload(fields, logger);
-    const directory = { ...opened, start: prepared.start };
+    const directory = { ...opened, start: prepared.start, checkpoint };
     return await compose(config, directory, { logger, metrics, reload, deletions }, onFatal);
   } catch (error) {
     await opened.close();
@@ -169,7 +173,7 @@ async function compose(
   const tls = await openTls(config, { logger, metrics });
   const transport = new TcpPeerTransport({ self, address, facts, logger, metrics, tls });
   const syncs = new Latencies();
-  const { retention, ...disk } = await openDiskPorts(config, opened, syncs, () => node);
+  const { retention, ...disk } = openDiskPorts(config, opened, syncs, () => node);
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };
   const steps = new StepEngine(config.memoryBytes);
   const options = nodeOptions(config, opened, { ports, steps }, onFatal);
@@ -297,16 +301,16 @@ function topologyOf(node: NodeDriver): ConstructorParameters<typeof GrpcServer>[
   return { self, state: () => node.state, onState: (listener) => machine.listen(listener) };
 }
 
-async function openDiskPorts(
+function openDiskPorts(
   { data }: NodeConfig,
-  { store }: OpenLogStore,
+  { store, checkpoint }: OpenDirectory,
   syncs: Latencies,
   node: () => NodeDriver,
 ) {
   const journalFiles = new JournalDirectory(data);
   const retention = new CheckpointRetention({
     files: new OldCheckpoints(data),
-    current: await openCheckpoints(data),
+    current: checkpoint,
     node,
     onSetAside: () => journalFiles.refreshSetAside(),
   });

@@ -9,12 +9,13 @@ import { openCheckpoints } from "../../../platform/checkpoint-file.js";
 import { freeBytesIn } from "../../../platform/journal-directory.js";
 import { requireUnlocked } from "../../../platform/level-log-store.js";
 import type { Checkpoints } from "../../../ports/checkpoints.js";
+import type { CurrentCheckpoint } from "./current-checkpoint.js";
 import { OldCheckpoints } from "./old-checkpoints.js";
 import { dependsOnCheckpoints, hasLostData, holderOf, mayHaveLostData } from "./verdict.js";
 
 type RetentionOptions = {
   readonly files: OldCheckpoints;
-  readonly current: Checkpoints;
+  readonly current: CurrentCheckpoint;
   /** A function, because the driver is created with this object's port. */
   readonly node: () => NodeDriver;
   readonly onSetAside: () => void;
@@ -37,13 +38,14 @@ export async function makeRoomForStart(data: string): Promise<string[]> {
 
 export class CheckpointRetention {
   readonly #files: OldCheckpoints;
-  readonly #current: Checkpoints;
+  readonly #current: CurrentCheckpoint;
   readonly #node: () => NodeDriver;
   readonly #onSetAside: () => void;
   /** Since when other nodes have served all shards of a retired file. */
   readonly #servedSince = new Map<string, number>();
-  /** Whether the previous process's checkpoint is still in its place. */
-  #isInPlace: boolean;
+  /** Whether the previous process's checkpoint has been moved or deleted. */
+  #isRetired = false;
+  readonly #warned = new Set<string>();
   #reads = 0;
   #isReviewing = false;
   #lastError: string | undefined;
@@ -51,29 +53,46 @@ export class CheckpointRetention {
   constructor({ files, current, node, onSetAside }: RetentionOptions) {
     this.#onSetAside = onSetAside;
     this.#files = files;
+    files.onUnreadable = (error) => this.#warnOnce(String(error));
     this.#current = current;
     this.#node = node;
-    this.#isInPlace = current.summary !== undefined;
+  }
+
+  #isInPlace(): boolean {
+    const { summary, refusal } = this.#current.file;
+    return !this.#isRetired && (summary !== undefined || refusal !== undefined);
   }
 
   /** The port for the driver, which retires the old file instead of deleting it. */
   get checkpoints(): Checkpoints {
     const current = this.#current;
     return {
-      ...current,
+      get summary() {
+        return current.file.summary;
+      },
+      get damage() {
+        return current.file.damage;
+      },
+      get pending() {
+        return current.pending;
+      },
       read: (onPart, done, schedule) => {
         this.#reads++;
         const onEnd: typeof done = (error) => {
           this.#reads--;
           done(error);
         };
-        current.read(onPart, onEnd, schedule);
+        current.file.read(onPart, onEnd, schedule);
       },
       discard: () => this.#retire(),
       write: (contents, done) => {
         this.#retire();
+        if (this.#isInPlace()) {
+          done({ message: `cannot move the unread checkpoint away: ${this.#lastError}` });
+          return;
+        }
         void this.#makeRoom(contents.essentialBytes, this.#node().options.engine.bytesUsed()).then(
-          () => current.write(contents, done),
+          () => current.file.write(contents, done),
         );
       },
     };
@@ -82,12 +101,17 @@ export class CheckpointRetention {
   /** @param reports from {@link makeRoomForStart} */
   start(reports: readonly string[]): void {
     this.#report(reports);
+    const { pending: reason } = this.#current;
+    const { logger } = this.#node().options.ports;
+    if (reason !== undefined)
+      logger.error("cannot read the shutdown checkpoint; retrying", { reason });
     const timer = setInterval(() => this.#poll(timer).catch(this.#onError), pollMs).unref();
     this.#node().onStop(() => clearInterval(timer));
   }
 
   async #poll(timer: NodeJS.Timeout): Promise<void> {
-    if (!this.#isInPlace && this.#files.folders().length === 0) clearInterval(timer);
+    if (this.#current.pending !== undefined) this.#current.retry(this.#node());
+    if (!this.#isInPlace() && this.#files.folders().length === 0) clearInterval(timer);
     // A review may take long to read a file, which a full disk cannot wait for.
     if (!this.#isReviewing) await this.#reviewAll().catch(this.#onError);
     await this.#makeRoom();
@@ -120,11 +144,7 @@ export class CheckpointRetention {
       (mayHaveLostData(copies, state) &&
         hasLostData(copies, await this.#files.inventoryOf(folder), state));
     if (isLost) {
-      const path = this.#files.setAside(folder);
-      this.#onSetAside();
-      options.ports.logger.warn("checkpoint set aside: it may have data that the cluster lacks", {
-        path,
-      });
+      this.#reportSetAside(this.#files.setAside(folder));
       return;
     }
     const holder = holderOf(copies, state, self);
@@ -141,20 +161,32 @@ export class CheckpointRetention {
   }
 
   #retire(): void {
-    if (!this.#isInPlace) return;
-    this.#isInPlace = false;
+    if (!this.#isInPlace()) return;
+    const { file } = this.#current;
     try {
-      if (this.#mayBeNeeded()) this.#files.retire();
-      else this.#current.discard?.();
+      if (file.refusal !== undefined) this.#reportSetAside(this.#files.setAsideUnread());
+      else if (this.#mayBeNeeded()) this.#files.retire();
+      else file.discard?.();
+      this.#isRetired = true;
     } catch (error) {
+      // A file that was read may be overwritten.
+      this.#isRetired = file.refusal === undefined;
       this.#onError(error);
     }
+  }
+
+  #reportSetAside(path: string): void {
+    this.#onSetAside();
+    const { logger } = this.#node().options.ports;
+    logger.warn("checkpoint set aside: it may have data that the cluster lacks", { path });
   }
 
   /** False after most restarts, whose journals may need the space at once. */
   #mayBeNeeded(): boolean {
     const { state, member } = this.#node();
-    const { copies, clusterId } = checkpointSummary.decode(this.#current.summary as Uint8Array);
+    const { copies, clusterId } = checkpointSummary.decode(
+      this.#current.file.summary as Uint8Array,
+    );
     if (clusterId !== state.clusterId || member === undefined) return true;
     if (!dependsOnCheckpoints(state)) return false;
     return mayHaveLostData(copies, state) || holderOf(copies, state, member) !== "self";
@@ -173,6 +205,12 @@ export class CheckpointRetention {
     const { warnings, options } = this.#node();
     const now = options.ports.clock.now();
     for (const text of reports) warnings.raise({ kind: "checkpoint_deleted", text }, now);
+  }
+
+  #warnOnce(reason: string): void {
+    if (this.#warned.has(reason)) return;
+    this.#warned.add(reason);
+    this.#node().options.ports.logger.warn("cannot list the old checkpoints", { reason });
   }
 
   readonly #onError = (error: unknown): void => {

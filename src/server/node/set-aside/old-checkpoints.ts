@@ -29,6 +29,9 @@ export class OldCheckpoints {
   /** By folder name, which is the same in both stages. */
   readonly #inventories = new Map<string, Inventory | undefined>();
 
+  /** Called with the error whenever a stage's folder cannot be listed. */
+  onUnreadable: (error: unknown) => void = () => undefined;
+
   constructor(data: string, disk: Disk = { freeBytes: freeBytesIn, readInventory }) {
     this.#data = data;
     this.#disk = disk;
@@ -38,18 +41,39 @@ export class OldCheckpoints {
   folders(stage?: Stage): string[] {
     if (stage === undefined) return stages.flatMap((one) => this.folders(one));
     const root = join(this.#data, stage);
-    const folders = existsSync(root) ? readdirSync(root).map((name) => join(root, name)) : [];
-    return folders.filter((folder) => existsSync(join(folder, fileName)));
+    try {
+      const folders = existsSync(root) ? readdirSync(root).map((name) => join(root, name)) : [];
+      return folders.filter((folder) => existsSync(join(folder, fileName)));
+    } catch (error) {
+      this.onUnreadable(error);
+      return [];
+    }
   }
 
   /** Moves the data directory's checkpoint out of the way of the next one. */
   retire(): void {
-    const path = join(this.#data, fileName);
-    if (!existsSync(path)) return;
-    const folder = join(this.#data, "retired", `checkpoint-${Math.floor(writtenAt(this.#data))}`);
+    if (!existsSync(join(this.#data, fileName))) return;
+    this.#moveCurrent(
+      join(this.#data, "retired", `checkpoint-${Math.floor(writtenAt(this.#data))}`),
+    );
+  }
+
+  /** Sets the data directory's checkpoint aside without a look at it, and returns its folder. */
+  setAsideUnread(): string {
+    const name = `checkpoint-${Date.now()}`;
+    try {
+      return this.#moveCurrent(join(this.#data, "set-aside", name));
+    } catch {
+      // That folder may belong to another user, which must not cost the next checkpoint.
+      return this.#moveCurrent(join(this.#data, name));
+    }
+  }
+
+  #moveCurrent(folder: string): string {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    renameDurably(path, join(folder, fileName));
+    renameDurably(join(this.#data, fileName), join(folder, fileName));
     for (const parent of [dirname(folder), this.#data]) syncPathBlocking(parent);
+    return folder;
   }
 
   /** Returns the new path of a retired folder. */

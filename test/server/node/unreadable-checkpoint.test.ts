@@ -1,0 +1,152 @@
+// Real nodes whose checkpoint is intact, but cannot be read.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import files from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { openCheckpoints } from "../../../src/platform/checkpoint-file.js";
+import { readNodeConfig } from "../../../src/server/config/node-config.js";
+import { OldCheckpoints } from "../../../src/server/node/set-aside/old-checkpoints.js";
+import { type RunningNode, startNode } from "../../../src/server/node/start-node.js";
+import { cachectl } from "../../cli/run-cachectl.js";
+import { eventually } from "../../eventually.js";
+import { freePort } from "../../support/port-block.js";
+
+let folder = "";
+let addresses: Record<string, string> = {};
+const started: RunningNode[] = [];
+const checkpointPath = (): string => join(folder, "a", "copies");
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), "holdfast-unreadable-"));
+  addresses = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
+});
+
+afterEach(async () => {
+  repair();
+  for (const one of started.splice(0)) await one.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Makes the checkpoint of node a fail to open, which file modes cannot do to root. */
+function failOpens(code: string): void {
+  const { open } = files;
+  const error = Object.assign(new Error(`${code}: cannot open`), { code, syscall: "open" });
+  vi.spyOn(files, "open").mockImplementation((path, ...rest) =>
+    path === checkpointPath() ? Promise.reject(error) : open(path, ...rest),
+  );
+  syncBuiltinESMExports();
+}
+
+function repair(): void {
+  vi.restoreAllMocks();
+  syncBuiltinESMExports();
+}
+
+async function start(id: string, changed = {}): Promise<RunningNode> {
+  const flags = { id, data: id, listen: `${addresses[id]}`, http: "none", shards: "2", log: "log" };
+  const config = readNodeConfig(new Map(Object.entries({ ...flags, ...changed })), folder);
+  const running = await startNode(config, expect.unreachable);
+  started.push(running);
+  return running;
+}
+
+async function stop(running: RunningNode): Promise<void> {
+  expect((await running.shutDown({ timeoutMs: 60_000, handsOver: true })).failure).toBeUndefined();
+  await running.stop();
+}
+
+async function run(line: string): Promise<string> {
+  const flags = ["--endpoints", `${addresses["a"]}`, "--timeout", "60s"];
+  const { out, err } = await cachectl([...flags, ...line.split(" ")]);
+  return out + err;
+}
+
+const awaitHealth = () => eventually(async () => expect(await run("health")).toMatch(/^healthy/));
+
+/** Stops the node with one item, and returns its checkpoint. */
+async function stopWithItem(running: RunningNode, returnWait: string): Promise<Buffer> {
+  await awaitHealth();
+  await run(`cluster set return_wait=${returnWait}`);
+  await run("set greeting hello");
+  await stop(running);
+  return readFileSync(checkpointPath());
+}
+
+async function expectSetAside(checkpoint: Buffer): Promise<void> {
+  const setAside = () => new OldCheckpoints(join(folder, "a")).folders("set-aside");
+  await eventually(() => expect(setAside()).toHaveLength(1));
+  expect(readFileSync(join(`${setAside()[0]}`, "copies"))).toEqual(checkpoint);
+}
+
+it("a node without permission names the file, and leaves it to the next start", async () => {
+  await stopWithItem(await start("a"), "10m");
+  failOpens("EACCES");
+  await expect(start("a")).rejects.toMatchObject({
+    problem: "unusable",
+    message: expect.stringContaining(checkpointPath()),
+  });
+  repair();
+  await start("a");
+  await awaitHealth();
+  expect(await run("get greeting")).toContain("hello");
+});
+
+it("a node with the last replica votes and retries, even across a restart", async () => {
+  await stopWithItem(await start("a"), "10m");
+  failOpens("EIO");
+  const waiting = await start("a");
+  await eventually(() => expect(waiting.node.leader).toBe("a"));
+  expect(waiting.node.checkpointProblem).toContain("EIO");
+  await stop(waiting);
+  const { node } = await start("a");
+  await eventually(() => expect(node.leader).toBe("a"));
+  expect(node.member).toBeUndefined();
+  repair();
+  await awaitHealth();
+  expect(await run("get greeting")).toContain("hello");
+});
+
+it("a node sets the file aside after return_wait, and starts", async () => {
+  const checkpoint = await stopWithItem(await start("a"), "1s");
+  failOpens("EIO");
+  const again = await start("a");
+  await eventually(() => expect(again.node.servingShards()).toHaveLength(2));
+  await stop(again);
+  await expectSetAside(checkpoint);
+});
+
+it("a node does not wait for a file whose shards another node serves", async () => {
+  const voters = `a@${addresses["a"]},b@${addresses["b"]}`;
+  const [a] = [await start("a", { voters }), await start("b", { voters })];
+  const checkpoint = await stopWithItem(a, "1h");
+  failOpens("EIO");
+  await start("a", { voters });
+  await expectSetAside(checkpoint);
+  await awaitHealth();
+  expect(await run("get greeting")).toContain("hello");
+});
+
+it("folders of old checkpoints that cannot be used cost neither the unread nor the next one", async () => {
+  const checkpoint = await stopWithItem(await start("a"), "1s");
+  for (const name of ["retired", "set-aside"]) writeFileSync(join(folder, "a", name), "");
+  failOpens("EIO");
+  const again = await start("a");
+  await eventually(() => expect(again.node.servingShards()).toHaveLength(2));
+  await stop(again);
+  repair();
+  const log = readFileSync(join(folder, "log"), "utf8");
+  expect(log).toContain("cannot list the old checkpoints");
+  const path = /"path":"([^"]+)"/.exec(log)?.[1] ?? "";
+  expect(readFileSync(join(path, "copies"))).toEqual(checkpoint);
+  expect((await openCheckpoints(join(folder, "a"))).summary).toBeDefined();
+});
+
+it("a read error after the summary is not reported as damage", async () => {
+  await stopWithItem(await start("a"), "10m");
+  const { read } = await openCheckpoints(join(folder, "a"));
+  failOpens("EIO");
+  expect(await new Promise((done) => read(() => true, done))).toMatchObject({ isUnreadable: true });
+});
