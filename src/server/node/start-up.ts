@@ -1,14 +1,15 @@
-// Reports whether a node is still starting and loading its durable data. Clients hold their
-// commands meanwhile, so this never includes a wait for absent nodes, which may not end.
+// Reports whether a node is still starting and loading its data. Clients hold their commands
+// meanwhile, so this never includes a wait for absent nodes, which may not end.
 
 import { after, type Instant } from "../../base/time.js";
 import { recoverySourceOf } from "../../core/control/state/recovery-source.js";
 import { isEligible, memberOf } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { type Shard, sameMember } from "../../model/shard-map.js";
+import { hasUnservedReplica } from "./unserved-replicas.js";
 
-/** `stuck` means that an operator has to deal with a journal. */
-type Phase = "joining" | "restoring" | "stuck" | "done";
+/** `loading` refers to a checkpoint. `stuck` means that an operator has to deal with a journal. */
+type Phase = "joining" | "loading" | "restoring" | "stuck" | "done";
 
 /** A node that has not joined after this time plus two leases is assumed to wait for peers. */
 const joinMs = 3000;
@@ -36,7 +37,9 @@ export class StartUp {
 
   /** For `/readyz`. A stuck node is ready, since the operator has to reach it. */
   get notReady(): string | undefined {
-    return this.#phase() === "restoring" ? "restoring durable data" : undefined;
+    const phase = this.#phase();
+    if (phase === "loading") return "loading the shutdown checkpoint";
+    return phase === "restoring" ? "restoring durable data" : undefined;
   }
 
   #phase(): Phase {
@@ -44,8 +47,15 @@ export class StartUp {
     if (!this.#node.holdsLease()) return "joining";
     const phases = this.#node.state.shards.map((shard) => this.#phaseOf(shard));
     if (phases.includes("restoring")) return "restoring";
+    if (this.#loadsUnservedShard()) return "loading";
     this.#isDone = !phases.includes("stuck");
     return this.#isDone ? "done" : "stuck";
+  }
+
+  /** While other nodes serve its shards, a node that is loading them can forward requests. */
+  #loadsUnservedShard(): boolean {
+    const { isLoading, state, self } = this.#node;
+    return isLoading && hasUnservedReplica(state, self);
   }
 
   #phaseOf(shard: Shard): Phase {

@@ -1,4 +1,4 @@
-// Real nodes whose checkpoint is intact, but cannot be read.
+// Real nodes whose checkpoint is intact, but cannot be read, or not yet.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import files from "node:fs/promises";
@@ -142,6 +142,30 @@ it("folders of old checkpoints that cannot be used cost neither the unread nor t
   const path = /"path":"([^"]+)"/.exec(log)?.[1] ?? "";
   expect(readFileSync(join(path, "copies"))).toEqual(checkpoint);
   expect((await openCheckpoints(join(folder, "a"))).summary).toBeDefined();
+});
+
+it("a single node is not ready until a slow checkpoint is loaded", async () => {
+  await stopWithItem(await start("a"), "10m");
+  const { open } = files;
+  let opens = 0;
+  let resume = (): void => undefined;
+  const resumed = new Promise<void>((resolve) => {
+    resume = resolve;
+  });
+  vi.spyOn(files, "open").mockImplementation(async (path, ...rest) => {
+    // The first read is that of the summary.
+    if (path === checkpointPath() && opens++ > 0) await resumed;
+    return open(path, ...rest);
+  });
+  syncBuiltinESMExports();
+  const http = `127.0.0.1:${await freePort()}`;
+  const { node } = await start("a", { http });
+  await eventually(() => expect(node.holdsLease()).toBe(true));
+  const early = await fetch(`http://${http}/readyz`);
+  expect([early.status, await early.text()]).toEqual([503, expect.stringContaining("checkpoint")]);
+  resume();
+  await eventually(async () => expect((await fetch(`http://${http}/readyz`)).status).toBe(200));
+  expect(await run("get greeting")).toContain("hello");
 });
 
 it("a read error after the summary is not reported as damage", async () => {

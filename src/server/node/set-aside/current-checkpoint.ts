@@ -8,7 +8,7 @@ import { fenceLeases } from "../../../driver/restart.js";
 import { maxLeaseDuration } from "../../../model/settings.js";
 import { type CheckpointFile, openCheckpoints } from "../../../platform/checkpoint-file.js";
 import { DataDirectoryError } from "../../../platform/data-directory-error.js";
-import { isAwaited } from "./verdict.js";
+import { hasUnservedReplica } from "../unserved-replicas.js";
 
 /** A retry cannot help with these. */
 const permissionCodes: readonly unknown[] = ["EACCES", "EPERM"];
@@ -59,7 +59,7 @@ export class CurrentCheckpoint {
     const now = options.ports.clock.now();
     this.#waitingSince ??= now;
     const { settings } = state;
-    if (leader === undefined || isAwaited(state, self)) this.#neededAt = now;
+    if (leader === undefined || hasUnservedReplica(state, self)) this.#neededAt = now;
     // A primary that has crashed counts as serving until it is fenced.
     const provenAt = after(
       this.#neededAt ?? this.#waitingSince,

@@ -4,7 +4,6 @@ import type { SealedReplicas } from "../../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../../core/control/state/control-state.js";
 import { isEligible } from "../../../core/control/state/registry.js";
 import { overlapOf } from "../../../driver/journal/slot-ranges.js";
-import type { NodeId } from "../../../model/ids.js";
 import { isUnevictable } from "../../../model/namespace-config.js";
 import { hasMember, type Member, type Shard, type SlotRange } from "../../../model/shard-map.js";
 import { isColdStart, mayHaveUnflushed } from "../../../service/admin/removal-loss.js";
@@ -51,15 +50,6 @@ export function holderOf(
   if (others.length === 0) return "self";
   const areServed = others.every(({ primary }) => primary && isEligible(state.nodes, primary));
   return areServed ? "primaries" : "unknown";
-}
-
-/** Whether a shard that no other node serves has an in-sync replica on this one. */
-export function isAwaited({ shards, nodes }: ControlState, self: NodeId): boolean {
-  const isOther = (one: Member): boolean => one.node !== self && isEligible(nodes, one);
-  return shards.some(
-    ({ inSync, primary }) =>
-      inSync.some(({ node }) => node === self) && !(primary && isOther(primary)),
-  );
 }
 
 /** Whether the shard has started empty, or from a read replica, after this epoch. */
