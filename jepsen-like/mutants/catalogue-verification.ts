@@ -1,6 +1,6 @@
 // Mutation tests for the verification and repair of replicas (PROTOCOL §6.9).
 
-import { dropped, whenTrueOnly, without } from "./change.js";
+import { alwaysFalse, dropped, whenTrueOnly, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const verificationMutants: readonly Mutant[] = [
@@ -10,6 +10,14 @@ export const verificationMutants: readonly Mutant[] = [
     at: "digest-omits-dead-items",
     change: dropped,
     test: "test/core/cache/range-digest.test.ts",
+  },
+  {
+    name: "balancing-ignores-finding",
+    rule: "§6.9 a failed verification pauses automatic balancing",
+    at: "finding-pauses-balancing",
+    change: alwaysFalse,
+    scenarios: ["verify-pauses-balancing"],
+    seedsMax: 3,
   },
   {
     name: "check-at-any-position",

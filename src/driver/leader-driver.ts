@@ -75,6 +75,10 @@ export class LeaderDriver {
     return this.#coordinator.dueAt;
   }
 
+  get hasFailedVerification(): boolean {
+    return this.#coordinator.hasFailedVerification;
+  }
+
   get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
     return this.#coordinator.coldStartDeadlines;
   }

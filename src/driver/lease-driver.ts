@@ -33,6 +33,7 @@ export type LeaseDriverOptions = {
   readonly origins: Origins;
   readonly leader: () => NodeId | undefined;
   readonly isMuted: (now: Instant) => boolean;
+  readonly hasFailedVerification: () => boolean;
   readonly raftTerm: () => Term;
   readonly send: (to: NodeId, message: LeaseMessage) => void;
 };
@@ -198,6 +199,7 @@ export class LeaseDriver {
         hasBadDisk:
           state.clusterVersion >= introducedIn.diskReports &&
           this.#options.shards().journals.hasBadDisk,
+        hasFailedVerification: this.#options.hasFailedVerification() || undefined,
       },
     });
     if (heartbeat.gaveUpThrough > gaveUpBefore) {

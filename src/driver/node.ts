@@ -127,7 +127,7 @@ export class NodeDriver {
       holdsLease: () => this.holdsLease(),
       isLeaving: () => this.#leaving,
       mayLive: (member) => this.#leaderDriver.mayLive(member),
-      onArrival: (node, address) => this.learnAddress(node, address),
+      onArrival: (node, address) => this.#directory.learnAddress(node, address),
       onFatal,
     });
     const voters = () => raft.membership().voters;
@@ -344,14 +344,9 @@ export class NodeDriver {
     return this.#foreign.problem;
   }
 
-  /** Adds an address at which a member is tried while its registered one is unreachable. */
-  learnAddress(node: NodeId, address: string): void {
-    this.#directory.learnAddress(node, address);
-  }
-
-  /** The same for an address that only another node's registry vouches for. */
-  addListedAddress(node: NodeId, address: string): void {
-    this.#directory.addListedAddress(node, address);
+  /** Takes the addresses at which members are tried while their registered one is unreachable. */
+  get directory(): Pick<PeerDirectory, "learnAddress" | "addListedAddress"> {
+    return this.#directory;
   }
 
   /** Voters whose data directory differs from the registered one, so that they cannot vote. */
@@ -367,6 +362,10 @@ export class NodeDriver {
   /** The leader of the control plane, as far as this node knows. */
   get leader(): NodeId | undefined {
     return this.#role.leader;
+  }
+
+  get hasFailedVerification(): boolean {
+    return this.#leaderDriver.hasFailedVerification;
   }
 
   get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {

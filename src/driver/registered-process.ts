@@ -116,6 +116,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const failover = new DiskFailover({ ...options.ports, ...own, calls, state, voters });
   const leases: LeaseDriver = new LeaseDriver({
     isMuted: (now) => failover.withholdsHeartbeats(now),
+    hasFailedVerification: () => verifier.hasFindings,
     self: member,
     clock,
     logger,
@@ -136,7 +137,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const regions = new RegionWatch({ self: member.node, state, voters, logger });
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
   const probe = new IndirectProbeDriver({ self: member, calls, send });
-  const verifier = new Verifier({
+  const verifier: Verifier = new Verifier({
     ...options.ports,
     shards,
     state,

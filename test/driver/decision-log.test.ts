@@ -70,6 +70,7 @@ describe("an outage", () => {
     let sent = 0;
     const leases = new LeaseDriver({
       isMuted: () => false,
+      hasFailedVerification: () => false,
       self: primary,
       clock: { now: () => instant(now), wall: () => now },
       logger: log,

@@ -250,10 +250,42 @@ const runsAutomatically: Directed = {
   },
 };
 
+const pausesBalancing: Directed = {
+  name: "verify-pauses-balancing",
+  rule: "§6.9 no automatic balancing begins while a shard has failed its verification",
+  knobs: { ...knobs, shards: 3, settings: { ...knobs.settings, copies: 3 } },
+  script(stage) {
+    fill(stage);
+    const primaries = (): string[] => [0, 1, 2].map((shard) => stage.primary(shard).id);
+    const isBalanced = (): boolean => new Set(primaries()).size === 3 && stage.isHealthy();
+    stage.until("each node leads one shard", isBalanced, 40_000);
+    const [node] = stage.others(stage.leader(), stage.primary(0));
+    if (node === undefined) throw new NotReached("there is no third node");
+    stage.pause(node);
+    stage.until("a failover", () => !primaries().includes(node.id));
+    stage.resume(node);
+    stage.until("its return", () => isInSync(stage, 0, node));
+    const key = stage.keyIn(0);
+    call(stage, stage.primary(0), setRequest(key, key, { namespace: "pages" }));
+    stage.runFor(100);
+    const store = stage.running(node).driver.shard(stage.shard(0).id)?.store;
+    stage.assume(store !== undefined && damageItem(store, "missing", "pages", key), "damage");
+    expectResult(stage, verify(stage), `diverged: ${node.id} pages missing 1`);
+    stage.runFor(20_000);
+    stage.demand(!primaries().includes(node.id), "I58", `${node.id} was given a primary`);
+    stage.demand(repair(stage, verify(stage), node) === "", "I58", "the repair is refused");
+    stage.runFor(1000);
+    awaitHealthy(stage);
+    expectResult(stage, verify(stage), "equal");
+    stage.eventually("its share", isBalanced, 40_000);
+  },
+};
+
 export const verificationScenarios: readonly Directed[] = [
   findsDamage,
   findsMissingPages,
   survivesLosses,
   repairIsGuarded,
   runsAutomatically,
+  pausesBalancing,
 ];

@@ -82,6 +82,14 @@ export class Verifier implements Job {
     this.#deps = deps;
   }
 
+  /** Whether a shard has failed its verification, and has not passed one since. */
+  get hasFindings(): boolean {
+    for (const [driver, { isDiverged }] of this.#schedules) {
+      if (isDiverged && this.#isPrimary(driver)) return true;
+    }
+    return false;
+  }
+
   /** Starts a pass at full speed, or joins one. The replica must be the primary. */
   request(driver: ShardDriver): Pass {
     const now = this.#deps.clock.now();

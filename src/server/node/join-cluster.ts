@@ -135,9 +135,9 @@ export async function refreshAddresses(
     if (node.stopped || own === undefined || found.clusterId === "") return;
     if (found.clusterId === own) {
       // Without a leader, no registry has learned of a move, not even of the responding node's.
-      if (isNodeId(found.answeredBy)) node.learnAddress(found.answeredBy, address);
+      if (isNodeId(found.answeredBy)) node.directory.learnAddress(found.answeredBy, address);
       for (const one of found.voters)
-        if (one.address !== "") node.addListedAddress(one.id, one.address);
+        if (one.address !== "") node.directory.addListedAddress(one.id, one.address);
       return;
     }
     addresses.delete(address);

@@ -116,8 +116,8 @@ export class HotNodeOffload {
       this.#overloadedChecks.set(id, checks);
       if (checks >= checksNeeded) overloaded ??= id;
     }
-    const { state } = this.#options.node;
-    if (state.inProgress.size > 0) return;
+    const { state, hasFailedVerification } = this.#options.node;
+    if (state.inProgress.size > 0 || hasFailedVerification) return;
     this.#adopt(state);
     const restore = this.#planRestore(state, loads);
     if (restore !== undefined) this.#handOver(restore, true, now);

@@ -153,6 +153,11 @@ export class Coordinator {
     return leadership.detector.msSinceContact(member) < maxLeaseDuration(this.#state.settings);
   }
 
+  /** Whether a primary reports differing replicas. Only the leader knows. */
+  get hasFailedVerification(): boolean {
+    return this.#leadership?.hasFailedVerification(this.#state) === true;
+  }
+
   /** When lost shards will start empty. Only the leader knows. */
   get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
     return this.#leadership?.coldStartDeadlines ?? new Map();

@@ -106,6 +106,10 @@ export class Leadership {
     this.#trackNewMembers(state);
   }
 
+  hasFailedVerification(state: ControlState): boolean {
+    return new Roster(state, this.detector, this.grantor).hasFailedVerification();
+  }
+
   get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
     return new Map([...this.#failovers.tails.deadlines, ...this.#coldStarts.deadlines]);
   }

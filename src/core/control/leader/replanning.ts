@@ -77,6 +77,7 @@ function isRepeat(heartbeat: Heartbeat | undefined, last: Heartbeat | undefined)
     last !== undefined &&
     heartbeat.leaving === last.leaving &&
     heartbeat.hasBadDisk === last.hasBadDisk &&
+    heartbeat.hasFailedVerification === last.hasFailedVerification &&
     heartbeat.gaveUpThrough === last.gaveUpThrough &&
     heartbeat.released.length + last.released.length === 0
   );

@@ -50,6 +50,12 @@ export class Roster {
     return this.live.flatMap(({ record, heartbeat }) => (heartbeat?.hasBadDisk ? record.id : []));
   }
 
+  /** Whether automatic balancing must wait, since it could discard the only correct replica. */
+  hasFailedVerification(): boolean {
+    // ⚑ finding-pauses-balancing
+    return this.live.some(({ heartbeat }) => heartbeat?.hasFailedVerification === true);
+  }
+
   /** The node's entry if `member` is its current incarnation. */
   current(member: Member | undefined): RosterEntry | undefined {
     const entry = member === undefined ? undefined : this.#entries.get(member.node);

@@ -125,6 +125,8 @@ const heartbeatContent = struct({
   memory: omittable(since(5, optional(memoryReport), undefined), undefined),
   /** Whether the node cannot keep journals, because its disk is nearly full or fails. */
   hasBadDisk: omittable(since(6, optional(flag), undefined), undefined),
+  /** Whether a shard whose primary this process is has failed its verification. */
+  hasFailedVerification: omittable(since(10, optional(flag), undefined), undefined),
 });
 
 /** Every message of peer kind "lease". Add new kinds at the end: each is encoded as its index. */

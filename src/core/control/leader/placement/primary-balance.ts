@@ -61,6 +61,7 @@ export class PrimaryBalance {
     // Wait for moves, since they also transfer primaries.
     const isBusy =
       isRestartPending ||
+      roster.hasFailedVerification() ||
       handOvers.length < state.inProgress.size ||
       !state.shards.every((shard) => roster.isServed(shard));
     const quota = this.#throttle.capacity(

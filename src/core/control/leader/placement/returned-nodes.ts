@@ -108,13 +108,14 @@ function rebalanceOnto(
 }
 
 /**
- * Whether every shard has all its replicas: missing replicas are restored first. Shards that cannot
- * get theirs for lack of memory do not count.
+ * Whether every shard has all its replicas: missing ones are restored first, and differing ones
+ * repaired. Shards that cannot get theirs for lack of memory do not count.
  */
 export function isClusterStable(
   { state, roster, slow }: LeaderView,
   proposals: ProposalTracker,
 ): boolean {
+  if (roster.hasFailedVerification()) return false;
   const replicaCount = Math.min(state.settings.copies, roster.active.length);
   const isComplete = (shard: Shard): boolean =>
     roster.isServed(shard) &&
