@@ -1,6 +1,6 @@
 // Mutants of the rules for outages that outlast a failover.
 
-import { alwaysFalse, alwaysTrue, dropped, replaced, valued } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued, whenFalseOnly } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const outageMutants: readonly Mutant[] = [
@@ -66,6 +66,44 @@ export const outageMutants: readonly Mutant[] = [
     at: "lone-hang-is-no-outage",
     change: dropped,
     scenarios: ["outage-hang-of-one"],
+    seedsMax: 3,
+  },
+  {
+    name: "unknown-downtime-expires",
+    rule: "§12 an unknown downtime ages nothing",
+    at: "unknown-downtime-ages-nothing",
+    change: valued("30 * 24 * 3_600_000"),
+    test: "test/simulation/clock-set-back.test.ts",
+  },
+  {
+    name: "unknown-downtime-is-trusted",
+    rule: "§12 an unknown downtime exceeds every trusted_outage",
+    at: "unknown-downtime-is-distrusted",
+    change: valued("0"),
+    test: "test/simulation/clock-set-back.test.ts",
+  },
+  {
+    name: "outage-outdates-permanent-keys",
+    rule: "§12 an outage spares the items that a volatile policy cannot evict",
+    at: "outage-spares-permanent-keys",
+    change: whenFalseOnly,
+    scenarios: ["outage-under-volatile-policy"],
+    seedsMax: 3,
+  },
+  {
+    name: "outage-spares-expiring",
+    rule: "§12 an outage makes the items that a volatile policy can evict stale",
+    at: "outage-outdates-expiring",
+    change: dropped,
+    scenarios: ["outage-under-volatile-policy"],
+    seedsMax: 3,
+  },
+  {
+    name: "ttl-outdates-outage-survivor",
+    rule: "§12 an item that an outage spared can get a TTL",
+    at: "outage-survivor-takes-ttl",
+    change: valued("stamps.expiring"),
+    scenarios: ["outage-under-volatile-policy"],
     seedsMax: 3,
   },
   {

@@ -35,6 +35,7 @@ export type LeaseDriverOptions = {
   readonly silentBackups: Pick<SilentBackups, "poll">;
   readonly leader: () => NodeId | undefined;
   readonly isMuted: (now: Instant) => boolean;
+  readonly hasFailedVerification: () => boolean;
   readonly raftTerm: () => Term;
   readonly send: (to: NodeId, message: LeaseMessage) => void;
 };
@@ -201,6 +202,7 @@ export class LeaseDriver {
         hasBadDisk:
           state.clusterVersion >= introducedIn.diskReports &&
           this.#options.shards().journals.hasBadDisk,
+        hasFailedVerification: this.#options.hasFailedVerification() || undefined,
       },
     });
     if (heartbeat.gaveUpThrough > gaveUpBefore) {

@@ -14,12 +14,11 @@ import type { ControlState, NodeRecord } from "../core/control/state/control-sta
 import { currentRecord, isEligible } from "../core/control/state/registry.js";
 import { rangesText } from "../model/id-ranges.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
-import { limits } from "../model/limits.js";
 import { maxLeaseDuration } from "../model/settings.js";
 import { hasMember, type Member, type Shard } from "../model/shard-map.js";
 import type { Background } from "./background.js";
 import { CheckpointLoad } from "./checkpoint-load.js";
-import { elapsedShardTime, isPlausibleDowntime } from "./downtime.js";
+import { type Downtime, measureDowntime } from "./downtime.js";
 import type { NodeOptions } from "./node-options.js";
 import { assignedReplicas, assignReplicas, type LoadedReplica } from "./shard/loaded-replicas.js";
 import type { ShardTable } from "./shard/shard-table.js";
@@ -40,8 +39,9 @@ type Summary = ReturnType<typeof checkpointSummary.decode>;
 /** The timeout for reading the next part, unless the checkpoint has a shard's last replica. */
 const readTimeoutMs: Duration = 30_000;
 const resubmitMs: Duration = 500;
+const rereadMs: Duration = 1000;
 /** After this many leases, a peer that had crashed is fenced. */
-const fenceLeases = 3;
+export const fenceLeases = 3;
 const unreadableMessage = "cannot read the shutdown checkpoint; starting empty";
 
 type WarmRestartOptions = Pick<NodeOptions, "ports" | "engine"> & {
@@ -60,11 +60,13 @@ type Restore = {
   /** Undefined if the registration used up the checkpoint, as before cluster version 9. */
   readonly checkpoint: NodeRecord["checkpoint"];
   readonly startedAt: Instant;
-  readonly downtimeMs: Duration;
+  readonly downtime: Downtime;
   load: CheckpointLoad;
   /** `blocked` means that a shard's last replica cannot be loaded. */
   phase: "loading" | "blocked" | "activating";
   submittedAt: Instant;
+  /** Set once a read has failed and was repeated. `at` is when the first one did. */
+  failedRead?: { readonly at: Instant; readonly reason: string };
 };
 
 export class WarmRestart {
@@ -73,11 +75,21 @@ export class WarmRestart {
   readonly #options: WarmRestartOptions;
   #summary: Summary | undefined;
   #restore: Restore | undefined;
+  #isSummaryRead = false;
   #isStopping = false;
 
   constructor(options: WarmRestartOptions) {
     this.#options = options;
-    this.#summary = this.#readSummary();
+    this.readSummary();
+  }
+
+  /** Returns false while the summary is pending, when registering would use up the checkpoint. */
+  readSummary(): boolean {
+    if (this.#isSummaryRead) return true;
+    if (this.#options.ports.checkpoints?.pending !== undefined) return false;
+    this.#summary = this.#decodeSummary();
+    this.#isSummaryRead = true;
+    return true;
   }
 
   /** The checkpointed replicas, if they belong to this cluster, for the registration. */
@@ -96,8 +108,12 @@ export class WarmRestart {
 
   /** Why the node waits for an operator instead of activating its replicas. */
   get problem(): string | undefined {
-    if (this.#restore?.phase !== "blocked") return undefined;
-    return `cannot load the shutdown checkpoint: ${obstacleOf(this.#restore.load)}`;
+    const restore = this.#restore;
+    const obstacle =
+      restore?.phase === "blocked"
+        ? (restore.failedRead?.reason ?? obstacleOf(restore.load))
+        : this.#options.ports.checkpoints?.pending;
+    return obstacle && `cannot load the shutdown checkpoint: ${obstacle}`;
   }
 
   /** Whether stopping now would lose replicas, because their checkpoint is used up. */
@@ -120,12 +136,9 @@ export class WarmRestart {
       this.#summary = undefined;
       return;
     }
-    const downtimeMs = Math.floor(clock.wall() - summary.wall);
-    if (!isPlausibleDowntime(downtimeMs)) {
-      logger.warn("the clock jumped during the downtime; items age by 30 days", { downtimeMs });
-    }
+    const downtime = measureDowntime(summary.wall, clock.wall(), logger);
     shards.isLoading = true;
-    const times = { startedAt: clock.now(), downtimeMs, submittedAt: distantPast };
+    const times = { startedAt: clock.now(), downtime, submittedAt: distantPast };
     const load = this.#startLoad(registered);
     this.#restore = { shards, registered, checkpoint, load, phase: "loading", ...times };
   }
@@ -193,18 +206,28 @@ export class WarmRestart {
 
   /** Whether the load has ended, and nothing that it lacks is worth waiting for. */
   #isLoaded(restore: Restore, now: Instant): boolean {
-    const { load, checkpoint } = restore;
-    if (load.isOver && !load.lacksMemory) return true;
+    const { load, checkpoint, failedRead } = restore;
+    if (load.isOver && !load.lacksMemory && !load.isUnreadable) return true;
     if (!load.isOver && now < after(load.progressAt, readTimeoutMs)) {
-      restore.phase = "loading";
+      if (failedRead === undefined) restore.phase = "loading";
       return false;
     }
     const waitMs = this.#options.state().settings.returnWaitMs - (checkpoint?.blockedMs ?? 0);
-    const leftMs = checkpoint === undefined ? 0 : after(load.progressAt, waitMs) - now;
+    const leftMs = checkpoint === undefined ? 0 : after(waitingSince(restore), waitMs) - now;
     // ⚑ last-replica-awaits-memory
-    if (leftMs > 0 && this.#awaitLastReplicas(restore, now, leftMs)) return false;
-    load.end(obstacleOf(load));
-    return true;
+    const waits = leftMs > 0 && this.#awaitLastReplicas(restore, now, leftMs);
+    if (!waits) load.end(obstacleOf(load));
+    // ⚑ failed-read-is-repeated
+    if (waits && restore.load.isUnreadable) this.#reread(restore, now);
+    return !waits;
+  }
+
+  #reread(restore: Restore, now: Instant): void {
+    const { load } = restore;
+    if (now < after(load.progressAt, rereadMs)) return;
+    restore.failedRead = { at: waitingSince(restore), reason: load.shortage };
+    load.discard();
+    restore.load = this.#startLoad(load.wanted);
   }
 
   /** Returns false if every shard can do without the replicas that were not loaded. */
@@ -221,7 +244,7 @@ export class WarmRestart {
     if (missing.length === 0) return false;
     const needed = assignedReplicas(assignReplicas(registered, last, self));
     const isNeeded = (one: SealedReplica) => needed.some(({ shard }) => shard === one.shard);
-    if (load.isOver && !load.loaded.every(isNeeded)) {
+    if (load.isOver && load.lacksMemory && !load.loaded.every(isNeeded)) {
       // The last replicas may fit without those that other nodes have too.
       load.discard();
       restore.load = this.#startLoad(needed);
@@ -239,7 +262,7 @@ export class WarmRestart {
 
   #activate(restore: Restore, now: Instant): void {
     const { checkpoints, logger } = this.#options.ports;
-    const { load, shards, registered, downtimeMs } = restore;
+    const { load, shards, registered, downtime } = restore;
     this.#restore = undefined;
     this.#summary = undefined;
     shards.activate(
@@ -248,7 +271,7 @@ export class WarmRestart {
     );
     if (registered.length === 0) return;
     const tookMs = Math.round(now - restore.startedAt);
-    const fields = { shards: load.loaded.length, awayMs: downtimeMs, tookMs };
+    const fields = { shards: load.loaded.length, awayMs: downtime.ageMs, tookMs };
     if (fields.shards > 0) logger.info("shutdown checkpoint restored", fields);
     const reason = load.shortage;
     const missing = registered.length - load.loaded.length;
@@ -284,7 +307,7 @@ export class WarmRestart {
     logger.info("shutdown checkpoint ignored", { reason });
   }
 
-  #readSummary(): Summary | undefined {
+  #decodeSummary(): Summary | undefined {
     const { checkpoints, logger } = this.#options.ports;
     let reason = checkpoints?.damage;
     try {
@@ -300,6 +323,12 @@ export class WarmRestart {
   }
 }
 
+/** When the load stopped making progress. Reading the same parts again is none. */
+function waitingSince({ failedRead, load }: Restore): Instant {
+  // ⚑ rereads-have-one-deadline
+  return failedRead?.at ?? load.progressAt;
+}
+
 function obstacleOf(load: CheckpointLoad): string {
   return load.isOver ? load.shortage : `the disk has not responded for ${readTimeoutMs / 1000} s`;
 }
@@ -308,15 +337,12 @@ function hasActivatedReplica({ inSync }: Shard, nodes: ControlState["nodes"]): b
   return inSync.some((one) => isEligible(nodes, one) && !nodes.get(one.node)?.checkpoint);
 }
 
-/**
- * Advances a replica's clock. Its outage includes any wait after the load, and an unknown downtime
- * exceeds every `trusted_outage`.
- */
+/** Advances a replica's clock. Its outage includes any wait after the load. */
 function withDowntime(loaded: LoadedReplica, restore: Restore, now: Instant): LoadedReplica {
   const { replica } = loaded;
-  const { downtimeMs, startedAt, load } = restore;
-  const elapsedMs = elapsedShardTime(downtimeMs) + Math.floor(now - startedAt);
+  const { downtime, startedAt } = restore;
+  const elapsedMs = downtime.ageMs + Math.floor(now - startedAt);
   const time = (replica.time + elapsedMs) as ShardTime;
-  const awayMs = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs + Math.floor(now - load.progressAt);
+  const awayMs = downtime.outageMs + Math.floor(now - waitingSince(restore));
   return { ...loaded, replica: { ...replica, time, outageMs: (replica.outageMs ?? 0) + awayMs } };
 }

@@ -184,4 +184,6 @@ export const introducedIn = {
   listenerProbes: 10,
   /** Heartbeats name the backups that a primary cannot reach, and the leader replaces them. */
   silentBackups: 10,
+  /** Under a volatile policy, an outage spares the items without a TTL. */
+  volatileOutages: 10,
 } as const;

@@ -535,7 +535,7 @@ export type StoreReports = {
   populatedNamespaces(): readonly NamespaceId[];
   /** The number of live items. It examines about `max` items, and extrapolates from them. */
   countLive(max: number, now: ShardTime): number;
-  /** Counts the soft-invalidated items of these namespaces. Those with none are omitted. */
+  /** Counts the stale, unevictable items of these namespaces. Those with none are omitted. */
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
 };
 

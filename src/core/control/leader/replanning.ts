@@ -78,6 +78,7 @@ function isRepeat(heartbeat: Heartbeat | undefined, last: Heartbeat | undefined)
     heartbeat.leaving === last.leaving &&
     heartbeat.hasBadDisk === last.hasBadDisk &&
     silentNodesOf(heartbeat) === silentNodesOf(last) &&
+    heartbeat.hasFailedVerification === last.hasFailedVerification &&
     heartbeat.gaveUpThrough === last.gaveUpThrough &&
     heartbeat.released.length + last.released.length === 0
   );

@@ -131,6 +131,8 @@ const heartbeatContent = struct({
   hasBadDisk: omittable(since(6, optional(flag), undefined), undefined),
   /** Undefined means none. */
   silentBackups: omittable(since(10, optional(list(silentBackup)), undefined), undefined),
+  /** Whether a shard whose primary this process is has failed its verification. */
+  hasFailedVerification: omittable(since(10, optional(flag), undefined), undefined),
 });
 
 /** Every message of peer kind "lease". Add new kinds at the end: each is encoded as its index. */
