@@ -84,7 +84,7 @@ const longFiles = {
     // Many seeds of a simulation. Single scenarios with killed processes are in the short run.
     "test/simulation/{swarm,kill,negative,command,directed,mutants,pool,shrink,redis-clients}.test.ts",
     "test/simulation/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
-    "test/simulation/{cost-growth,failover-time,restarts,slow-turnover}.test.ts",
+    "test/simulation/{cost-growth,failover-time,restarts,slow-turnover,standby}.test.ts",
     "test/driver/{idle,idle-timing}.test.ts",
     "jepsen-like/goldens/goldens.test.ts",
     "test/core/raft/random-network.test.ts",

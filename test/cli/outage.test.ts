@@ -127,6 +127,14 @@ describe("health", () => {
     });
   });
 
+  it("names the shards that have only a standby", () => {
+    const { problems } = status({ underReplicated: 2, shortOfCopies: [3, 4], standbyOnly: [3] });
+    expect(problems).toEqual([
+      "2 of 8 lack a copy: 3–4",
+      "shard 3 has only a standby: a failover there loses the items that change until a backup has caught up",
+    ]);
+  });
+
   it("fails when a node is down, even if its shards are fully replicated", () => {
     expect(status({}, [node("n1"), node("n2"), node("n3", null)])).toMatchObject({
       isHealthy: false,

@@ -3,6 +3,7 @@
 import { expect, it } from "vitest";
 import { runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { addCoverage, noCoverage } from "../../jepsen-like/scenarios/coverage.js";
+import { withGrayFaults } from "../../jepsen-like/scenarios/gray-plan.js";
 import { type Plan, planOf, withData } from "../../jepsen-like/scenarios/plan.js";
 import { runPlan } from "../../jepsen-like/scenarios/run-seed.js";
 import { repetitions } from "../support/repetitions.js";
@@ -23,7 +24,7 @@ function dividePlans(): { readonly essential: Plan[]; readonly further: Plan[] }
   const further: Plan[] = [];
   const planned = new Set<string>();
   for (let seed = 1; seed <= seeds; seed++) {
-    const drawn = planOf(seed, { faultsMs });
+    const drawn = withGrayFaults(planOf(seed, { faultsMs }));
     // Data makes a run slower, so only some of these plans have it.
     const plan = seed % 4 === 2 ? withData(drawn) : drawn;
     const hasNewFault = plan.faults.some(({ name }) => !planned.has(name));

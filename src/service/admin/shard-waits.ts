@@ -55,14 +55,12 @@ function subjectOf(ids: readonly number[]): string {
 }
 
 function absenceWaits(state: ControlState, coldStarts: NodeReport["coldStarts"]): string[] {
+  const hasUnflushed = mayHoldDirtyItems(state);
   const waits = state.shards.flatMap((shard) => {
     if (shard.inSync.some((member) => isEligible(state.nodes, member))) return [];
     const nodes = shard.inSync.filter((one) => isCurrent(state.nodes, one)).map(({ node }) => node);
     const namespaces = nodes.length === 0 ? [] : unevictableNamespacesIn(state, shard);
-    const isWaiting =
-      namespaces.length > 0 ||
-      mayHoldDirtyItems(state, shard) ||
-      awaitsCheckpoint(state.nodes, shard);
+    const isWaiting = namespaces.length > 0 || hasUnflushed || awaitsCheckpoint(state.nodes, shard);
     return isWaiting && nodes.length > 0 ? { id: shard.id, nodes, namespaces } : [];
   });
   if (waits.length === 0) return [];

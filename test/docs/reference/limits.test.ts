@@ -87,6 +87,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Moves per rebalance", count(limits.movesPerRebalanceMax)],
     ["Events in `cachectl history`", count(limits.historyRowsMax)],
     ["Records in `cachectl losses`", count(limits.lossRowsMax)],
+    ["Notes for standbys, per node; about 150,000 short keys", size(limits.noteBytesMax)],
     ["Open console pages per node", count(limits.consolePagesMax)],
   ],
 };

@@ -174,7 +174,7 @@ export class ColdStarts {
     if (onNoReplica === "wait") return false;
     // The shard may hold unflushed write-behind changes, which only an operator may discard ⚑.
     // ⚑ dirty-never-starts-cold
-    if (mayHoldDirtyItems(state, shard)) return false;
+    if (mayHoldDirtyItems(state)) return false;
     const since = this.#orphanedSince.get(shard.id) ?? time.now;
     // The first node of a region that is reachable again does not end the wait for the others.
     // ⚑ region-is-awaited

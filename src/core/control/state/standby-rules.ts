@@ -4,19 +4,16 @@ import { machineOf, zoneOf } from "../../../model/failure-domains.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { Member, Shard } from "../../../model/shard-map.js";
 import type { ControlState, NodeRecord } from "./control-state.js";
-import { hasItemsIn } from "./durable-namespaces.js";
 import { isStopped } from "./planned-stops.js";
 import { memberOf } from "./registry.js";
 
 type Policies = Pick<ControlState, "clusterVersion" | "settings" | "namespaces">;
 
-/** Whether the shard may hold write-behind changes that have not reached their database. */
-export function mayHoldDirtyItems({ namespaces }: Policies, { slots }: Shard): boolean {
-  for (const namespace of namespaces.values()) {
-    const isBehind = namespace.config.writePolicy === "write_behind" || namespace.mayHaveBacklog;
-    if (isBehind && hasItemsIn(namespace, slots)) return true;
-  }
-  return false;
+/** Whether write-behind changes may be unflushed. Their keys are in every shard. */
+export function mayHoldDirtyItems({ namespaces }: Policies): boolean {
+  return [...namespaces.values()].some(
+    ({ config, mayHaveBacklog }) => config.writePolicy === "write_behind" || mayHaveBacklog,
+  );
 }
 
 /** A promotion loses acknowledged writes, so it must be permitted to lose them. */
@@ -26,7 +23,7 @@ export function mayHaveStandby(state: Policies, shard: Shard): boolean {
   // A cluster with a home region promotes its read replicas instead.
   if (copies < 2 || home !== "" || onNoReplica === "wait") return false;
   // ⚑ journaled-shard-has-no-standby
-  return shard.recoverySet === undefined && !mayHoldDirtyItems(state, shard);
+  return shard.recoverySet === undefined && !mayHoldDirtyItems(state);
 }
 
 /**

@@ -112,6 +112,7 @@ function invalidationsOf(record: DataRecord): readonly Invalidation[] {
       return [{ namespace: record.namespace, invalidation: record }];
     case "distrust":
     case "distrust-loaded":
+    case "distrust-expiring":
       return record.namespaces.map((namespace) => {
         return { namespace, invalidation: { kind: record.kind, namespaces: [namespace] } };
       });
