@@ -23,14 +23,16 @@ it("promotes a backup that was paused before its primary crashed", async () => {
   await Promise.all(keys.map((key) => cache.set(key, "old", { writeConcern: "insync" })));
 
   cluster.signal(backup, "SIGSTOP");
-  // The first waits until the backup has left, so the others are not even in its socket buffers.
+  // These fill the replication window, so that the deletes are not even in the socket buffers.
+  const filler = "x".repeat(256 * 1024);
+  for (let count = 0; count < 48; count++) await cache.set(`{${keys[0]}}filler`, filler);
   for (const key of deleted) await cache.delete(key, { timeoutMs: 20_000 });
   cluster.signal(primary, "SIGKILL");
   cluster.signal(backup, "SIGCONT");
 
   const values = await eventually(() => Promise.all(keys.map((key) => cache.get(key))));
   expect(keys.filter((_, at) => values[at] === undefined)).toEqual(deleted);
-  const standby = { keptItems: keys.length - deleted.length, droppedItems: expect.any(Number) };
+  const standby = { keptItems: keys.length - deleted.length, droppedItems: expect.toBeOneOf([5, 6]) };
   await eventually(async () => {
     const losses = await client.admin.losses();
     expect(losses.find((loss) => loss.shard === shard.id)).toMatchObject({ standby });
