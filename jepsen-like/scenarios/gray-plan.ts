@@ -12,11 +12,13 @@ const otherFaults: readonly FaultName[] = [
   ...(["flip-policies", "memory-pressure", "kill", "pause", "terminate", "cut-pair"] as const),
 ];
 
-/** Adds gray failures to a third of the swarm's seeds. */
+/** Adds gray failures to the swarm's seeds that are likely to have standbys, and to some others. */
 export function withGrayFaults(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x62a7);
-  if (!random.chance(1 / 3)) return plan;
-  const faults = [...plan.faults, ...drawGrayFaults(random, plan, 12_000)];
+  const { settings, release } = plan.knobs;
+  const isLikely = settings.copies === 2 && settings.onNoReplica === "cold" && !release && !plan.durable;
+  if (!isLikely && !random.chance(0.15)) return plan;
+  const faults = [...plan.faults, ...drawGrayFaults(random, plan, 8000)];
   return { ...plan, faults: faults.sort((a, b) => a.at - b.at) };
 }
 
