@@ -98,6 +98,14 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
       "a promoted standby waits for lost locks to expire",
     ],
   ],
+  "standby-follows-an-outage": [
+    [
+      "standby-trusts-any-outage",
+      "standby-measures-interruptions",
+      alwaysFalse,
+      "a standby measures how long its shard was unavailable",
+    ],
+  ],
   "standby-promotion-is-a-gap": [
     ["promotion-streams-deletes", "promotion-is-a-gap", dropped, "subscribers get a gap"],
     ["promotion-spares-links", "promotion-is-a-link-gap", dropped, "linked clusters get a gap"],

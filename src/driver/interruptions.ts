@@ -3,7 +3,8 @@
 //
 // Invariant: a primary logs an interruption before it serves again. Every in-sync replica measures
 // it, since any of them may become that primary. One that was interrupted alone was removed from
-// the in-sync set meanwhile, and discards its measurement when it learns that.
+// the in-sync set meanwhile, and discards its measurement when it learns that, unless it is the
+// standby and may still be promoted.
 
 import type { Duration, Instant } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
@@ -71,12 +72,15 @@ export class Interruptions {
   }
 
   /** Logs the interruption if this node is the primary. Returns whether it can be forgotten. */
-  #settle({ id, epoch, primary, inSync }: Shard, interruption: Interruption, at: Moment): boolean {
+  #settle(shard: Shard, interruption: Interruption, at: Moment): boolean {
+    const { id, epoch, primary, inSync, standby } = shard;
     const { self, state, shards } = this.#options;
     const driver = shards.get(id);
     if (driver === undefined) return true;
+    // ⚑ standby-measures-interruptions
+    const isStandby = sameMember(standby?.member, self);
     // ⚑ lone-hang-is-no-outage
-    if (!hasMember(inSync, self)) return true;
+    if (!hasMember(inSync, self) && !isStandby) return true;
     if (at !== this.#leasedAt || !primary || !isEligible(state().nodes, primary)) return false;
     if (sameMember(primary, self)) {
       if (!driver.replica.isPrimary()) return false;

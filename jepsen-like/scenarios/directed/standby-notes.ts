@@ -201,6 +201,24 @@ const sessions: Directed = {
   },
 };
 
+const longWait: Directed = {
+  name: "standby-follows-an-outage",
+  rule: "§12 the wait for the primary counts against trusted_outage",
+  knobs: standbyKnobs(),
+  script(stage) {
+    const on = new StandbyStage(stage);
+    stage.changeSettings({ recoveryTimeoutMs: 6000 });
+    on.createNamespace("sessions", { eviction: "none" });
+    on.createNamespace("catalog", { trusted_outage: "4s" });
+    on.set("same");
+    on.set("price", "old", { namespace: "catalog", tags: ["prices"] });
+    on.stall();
+    on.crash();
+    on.requireKept("same");
+    on.requireDropped("price", "catalog");
+  },
+};
+
 const subscribers: Directed = {
   name: "standby-promotion-is-a-gap",
   rule: "§6.10 subscribers and links see a promotion as they see a cold start",
@@ -258,6 +276,7 @@ export const standbyNoteScenarios: readonly Directed[] = [
   gap("standby-misses-later-notes", false),
   overflow,
   sessions,
+  longWait,
   subscribers,
   primaryReturns,
 ];
