@@ -79,6 +79,8 @@ export class DiskWatch {
     const now = this.#ports.clock.now();
     const sync = this.#findHanging(now);
     if (sync === undefined) return this.journals?.problem;
+    const { failure } = this.#ports.logStore;
+    if (failure !== undefined) return `cannot write its Raft log, and retries: ${failure}`;
     const seconds = Math.round((now - sync.since) / 1000);
     return `has waited ${seconds} s for its disk to sync the ${sync.of}`;
   }
@@ -95,7 +97,10 @@ export class DiskWatch {
   isHanging(now: Instant): boolean {
     const sync = this.#findHanging(now);
     if (sync !== undefined && this.#hanging === undefined) {
-      this.#ports.logger.error("the disk hangs", { of: sync.of });
+      const { logger, logStore } = this.#ports;
+      const { failure: reason } = logStore;
+      if (reason === undefined) logger.error("the disk hangs", { of: sync.of });
+      else logger.error("cannot write the Raft log; retrying", { reason });
     }
     this.#hanging = sync;
     return sync !== undefined;

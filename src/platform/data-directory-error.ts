@@ -2,9 +2,9 @@
 
 /**
  * `locked`: another process uses it. `unusable`: it cannot be read or written. `newer`: a later
- * release wrote it.
+ * release wrote it. `full`: its disk has no room.
  */
-export type DataDirectoryProblem = "locked" | "unusable" | "newer";
+export type DataDirectoryProblem = "locked" | "unusable" | "newer" | "full";
 
 /** A data directory that cannot be opened, although no damage is known. */
 export class DataDirectoryError extends Error {

@@ -1,9 +1,10 @@
 // Stores the Raft log in LevelDB (the `LogStore` interface). Each write is one synced batch. The
 // data directory also holds the storeId, created once, by which peers recognize a replaced disk.
 
-import { mkdirSync, readFileSync } from "node:fs";
-import { open } from "node:fs/promises";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { Level } from "level";
 import { Reader, Writer } from "../base/binary.js";
 import { fromUtf8, utf8 } from "../base/bytes.js";
@@ -20,6 +21,7 @@ import type {
 } from "../ports/log-store.js";
 import { DataDirectoryError } from "./data-directory-error.js";
 import { DurableMark } from "./durable-mark.js";
+import { freeBytesIn } from "./journal-directory.js";
 import { checkLevelFiles, hasLevelFiles } from "./level-files.js";
 import { makeDirectory } from "./make-directory.js";
 import { randomIdentity } from "./random-identity.js";
@@ -29,6 +31,10 @@ import { requireFinished } from "./unfinished-recovery.js";
 
 /** The driver writes one batch at a time, so a longer queue indicates a bug. */
 const waitingBatchesMax = 64;
+/** The pause before a failed write is repeated. It doubles, since each attempt reads the log. */
+const retryMs = { first: 250, max: 4000 };
+/** With less free space, reopening the database is not worth an attempt. */
+const reopenBytesMin = 1024 * 1024;
 
 const keys = {
   storeId: "meta/store-id",
@@ -45,6 +51,21 @@ type Database = Level<string, Uint8Array>;
 type Operation =
   | { readonly type: "put"; readonly key: string; readonly value: Uint8Array }
   | { readonly type: "del"; readonly key: string };
+
+type OpenOptions = {
+  /** Whether a failed write stays pending and is repeated, unless the store turns out damaged. */
+  readonly retriesWrites?: boolean;
+};
+
+/** The open database, and what it contained at that time. */
+type Contents = {
+  readonly database: Database;
+  readonly mark: DurableMark;
+  readonly version: ClusterVersion;
+  readonly batch: number;
+  readonly stored: StoredLog;
+  readonly id: StoreId;
+};
 
 /** An open store and its contents. */
 export type OpenLogStore = {
@@ -110,80 +131,124 @@ export async function requireUnlocked(directory: string): Promise<void> {
  * @throws {DataDirectoryError} when another process uses it, or it cannot be read or written
  * @throws {CacheError} CORRUPT when a file is damaged, or durable batches are missing
  */
-export async function openLogStore(directory: string): Promise<OpenLogStore> {
+export async function openLogStore(
+  directory: string,
+  options?: OpenOptions,
+): Promise<OpenLogStore> {
   requireFinished(directory);
-  return openUnfinishedStore(directory);
+  return openUnfinishedStore(directory, options);
 }
 
 /** Like {@link openLogStore}, for the recovery that is writing the directory. */
-export async function openUnfinishedStore(directory: string): Promise<OpenLogStore> {
-  const path = levelPath(directory);
-  const version = readFormat(directory);
-  if (!hasLevelFiles(path)) await createStore(directory);
+export async function openUnfinishedStore(
+  directory: string,
+  { retriesWrites = false }: OpenOptions = {},
+): Promise<OpenLogStore> {
+  readFormat(directory);
+  if (!hasLevelFiles(levelPath(directory))) await createStore(directory);
   await throwIfLocked(directory);
-  checkLevelFiles(path);
+  const guard = retriesWrites ? await openGuard(directory) : undefined;
+  try {
+    const contents = await openContents(directory, 0);
+    const store = new LevelLogStore(directory, contents, guard);
+    return { store, stored: contents.stored, storeId: contents.id, close: () => store.close() };
+  } catch (error) {
+    await guard?.close();
+    throw error;
+  }
+}
+
+/** @param syncedBatch a batch that is known to be durable, in addition to the durable mark */
+async function openContents(directory: string, syncedBatch: number): Promise<Contents> {
+  const version = readFormat(directory);
+  checkLevelFiles(levelPath(directory));
   const database = await openDatabase(directory, { create: false });
   try {
     const id = await readStoreId(database, directory);
     const stored = await readLog(database);
-    const mark = new DurableMark(markPath(directory));
     const batch = await readBatchNumber(database);
-    const durable = mark.read();
+    const mark = new DurableMark(markPath(directory));
+    const durable = Math.max(syncedBatch, mark.read());
     if (batch < durable) {
       mark.close();
       throw corruptError(directory, `synced write batches ${batch + 1} to ${durable} are missing`);
     }
-    const store = new LevelLogStore({ directory, version, database, mark, batch, stored });
-    return { store, stored, storeId: id, close: () => store.close() };
+    return { database, mark, version, batch, stored, id };
   } catch (error) {
     await database.close();
     throw userError(error, directory);
   }
 }
 
+/**
+ * Opens an empty database whose lock protects the directory while the real one is being reopened.
+ * Node.js has no other lock that ends with the process.
+ */
+async function openGuard(directory: string): Promise<Level> {
+  const path = guardPath(directory);
+  const attempt = async (): Promise<Level> => {
+    const guard = new Level(path);
+    await guard.open();
+    return guard;
+  };
+  try {
+    return await attempt().catch(async (error: unknown) => {
+      if (causeCode(error) === "LEVEL_LOCKED") throw error;
+      // It has no data, so damage to it must not prevent a start.
+      await rm(path, { recursive: true, force: true });
+      return attempt();
+    });
+  } catch (error) {
+    throw userError(error, directory);
+  }
+}
+
 class LevelLogStore implements LogStore {
+  failure: string | undefined;
   readonly #directory: string;
-  readonly #database: Database;
+  /** Undefined if failed writes are not repeated. */
+  readonly #guard: Level | undefined;
+  #database: Database;
   /** Undefined from a change of format until the next write. */
   #mark: DurableMark | undefined;
   /** The cluster version that is needed to read the directory. */
-  #version: ClusterVersion;
+  #version: ClusterVersion = 1;
   readonly #waiting = new RingBuffer<{
     readonly batch: StoreBatch;
     readonly done: (error: StoreError | undefined) => void;
   }>();
   /** Invariant: every stored entry has an index in [first, last]; empty when last < first. */
-  #firstIndex: number;
-  #lastIndex: number;
-  #batchNumber: number;
+  #firstIndex = 1;
+  #lastIndex = 0;
+  /** The last batch that was synced. */
+  #batchNumber = 0;
   #nodeId: NodeId | undefined;
   #running: Promise<void> | undefined;
-  #closed = false;
+  readonly #closing = new AbortController();
   /** Permanent: after a failed append, LevelDB accepts batches that it cannot read back. */
   #error: StoreError | undefined;
 
-  constructor(options: {
-    readonly directory: string;
-    readonly version: ClusterVersion;
-    readonly database: Database;
-    readonly mark: DurableMark;
-    readonly batch: number;
-    readonly stored: StoredLog;
-  }) {
-    this.#directory = options.directory;
-    this.#version = options.version;
-    this.#database = options.database;
-    this.#mark = options.mark;
-    this.#batchNumber = options.batch;
-    const { entries, nodeId } = options.stored;
+  constructor(directory: string, contents: Contents, guard: Level | undefined) {
+    this.#directory = directory;
+    this.#guard = guard;
+    this.#database = contents.database;
+    this.#load(contents);
+  }
+
+  #load({ database, mark, version, batch, stored: { entries, nodeId } }: Contents): void {
+    this.#database = database;
+    this.#mark = mark;
+    this.#version = version;
+    this.#batchNumber = batch;
     this.#nodeId = nodeId;
     this.#firstIndex = entries[0]?.index ?? 1;
     this.#lastIndex = entries[entries.length - 1]?.index ?? 0;
   }
 
   write(batch: StoreBatch, done: (error: StoreError | undefined) => void): void {
-    if (this.#closed || this.#waiting.length >= waitingBatchesMax) {
-      const message = this.#closed
+    const isClosed = this.#closing.signal.aborted;
+    if (isClosed || this.#waiting.length >= waitingBatchesMax) {
+      const message = isClosed
         ? "the Raft log store is closed"
         : "too many Raft log writes are waiting for the disk";
       queueMicrotask(() => done({ message }));
@@ -194,10 +259,11 @@ class LevelLogStore implements LogStore {
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#closing.abort();
     await this.#running;
     await this.#database.close();
-    this.#mark?.close();
+    this.#closeMark();
+    await this.#guard?.close();
   }
 
   async #run(): Promise<void> {
@@ -210,29 +276,60 @@ class LevelLogStore implements LogStore {
 
   async #persist(batch: StoreBatch): Promise<StoreError | undefined> {
     if (this.#error !== undefined) return this.#error;
-    const { version = this.#version } = batch;
-    try {
-      // Raise the version before anything is written that an older release would misread. Lower it
-      // only after all of that is gone.
-      if (version > this.#version) this.#changeVersion(version);
-      const operations = this.#toOperations(batch);
-      const number = new Writer(8).varint(++this.#batchNumber).finish();
-      operations.push({ type: "put", key: keys.batch, value: number });
-      await this.#database.batch(operations, { sync: true });
-      if (version < this.#version) this.#changeVersion(version);
-      this.#mark ??= new DurableMark(markPath(this.#directory));
-      this.#mark.write(this.#batchNumber);
-      return undefined;
-    } catch (error) {
-      return { message: messageOf(error) };
+    const { signal } = this.#closing;
+    for (let pauseMs = retryMs.first; ; pauseMs = Math.min(2 * pauseMs, retryMs.max)) {
+      try {
+        if (this.failure !== undefined) await this.#reopen();
+        await this.#append(batch);
+        this.failure = undefined;
+        return undefined;
+      } catch (error) {
+        const isDamaged = error instanceof CacheError && error.code === "CORRUPT";
+        if (this.#guard === undefined || isDamaged) return { message: messageOf(error) };
+        this.failure = messageOf(error);
+      }
+      do {
+        await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+        if (signal.aborted) return { message: this.failure };
+      } while (freeBytesIn(this.#directory) < reopenBytesMin);
     }
+  }
+
+  /**
+   * A failed sync may have dropped its pages, so repeating it proves nothing. LevelDB's recovery
+   * writes what it finds to new files. The bounds are read again, because the failed batch has
+   * changed them, and may or may not be stored.
+   */
+  async #reopen(): Promise<void> {
+    this.#closeMark();
+    await this.#database.close();
+    this.#load(await openContents(this.#directory, this.#batchNumber));
+  }
+
+  async #append(batch: StoreBatch): Promise<void> {
+    const { version = this.#version } = batch;
+    // Raise the version before anything is written that an older release would misread. Lower it
+    // only after all of that is gone.
+    if (version > this.#version) this.#changeVersion(version);
+    const operations = this.#toOperations(batch);
+    const number = new Writer(8).varint(this.#batchNumber + 1).finish();
+    operations.push({ type: "put", key: keys.batch, value: number });
+    await this.#database.batch(operations, { sync: true });
+    this.#batchNumber++;
+    if (version < this.#version) this.#changeVersion(version);
+    this.#mark ??= new DurableMark(markPath(this.#directory));
+    this.#mark.write(this.#batchNumber);
+  }
+
+  #closeMark(): void {
+    const mark = this.#mark;
+    this.#mark = undefined;
+    mark?.close();
   }
 
   #changeVersion(version: ClusterVersion): void {
     // Windows cannot replace a file that is open, or rename its folder.
-    const mark = this.#mark;
-    this.#mark = undefined;
-    mark?.close();
+    this.#closeMark();
     changeFormat(this.#directory, version);
     this.#version = version;
   }
@@ -282,6 +379,10 @@ function levelPath(directory: string): string {
   return join(directory, "raft");
 }
 
+function guardPath(directory: string): string {
+  return join(levelPath(directory), "guard");
+}
+
 function corruptError(directory: string, how: string): CacheError {
   return new CacheError("CORRUPT", `the store in ${directory} is damaged: ${how}`);
 }
@@ -319,12 +420,14 @@ async function openDatabase(directory: string, how: { create: boolean }): Promis
 /** Tests the lock without changing anything, by an open that must fail because the store exists. */
 async function throwIfLocked(directory: string): Promise<void> {
   const options = { createIfMissing: false, errorIfExists: true };
-  const probe = new Level(levelPath(directory), options);
-  try {
-    await probe.open();
-    await probe.close();
-  } catch (error) {
-    if (causeCode(error) === "LEVEL_LOCKED") throw userError(error, directory);
+  for (const path of [guardPath(directory), levelPath(directory)].filter(existsSync)) {
+    const probe = new Level(path, options);
+    try {
+      await probe.open();
+      await probe.close();
+    } catch (error) {
+      if (causeCode(error) === "LEVEL_LOCKED") throw userError(error, directory);
+    }
   }
 }
 
@@ -338,7 +441,7 @@ function causeCode(error: unknown): string | undefined {
 
 function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? error.cause.message : error.message;
+  return error.cause instanceof Error ? messageOf(error.cause) : error.message;
 }
 
 /** Converts a storage error to a user-facing one. */

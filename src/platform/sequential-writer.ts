@@ -1,5 +1,7 @@
 // Writes a large file so that producing, writing and syncing its bytes overlap.
 
+import { isOutOfSpace } from "./out-of-space.js";
+
 /** The required part of a `FileHandle`. */
 export type WritableFile = {
   write(bytes: Uint8Array): Promise<{ readonly bytesWritten: number }>;
@@ -16,15 +18,13 @@ export class OutOfSpaceError extends Error {
   override readonly name = "OutOfSpaceError";
 }
 
-const outOfSpaceCodes = ["ENOSPC", "EDQUOT", "EFBIG"];
-
 /** Awaits a write of `length` bytes. @throws {OutOfSpaceError} */
 export async function requireWritten(
   write: ReturnType<WritableFile["write"]>,
   length: number,
 ): Promise<void> {
   const { bytesWritten } = await write.catch((error: NodeJS.ErrnoException) => {
-    throw outOfSpaceCodes.includes(error.code ?? "") ? new OutOfSpaceError(error.message) : error;
+    throw isOutOfSpace(error) ? new OutOfSpaceError(error.message) : error;
   });
   if (bytesWritten < length) throw new OutOfSpaceError("short write; the disk may be full");
 }

@@ -6,6 +6,9 @@ import type { LogStore } from "../ports/log-store.js";
 
 export function timedLogStore(store: LogStore, clock: Clock, latencies: Latencies): LogStore {
   return {
+    get failure() {
+      return store.failure;
+    },
     write: (batch, done) => {
       const startedAt = clock.now();
       store.write(batch, (error) => {

@@ -4,7 +4,7 @@
 import type { ClusterVersion } from "../model/cluster-version.js";
 import type { NodeId } from "../model/ids.js";
 
-/** Why a store operation failed. The node must stop, since Raft's safety depends on the disk. */
+/** Why a store operation failed for good. The node must stop, as Raft depends on the disk. */
 export type StoreError = { readonly message: string };
 
 /** One log entry as bytes, which include their own checksum. */
@@ -40,6 +40,8 @@ export type StoredLog = {
 };
 
 export type LogStore = {
+  /** Why the oldest pending write has failed so far, if the store repeats it. */
+  readonly failure?: string | undefined;
   /** Writes the batch atomically and synced, in the order of calls, then calls `done`. */
   write(batch: StoreBatch, done: (error: StoreError | undefined) => void): void;
 };

@@ -26,24 +26,20 @@ async function diskFull(
   node: LiveNode,
 ): Promise<Outcome> {
   markStart();
-  // The node may exit; it must not continue as if it had written.
-  node.allowExit();
   if (!node.limitFiles(1)) {
     return { kind: "skipped", why: "this system cannot limit the files of a running process" };
   }
   // Only writes can fail, so all nodes get handovers to write.
   for (const shard of [0, 1]) await cluster.operator.handOver(shard).catch(() => undefined);
-  await node.ended(2 * leaseMs);
+  await delay(2 * leaseMs);
   return {
     kind: "installed",
-    whom: `${node.id}, which ${node.pid === undefined ? "ended" : "went on"}`,
+    whom: node.id,
     victims: [node.id],
     lastsMs: 3 * leaseMs,
     undo: async () => {
+      // The same process must repeat its failed write, and continue.
       node.limitFiles(undefined);
-      // The node does not know what it could not write: it restarts from what is on disk.
-      await node.kill();
-      node.revive();
     },
   };
 }

@@ -30,7 +30,7 @@ import { settingsForLease } from "../../model/settings.js";
 import { watchDescriptors } from "../../platform/descriptor-watch.js";
 import { AddressInUseError, busyAddresses } from "../../platform/free-ports.js";
 import { JournalDirectory } from "../../platform/journal-directory.js";
-import { type OpenLogStore, openLogStore } from "../../platform/level-log-store.js";
+import type { OpenLogStore } from "../../platform/level-log-store.js";
 import { nodeTimers } from "../../platform/node-timers.js";
 import { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
 import { openPinoLogger, type PinoLogger } from "../../platform/pino-logger.js";
@@ -57,6 +57,7 @@ import { ExclusionDetector } from "./exclusion-detector.js";
 import { joinAddressesOf, refreshAddresses } from "./join-cluster.js";
 import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
 import { openRedisListeners, redisStatus } from "./open-redis-listeners.js";
+import { openNodeStore } from "./open-store.js";
 import { prepareStart } from "./prepare-start.js";
 import { notReadyReason, servesStale, unhealthyReason } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
@@ -108,7 +109,7 @@ export async function startNode(
 ): Promise<RunningNode> {
   const deletions = await makeRoomForStart(given.data);
   for (const line of deletions) given.print?.(line);
-  const opened = await openLogStore(given.data);
+  const opened = await openNodeStore(given.data, (line) => given.print?.(line));
   try {
     const checkpoint = await CurrentCheckpoint.open(given.data);
     const prepared = await prepareStart(given, opened, (line) => given.print?.(line));
