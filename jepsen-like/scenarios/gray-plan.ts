@@ -16,7 +16,8 @@ const otherFaults: readonly FaultName[] = [
 export function withGrayFaults(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x62a7);
   const { settings, release } = plan.knobs;
-  const isLikely = settings.copies === 2 && settings.onNoReplica === "cold" && !release && !plan.durable;
+  const isLikely =
+    settings.copies === 2 && settings.onNoReplica === "cold" && !release && !plan.durable;
   if (!isLikely && !random.chance(0.15)) return plan;
   const faults = [...plan.faults, ...drawGrayFaults(random, plan, 8000)];
   return { ...plan, faults: faults.sort((a, b) => a.at - b.at) };

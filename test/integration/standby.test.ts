@@ -32,7 +32,10 @@ it("promotes a backup that was paused before its primary crashed", async () => {
 
   const values = await eventually(() => Promise.all(keys.map((key) => cache.get(key))));
   expect(keys.filter((_, at) => values[at] === undefined)).toEqual(deleted);
-  const standby = { keptItems: keys.length - deleted.length, droppedItems: expect.toBeOneOf([5, 6]) };
+  const standby = {
+    keptItems: keys.length - deleted.length,
+    droppedItems: expect.toBeOneOf([5, 6]),
+  };
   await eventually(async () => {
     const losses = await client.admin.losses();
     expect(losses.find((loss) => loss.shard === shard.id)).toMatchObject({ standby });

@@ -33,7 +33,7 @@ import type { ReplicaData } from "./replica-data.js";
 import { serveFetch } from "./rewind-response.js";
 import type { ResolvedSettings } from "./settings.js";
 import { NoteSender } from "./standby/note-sender.js";
-import { dropMissedItems } from "./standby/takeover.js";
+import { dropMissedItems, type Takeover } from "./standby/takeover.js";
 import { sendRewindTables } from "./tables-transfer.js";
 import { Pass, type PassOptions } from "./verify/pass.js";
 
@@ -63,6 +63,8 @@ export type PrimaryOptions = {
   readonly contacts: Contacts;
   readonly regionOf: FeederOptions["regionOf"];
   readonly simulatedAge: SimulatedAge | undefined;
+  /** What this replica prepared as a standby, if anything. */
+  readonly takeover: Takeover | undefined;
   readonly now: Instant;
 };
 
@@ -146,7 +148,7 @@ export class Primary {
     this.#log({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
     if (data.beganAsStandby) {
       const { epoch } = standbyPromotionOf(shard) ?? shard;
-      outbox.reportPromotion({ epoch, items: dropMissedItems(data, now) });
+      outbox.reportPromotion({ epoch, items: dropMissedItems(data, options.takeover, now) });
     }
     // ⚑ partial-primary-supersedes
     if (data.isPartial) data.supersedeOthers();

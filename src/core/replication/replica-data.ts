@@ -13,7 +13,6 @@ import type { StreamRecord } from "./message.js";
 import { noJournal, type ReplicaJournal } from "./replica-journal.js";
 import { type LogOptions, ReplicationLog } from "./replication-log.js";
 import { ShardClock } from "./shard-clock.js";
-import type { Takeover } from "./standby/takeover.js";
 
 /** The latest records that a new shard keeps for change subscribers. */
 const inheritedRecordsMax = 1024;
@@ -53,8 +52,6 @@ export class ReplicaData {
   beganStale = false;
   /** Like {@link beganStale}, after the promotion of a standby. Its notes then name those items. */
   beganAsStandby = false;
-  /** At a standby that was asked to take over. The replica receives nothing while it is set. */
-  takeover: Takeover | undefined;
   /**
    * Whether it lacks evictable items that other replicas at its sequence may have, because its
    * checkpoint was truncated or did not fit into memory.

@@ -113,6 +113,7 @@ export class Replica {
   #role: ReplicaRole = "none";
   #primary: Primary | undefined;
   #backup: Backup | undefined;
+  #takeover: Takeover | undefined;
   #now: Instant | undefined;
 
   constructor(options: ReplicaOptions) {
@@ -166,20 +167,20 @@ export class Replica {
     if (isScanning && previous?.slots.hi !== shard.slots.hi) this.#data.clear();
     if (shard.epoch !== this.#fence.epoch) this.#beginEpoch(shard, now);
     else this.#reconfigure(shard, now);
-    if (this.#data.takeover?.since !== shard.standby?.since) this.#data.takeover = undefined;
+    if (this.#takeover?.since !== shard.standby?.since) this.#takeover = undefined;
     for (const { from, message } of this.#fence.release()) this.receive(from, message, now);
   }
 
-  /** See {@link ReplicaData.takeover}. */
+  /** Set at a standby that was asked to take over. The replica receives nothing meanwhile. */
   get takeover(): Takeover | undefined {
-    return this.#data.takeover;
+    return this.#takeover;
   }
 
   /** At the shard's standby: freezes the replica until a log entry promotes or ends the standby. */
   beginTakeover(since: number, namespaces: Iterable<NamespaceOfShard>): Takeover {
     const isIntact = this.#backup?.awaitsRepair !== true;
-    this.#data.takeover ??= new Takeover(since, this.#data, namespaces, isIntact);
-    return this.#data.takeover;
+    this.#takeover ??= new Takeover(since, this.#data, namespaces, isIntact);
+    return this.#takeover;
   }
 
   /** At a primary: the keeper of this standby has the notes up to `last`. */
@@ -222,7 +223,7 @@ export class Replica {
     }
     // Any change, such as a resynchronization, would outdate what the standby has proposed.
     // ⚑ takeover-freezes-the-replica
-    if (this.#data.takeover !== undefined) {
+    if (this.#takeover !== undefined) {
       this.#outbox.drop(from, message, "taking-over");
       return;
     }
@@ -514,6 +515,7 @@ export class Replica {
       contacts: this.#contacts,
       regionOf: this.#regionOf,
       simulatedAge: this.#simulatedAge,
+      takeover: this.#takeover,
       now,
     };
     if (this.#role === "primary") this.#primary = new Primary(parts);

@@ -5,6 +5,7 @@ import { counter, message, optional, struct } from "../../base/shape.js";
 import { after } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { OutgoingNotes } from "../../core/replication/ready.js";
+import type { ReplicationTuning } from "../../core/replication/settings.js";
 import { NoteStore, type StandbyName } from "../../core/replication/standby/note-store.js";
 import { type NotePage, noteBatch, notePage } from "../../core/replication/standby/notes.js";
 import { introducedIn } from "../../model/feature-versions.js";
@@ -14,7 +15,6 @@ import { streamSequence } from "../../model/sequence.js";
 import { congestedTimeoutMs } from "../../model/settings.js";
 import { type Member, member, type Standby, sameMember } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
-import type { NodeOptions } from "../node-options.js";
 import type { CallMethod, PeerCalls } from "../peer-calls.js";
 import type { ShardDriver } from "./shard-driver.js";
 
@@ -30,7 +30,7 @@ export type NoteCallsOptions = {
   readonly calls: PeerCalls;
   readonly clock: Clock;
   readonly state: () => ControlState;
-  readonly tuning: NodeOptions["replicationTuning"];
+  readonly tuning: ReplicationTuning | undefined;
 };
 
 export class NoteCalls {

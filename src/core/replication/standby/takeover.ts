@@ -137,11 +137,15 @@ export class Takeover {
 }
 
 /** Call this after the EPOCH record of a promoted standby. Returns what became of its items. */
-export function dropMissedItems(data: ReplicaData, now: Instant): PromotedItems {
+export function dropMissedItems(
+  data: ReplicaData,
+  takeover: Takeover | undefined,
+  now: Instant,
+): PromotedItems {
   const { store, outageMs } = data;
   const time = data.clock.now(now);
   const before = store.countLive(countedItemsMax, time);
-  for (const record of takeoverRecords(data)) {
+  for (const record of takeoverRecords(data, takeover)) {
     data.apply({ sequence: nextSequence(data.last), time, record });
   }
   // These records do not deal with an outage that preceded them.
@@ -156,7 +160,10 @@ export function dropMissedItems(data: ReplicaData, now: Instant): PromotedItems 
 }
 
 /** Without its notes, any item may be stale. */
-function takeoverRecords({ takeover, store }: ReplicaData): readonly DataRecord[] {
+function takeoverRecords(
+  { store }: ReplicaData,
+  takeover: Takeover | undefined,
+): readonly DataRecord[] {
   // ⚑ promoted-standby-logs-the-notes
   if (takeover?.stage === "ready") return takeover.records;
   // ⚑ promotion-without-notes-drops-all
