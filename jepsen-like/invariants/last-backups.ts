@@ -78,7 +78,7 @@ export class LastBackups {
         return isNear(node, backup) && isNear(node, leader) && isNear(backup, leader);
       });
     demand(keeper === undefined, "I60", () => {
-      const reason = `its last backup ${backup.id} has its items, and ${keeper?.id} could keep notes`;
+      const reason = `${backup.id} has its items, and ${keeper?.id} could keep notes`;
       return `shard ${id} starts empty although ${reason}`;
     });
   }

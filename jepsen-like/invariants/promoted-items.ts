@@ -34,7 +34,7 @@ export class PromotedItems {
   readonly #ledger: RecordLedger;
   readonly #mayOverflow: boolean;
   readonly #changes = new ItemChanges();
-  /** What each primary without a backup has acknowledged while it had a lease, by shard and epoch. */
+  /** What each primary without a backup has acknowledged under a lease, by shard and epoch. */
   readonly #acked = new Map<string, number>();
   /** The shards as they were before their promotions, by shard and new epoch. */
   readonly #lost = new Map<string, Shard>();

@@ -11,7 +11,7 @@ import type { Clock } from "../../src/ports/clock.js";
 const keeper = { node: "n3", incarnation: 7 } as Member;
 const standby = { member: { node: "n2", incarnation: 5 }, keeper, since: 20 } as Standby;
 
-/** Fetches the notes from a process that has applied the log up to this index, without a standby. */
+/** Fetches the notes from a process whose state, at this log index, has no standby. */
 function fetchFrom(self: Member, appliedIndex: number): NotePage | undefined {
   const handlers = new Map<string, CallHandler>();
   const calls: Pick<PeerCalls, "serve" | "call"> = {

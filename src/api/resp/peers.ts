@@ -81,7 +81,7 @@ const peerResponse = message(
   struct({
     /** "host:port" of the cluster port; empty means none. */
     address: text(),
-    /** The number of subscribers that received the message; 1 for a granted lease or a reached node. */
+    /** The number of subscribers that got the message; 1 for a granted lease or reached node. */
     receivers: counter(),
   }),
 );

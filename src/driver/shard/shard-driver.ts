@@ -600,7 +600,7 @@ export class ShardDriver {
     if (links.length > 0) this.#append(links, now);
   }
 
-  /** A promoted standby lacks the invalidations that its primary had yet to send to other clusters. */
+  /** A promoted standby lacks the invalidations that its primary had yet to forward. */
   #reportLossToLinks({ namespaces }: ControlState, now: Instant): void {
     const present = [...namespaces.values()].map(({ id }) => id);
     const links = this.#links.forOutage(present, true);

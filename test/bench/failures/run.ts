@@ -1,4 +1,4 @@
-// `npm run bench -- failures`: the same pauses, cut links and crashes on Holdfast and Redis Cluster.
+// `npm run bench -- failures`: the same pauses, cuts and crashes on Holdfast and Redis Cluster.
 // `--only` names faults, systems or both, and `--runs` is the number of runs of each pair. Needs
 // Linux, root, `ip`, `nft`, util-linux and Redis 7 or later.
 
@@ -97,7 +97,7 @@ async function trial(
   await using program = await Subprocess.start<TrialProgram>("test/bench/failures/trial.ts", {
     launcher: ["unshare", "--net"],
   });
-  // Registered after the subprocess, so that an exit ends the servers before it removes their files.
+  // Registered after the subprocess, so that an exit ends the servers before removing their files.
   const folder = mkdtempSync(join(tmpdir(), "holdfast-failures-"));
   removeOnExit(folder);
   return await program.call("measure", { fault, redisProgram, folder });

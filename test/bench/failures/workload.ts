@@ -1,5 +1,6 @@
 // A cache-aside application at a fixed rate. An update of a row repeats its DEL until that is
-// acknowledged. No row is updated while its fill is unconfirmed, so every stale read is the server's.
+// acknowledged. No row is updated while its fill is unconfirmed, so only the server can cause a
+// stale read.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "ioredis";

@@ -24,7 +24,7 @@ const note = struct({
   namespace: counter<NamespaceId>(),
   /** The last record that needs this note. A standby that has that record ignores it. */
   sequence: streamSequence,
-  /** The encoded record that drops the items. Empty after an overflow: any item may have changed. */
+  /** The encoded record that drops the items. Empty after an overflow, which drops them all. */
   invalidation: bytes,
 });
 export type Note = ValueOf<typeof note>;

@@ -130,15 +130,7 @@ export class ReplicaRepair {
     const draining = [...state.nodes.values()].filter((node) => node.state === "DRAINING");
     const canWait = (shard: Shard): boolean =>
       hasEnough(shard) && this.#sitesLacking(shard, gone, state).length === 0;
-    // The shards of a node that is yet to be fenced, and those that are changing, come later.
-    const areMoreDue = [...mayReturn].some(
-      (id) =>
-        state.nodes.get(id)?.state !== "FENCED" ||
-        state.shards.some(
-          (shard) =>
-            proposals.isShardBusy(shard.id) && replicasOf(shard).some(({ node }) => node === id),
-        ),
-    );
+    const areMoreDue = areMoreRebuildsDue(mayReturn, state, proposals);
     const plans = [
       ...affordablePlans(plan(lacking.short, lost), canWait, areMoreDue, cluster),
       ...plan(lacking.urgent, all),
@@ -370,6 +362,19 @@ export class ReplicaRepair {
     const { copies } = this.#cachedCounts;
     return members.toSorted((a, b) => (copies.get(b.node) ?? 0) - (copies.get(a.node) ?? 0))[0];
   }
+}
+
+/** The shards of a node that is yet to be fenced, and those that are changing, come later. */
+function areMoreRebuildsDue(
+  mayReturn: ReadonlySet<NodeId>,
+  { nodes, shards }: ControlState,
+  proposals: ProposalTracker,
+): boolean {
+  const isChangingOn = (id: NodeId, shard: Shard): boolean =>
+    proposals.isShardBusy(shard.id) && replicasOf(shard).some(({ node }) => node === id);
+  return [...mayReturn].some(
+    (id) => nodes.get(id)?.state !== "FENCED" || shards.some((shard) => isChangingOn(id, shard)),
+  );
 }
 
 /** Whether the primary's node is being drained and no other replica can take over. */
