@@ -1,5 +1,6 @@
 // Follows the manual's procedures for scaling, restoring and removing on real processes, and checks
 // their effect on durable, unevictable and write-behind data.
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { OldCheckpoints } from "../../src/server/node/set-aside/old-checkpoints.js";
@@ -42,8 +43,13 @@ async function placeFirstShard(pair: readonly string[]): Promise<void> {
   for (const to of pair) {
     const holders = (await cache.admin.shards())[0]?.record.inSync.map(({ node }) => node) ?? [];
     const from = holders.find((node) => !pair.includes(node));
-    if (holders.every((node) => node !== to))
-      await cluster.run(`shard move 0 --from ${from} --to ${to}`);
+    if (holders.some((node) => node === to)) continue;
+    const countJournals = (): number =>
+      readdirSync(join(cluster.folder, `${from}`, "journal")).length;
+    const before = countJournals();
+    await cluster.run(`shard move 0 --from ${from} --to ${to}`);
+    // Until the source has deleted its journal, a recovery could restore old values from it.
+    await eventually(() => expect(countJournals()).toBeLessThan(before));
   }
 }
 
