@@ -96,6 +96,7 @@ function conditional(
 
 /** After this time an operation may have been sent twice without the client's knowledge. */
 const repeatedAfterMs = 550;
+const repeatsMax = 2;
 
 /** A client abandons an operation after this time; its last attempt may last as long. */
 const operationMsMax = 4000;
@@ -131,8 +132,8 @@ export function impliedBy(
     const until = lastAttemptAt(operation, pausedMs);
     const undone = coldStarts.some((at) => at > since && at < until);
     if (undone && attempts > 1) implied.push({ action, since });
-    // This includes one of unknown outcome: both of its attempts may have arrived.
-    if (mayRepeat(operation)) implied.push({ action, since });
+    // This includes one of unknown outcome: all of its attempts may have arrived.
+    for (let repeat = 0; repeat < repeatsOf(operation); repeat++) implied.push({ action, since });
   }
   return implied;
 }
@@ -167,4 +168,14 @@ export function mayRepeat(operation: Operation): boolean {
   const { action, deduplicated, attempts, invokedAt, endedAt } = operation;
   if (action.f !== "delete" || deduplicated) return false;
   return attempts > 1 || endedAt - invokedAt > repeatedAfterMs;
+}
+
+/**
+ * How often a delete may take effect again. A node that forwards it over a lossy link resends it
+ * for as long as it has no response. The limit keeps the search for a legal order small.
+ */
+function repeatsOf(operation: Operation): number {
+  if (!mayRepeat(operation)) return 0;
+  const resends = Math.ceil((operation.endedAt - operation.invokedAt) / repeatedAfterMs);
+  return Math.min(Math.max(resends, 1), repeatsMax);
 }
