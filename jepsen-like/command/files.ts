@@ -7,7 +7,7 @@ import type { History } from "../history.js";
 import { historyText, readHistory } from "../history-file.js";
 import { impliedIn } from "../implied.js";
 import { eventsPathOf, eventsText, type RunEvent, readEvents } from "../run-events.js";
-import { faultNames, regionFaultNames } from "../scenarios/faults.js";
+import { allFaultNames } from "../scenarios/faults.js";
 import type { Plan } from "../scenarios/plan.js";
 import { linearizableNamespaces } from "../scenarios/workload.js";
 import { UsageError } from "./options.js";
@@ -71,11 +71,10 @@ export function readPlan(path: string): Plan {
   }
   const isPlan = typeof plan.seed === "number" && plan.knobs && plan.workload && plan.faults;
   if (!isPlan) throw new UsageError(`--plan ${path}: not a plan saved by the shrinker`);
-  const validNames = [...faultNames, ...regionFaultNames];
   for (const { name } of plan.faults ?? []) {
-    if (validNames.includes(name)) continue;
+    if (allFaultNames.includes(name)) continue;
     throw new UsageError(
-      `--plan ${path}: unknown fault ${name}; use one of ${validNames.join(" ")}`,
+      `--plan ${path}: unknown fault ${name}; use one of ${allFaultNames.join(" ")}`,
     );
   }
   return plan as Plan;

@@ -183,21 +183,21 @@ export const faults = {
 
 export type FaultName = keyof typeof faults;
 
-const allNames = Object.keys(faults) as FaultName[];
+export const allFaultNames = Object.keys(faults) as FaultName[];
 
 /** Faults that need a cluster of several regions. */
-export const regionFaultNames = allNames.filter((name) => name.includes("region"));
+export const regionFaultNames = allFaultNames.filter((name) => name.includes("region"));
 
 /** Faults that need a durable namespace. */
-export const journalFaultNames = allNames.filter((name) => /power-off|journal/.test(name));
+export const journalFaultNames = allFaultNames.filter((name) => /power-off|journal/.test(name));
 
 /** Operators' mistakes at a restart. */
-export const mistakeNames = allNames.filter((name) => name.startsWith("mistake-"));
+export const mistakeNames = allFaultNames.filter((name) => name.startsWith("mistake-"));
 
 /** A stall of a backup, followed by a failure of its primary. */
-export const grayFaultNames = allNames.filter((name) => name.startsWith("crash-after-"));
+export const grayFaultNames = allFaultNames.filter((name) => name.startsWith("crash-after-"));
 
 const specialNames = [...regionFaultNames, ...journalFaultNames, ...grayFaultNames];
 
 /** The single faults of every cluster. */
-export const faultNames = allNames.filter((name) => !specialNames.includes(name));
+export const faultNames = allFaultNames.filter((name) => !specialNames.includes(name));

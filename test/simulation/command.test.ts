@@ -5,13 +5,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
+import { readPlan } from "../../jepsen-like/command/files.js";
 import { selectMutants } from "../../jepsen-like/command/mutants-command.js";
 import { readOptions, seedsFrom } from "../../jepsen-like/command/options.js";
 import { Totals } from "../../jepsen-like/command/totals.js";
 import { catalogue } from "../../jepsen-like/mutants/catalogue.js";
 import { noAvailability } from "../../jepsen-like/scenarios/availability.js";
 import { noCoverage } from "../../jepsen-like/scenarios/coverage.js";
-import { faultNames } from "../../jepsen-like/scenarios/faults.js";
+import { allFaultNames, faultNames } from "../../jepsen-like/scenarios/faults.js";
 import type { SeedReport } from "../../jepsen-like/scenarios/seed-report.js";
 import { importTypeScript, optimizeLate } from "../support/node-options.js";
 
@@ -225,5 +226,22 @@ describe("the command", () => {
     expect(stdout).toBe("");
     expect(stderr).toContain("--scenario must be one of swarm, register-insync");
     expect(await chaos("--check", join(folder, "nowhere.jsonl"))).toMatchObject({ code: 2 });
+  });
+});
+
+describe("a saved plan", () => {
+  function saved(names: readonly string[]) {
+    const path = join(folder, "saved.plan.json");
+    const faults = names.map((name) => ({ name }));
+    writeFileSync(path, JSON.stringify({ seed: 1, knobs: {}, workload: {}, faults }));
+    return path;
+  }
+
+  it("may contain every fault of the simulator", () => {
+    expect(readPlan(saved(allFaultNames)).faults.map(({ name }) => name)).toEqual(allFaultNames);
+  });
+
+  it("is rejected if it contains an unknown fault", () => {
+    expect(() => readPlan(saved(["flood"]))).toThrow("unknown fault flood");
   });
 });
