@@ -88,6 +88,11 @@ export class InSyncSet {
     return this.#shard.inSync;
   }
 
+  /** The committed members that the leader has not asked to remove. */
+  get staying(): readonly Member[] {
+    return this.committed.filter((member) => !this.#isExcluded(member));
+  }
+
   /** Every in-sync set that may currently be committed. */
   get possibleSets(): readonly (readonly Member[])[] {
     return this.#unresolved === undefined

@@ -621,7 +621,7 @@ export class Primary {
   }
 
   #hasTimelyBackup(expected: Sequence, timeout: Duration, now: Instant): boolean {
-    return this.#inSync.committed.some((member) => {
+    return this.#inSync.staying.some((member) => {
       const progress = this.#feeder.progressOf(member);
       if (progress?.state !== "streaming" || progress.hasExtension) return false;
       return !progress.isOverdue(expected, timeout, now);

@@ -146,6 +146,21 @@ describe("a shrink", () => {
     expect(world.primary.replica.acked()).toBe(written);
   });
 
+  it("spares a congested backup while the only other one is leaving", () => {
+    const world = new World(1).withReplicas("n1", "n2", "n3");
+    world.autoCommit = false;
+    world.cutLink("n1", "n2");
+    world.primary.congested.add("n2");
+    world.proposals.length = 0;
+    world.primary.set("a", "1", world.instant);
+    for (let round = 0; round < 15; round++) {
+      world.primary.replica.shrink(world.node("n3").member, world.instant);
+      world.run(100);
+    }
+    const proposed = world.proposals.map(({ inSync }) => inSync.map(({ node }) => node).join());
+    expect(new Set(proposed)).toEqual(new Set(["n1,n2"]));
+  });
+
   it("is proposed for an idle replica only if it stops responding", () => {
     const world = new World(1).withReplicas("n1", "n2", "n3");
     world.run(3000);

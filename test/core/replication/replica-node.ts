@@ -5,6 +5,7 @@ import type { Instant } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { CatchUpPacer } from "../../../src/core/replication/catch-up-pacer.js";
 import { cloneMessage } from "../../../src/core/replication/codec.js";
+import { Contacts } from "../../../src/core/replication/contacts.js";
 import type { LogMemory } from "../../../src/core/replication/log-memory.js";
 import type { ReplicationMessage } from "../../../src/core/replication/message.js";
 import type { ReplicaReady, Send } from "../../../src/core/replication/ready.js";
@@ -39,6 +40,8 @@ export class ReplicaNode {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly pacer = new CatchUpPacer({ first: unlimited, max: unlimited, min: unlimited });
+  /** The nodes whose links to this one are congested. */
+  readonly congested = new Set<string>();
   readonly #journal: Journal;
   readonly #messages: Drained["messages"] = [];
 
@@ -61,6 +64,7 @@ export class ReplicaNode {
       settings,
       logMemory,
       pacer: this.pacer,
+      contacts: new Contacts((node) => this.congested.has(node)),
       send,
     });
   }
