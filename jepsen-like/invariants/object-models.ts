@@ -170,12 +170,7 @@ export function mayRepeat(operation: Operation): boolean {
   return attempts > 1 || endedAt - invokedAt > repeatedAfterMs;
 }
 
-/**
- * How often a delete may take effect again. A node that forwards it over a lossy link resends it
- * for as long as it has no response. The limit keeps the search for a legal order small.
- */
+/** How often a delete may take effect again. The limit keeps the search for a legal order small. */
 function repeatsOf(operation: Operation): number {
-  if (!mayRepeat(operation)) return 0;
-  const resends = Math.ceil((operation.endedAt - operation.invokedAt) / repeatedAfterMs);
-  return Math.min(Math.max(resends, 1), repeatsMax);
+  return mayRepeat(operation) ? Math.min(Math.max(operation.attempts - 1, 1), repeatsMax) : 0;
 }

@@ -69,6 +69,7 @@ export class Load {
         scheduler,
         random,
         listener,
+        network: cluster.network,
         nodes: [...nodes.keys()],
         history,
         workload,

@@ -234,6 +234,7 @@ export class Stage {
       scheduler,
       random: random.fork(),
       listener,
+      network: this.cluster.network,
       nodes: at?.map(({ id }) => id) ?? [...nodes.keys()],
       history,
       facts,

@@ -12,6 +12,7 @@ import type { Action, Ending, History, Operation, Result } from "../../history.j
 import type { EventCounts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, SimListener, SimRequest } from "./sim-listener.js";
+import type { SimNetwork } from "./sim-network.js";
 
 /** A client's next operation, as its workload decides. */
 export type Intent = {
@@ -44,6 +45,7 @@ export type SimClientOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly listener: SimListener;
+  readonly network: Pick<SimNetwork, "lossReports">;
   readonly nodes: readonly NodeId[];
   readonly history: History;
   readonly workload: Workload;
@@ -107,7 +109,8 @@ export class SimClient {
    */
   perform(intent: Intent, done: (operation: Operation) => void, only?: NodeId): void {
     this.#busy = true;
-    const { scheduler, history, id } = this.#options;
+    const { scheduler, history, network, id } = this.#options;
+    const reportsBefore = network.lossReports;
     const { namespace, key, action, insync, linearizable } = intent;
     const invokedAt = scheduler.now;
     const started = { client: id, namespace, key, action, insync, linearizable, invokedAt };
@@ -120,6 +123,9 @@ export class SimClient {
       deadline: invokedAt + operationMs,
       uncertain: false,
       done: (ended) => {
+        // A node that forwarded it may have sent it again after each report.
+        if (action.f === "delete" && run.identity === undefined)
+          ended.attempts += network.lossReports - reportsBefore;
         this.#busy = false;
         done(ended);
       },

@@ -134,6 +134,7 @@ export class SimNetwork {
   readonly #endpoints = new Map<NodeId, readonly Endpoint[]>();
   readonly #links = new Map<NodeId, Map<NodeId, Link>>();
   #lost = 0;
+  #lossReports = 0;
   /** Disables random drops, duplicates and delays. */
   faultsDisabled = false;
   /** Set by a directed scenario. If it returns true, the message is not delivered. */
@@ -152,6 +153,11 @@ export class SimNetwork {
     this.#random = options.random;
     this.#config = options.config;
     this.#observer = options.observer;
+  }
+
+  /** How often a process was told that its calls may be lost, which makes it resend them. */
+  get lossReports(): number {
+    return this.#lossReports;
   }
 
   /** Messages that were lost by a fault or by chance. */
@@ -344,6 +350,7 @@ export class SimNetwork {
     this.#scheduler.at(due, () => {
       if (at.lossDue.get(peer) !== due) return;
       at.lossDue.delete(peer);
+      this.#lossReports++;
       at.process.run("answer", () => at.onLoss?.(peer));
     });
   }

@@ -21,7 +21,8 @@ export function startTraffic(cluster: SimCluster): void {
   const start = (perSecond: number, routes: boolean, next: (random: Random) => Intent): void => {
     const workload = { next, ended: () => undefined };
     const own = { id: ++clients, random: cluster.random.fork(), thinkMsMax: 2000 / perSecond };
-    new SimClient({ scheduler, listener, history, facts, nodes, workload, routes, ...own }).start();
+    const shared = { scheduler, listener, network: cluster.network, history, facts, nodes };
+    new SimClient({ ...shared, workload, routes, ...own }).start();
   };
   const readOrWrite = (random: Random): Intent => {
     const number = random.between(1, keysPerNode * nodes.length);
