@@ -3,7 +3,7 @@
 
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { recoveringNamespaces } from "../../core/control/state/recovery-source.js";
-import { holdsItems } from "../../core/control/state/registry.js";
+import { holdsItems, isEligible } from "../../core/control/state/registry.js";
 import type { HealthInput } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { linkProblems, missedFlushProblem } from "../../model/links.js";
@@ -59,9 +59,9 @@ export function healthFacts(sources: HealthSources): HealthInput {
   const degraded = shards.filter(
     ({ inSync }) => inSync.filter(isAvailable).length < targetReplicas,
   );
-  // A standby whose node is down protects nothing.
+  // A fenced standby protects nothing, but one that only this node cannot reach does.
   const hasStandby = ({ standby }: Shard): boolean =>
-    standby !== undefined && isAvailable(standby.member);
+    standby !== undefined && isEligible(nodes, standby.member);
   const reports = [...(polled?.reports.values() ?? [])];
   return {
     identityProblem: sources.identityProblem,
