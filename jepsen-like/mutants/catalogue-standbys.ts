@@ -77,9 +77,17 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "overflow-is-promoted-at-once",
-      "overflow-awaits-the-primary",
+      "costly-promotion-awaits-the-primary",
       alwaysTrue,
       "after an overflow, the primary is awaited",
+    ],
+  ],
+  "standby-lacks-in-sync-set": [
+    [
+      "in-sync-values-are-dropped-at-once",
+      "in-sync-values-await-the-primary",
+      dropped,
+      "the primary of an in-sync value is awaited",
     ],
   ],
   "standby-keeps-sessions": [

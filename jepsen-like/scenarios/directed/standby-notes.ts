@@ -22,10 +22,10 @@ const takesOver: Directed = {
     for (const name of ["same", "early", "deleted"]) on.set(name);
     on.set("overwritten", "old", loose);
     on.set("tagged", "old", { tags: ["red"] });
-    on.run(redisRequest("strict", [`HSET ${on.key("hash")} a 1 b 2`]));
+    on.run(redisRequest("loose", [`HSET ${on.key("hash")} a 1 b 2`]));
     on.stall(() => on.delete("early"));
     on.set("overwritten", "new", loose);
-    on.run(redisRequest("strict", [`HDEL ${on.key("hash")} a`]));
+    on.run(redisRequest("loose", [`HDEL ${on.key("hash")} a`]));
     const { slots } = on.record;
     on.run({ kind: "invalidate", namespace: "strict", slots, tags: ["red"], wait: "IN_SYNC" });
     on.delete("deleted");
@@ -33,8 +33,8 @@ const takesOver: Directed = {
     on.crash();
     on.requireKept("same");
     stage.demand(stage.now - crashedAt < 2 * stage.fullLeaseMs, "I22", "the promotion is late");
-    for (const name of ["early", "deleted", "tagged", "hash"]) on.requireDropped(name);
-    on.requireDropped("overwritten", "loose");
+    for (const name of ["early", "deleted", "tagged"]) on.requireDropped(name);
+    for (const name of ["overwritten", "hash"]) on.requireDropped(name, "loose");
     stage.runFor(200);
     const loss = stage.cluster.control.newest.losses.findLast(({ shard }) => shard === on.shard);
     const { kept, dropped } = loss?.standby?.items ?? {};
@@ -169,6 +169,27 @@ const overflow: Directed = {
   },
 };
 
+function inSyncValue(name: string, write: (on: StandbyStage) => void): Directed {
+  return {
+    name,
+    rule: "§6.10 a pause of the primary loses no in-sync value",
+    knobs: standbyKnobs(),
+    script(stage) {
+      const on = new StandbyStage(stage);
+      on.stall();
+      write(on);
+      on.churn();
+      on.delete("any");
+      stage.pause(on.primary);
+      stage.runFor(stage.settings.coldAfterMs - stage.fullLeaseMs);
+      stage.resume(on.primary);
+      on.awaitPrimary("ACTIVE");
+      stage.runFor(stage.fullLeaseMs);
+      on.requireKept("value", "strict", "new");
+    },
+  };
+}
+
 const sessions: Directed = {
   name: "standby-keeps-sessions",
   rule: "§6.10 after the wait for unevictable items, a standby keeps all but locks and queues",
@@ -275,6 +296,10 @@ export const standbyNoteScenarios: readonly Directed[] = [
   gap("standby-misses-early-notes", true),
   gap("standby-misses-later-notes", false),
   overflow,
+  inSyncValue("standby-lacks-in-sync-set", (on) => on.set("value", "new")),
+  inSyncValue("standby-lacks-in-sync-step", (on) => {
+    on.run(redisRequest("strict", [`APPEND ${on.key("value")} new`]));
+  }),
   sessions,
   longWait,
   subscribers,

@@ -104,9 +104,8 @@ export class StandbyPromotions {
         background.add(this.#scanJob);
         return;
       case "ready":
-        // A primary that returns in time would save the namespaces whose notes overflowed.
-        // ⚑ overflow-awaits-the-primary
-        if (attempt.isLastResort || !takeover.hasOverflowed) this.#propose(record, attempt);
+        // ⚑ costly-promotion-awaits-the-primary
+        if (attempt.isLastResort || !takeover.isCostly) this.#propose(record, attempt);
         return;
       case "impossible":
         submit({ kind: "end-standby", shard, since: takeover.since, by: self });

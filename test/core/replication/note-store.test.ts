@@ -16,7 +16,13 @@ import type { DataRecord } from "../../../src/model/data-record.js";
 const name = (shard: number, since = 5) => ({ shard: shard as never, since });
 
 function batchOf(sequence: number, record: DataRecord): NoteBatch {
-  const coverage = { base: sequence - 1, last: sequence, time: 1, lineage: [] };
+  const coverage = {
+    base: sequence - 1,
+    last: sequence,
+    lastStoredInSync: 0,
+    time: 1,
+    lineage: [],
+  };
   return { coverage, notes: notesOf({ sequence, time: 1, record } as never) } as never;
 }
 

@@ -3,13 +3,14 @@
 
 import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import type { Sequence } from "../../../model/ids.js";
+import { noSequence } from "../../../model/sequence.js";
 import { congestedTimeoutMs } from "../../../model/settings.js";
 import type { Standby } from "../../../model/shard-map.js";
 import type { LagWatch } from "../lag-watch.js";
 import type { OutgoingNotes } from "../ready.js";
 import type { ReplicaData } from "../replica-data.js";
 import type { ResolvedSettings } from "../settings.js";
-import { type Note, noteBytes, notesOf } from "./notes.js";
+import { type Note, noteBytes, notesOf, storesInSync } from "./notes.js";
 
 /** Bounds the time for one batch, even if its records need no notes. */
 const batchRecordsMax = 2048;
@@ -46,17 +47,18 @@ export class NoteSender {
     // ⚑ notes-admit-their-gaps
     const base = Math.max(this.acked, data.log.floor, data.splitAt) as Sequence;
     const notes: Note[] = [];
-    let [last, records, bytes] = [base, 0, 0];
+    let [last, lastStoredInSync, records, bytes] = [base, noSequence, 0, 0];
     for (const entry of data.log.after(base)) {
       for (const note of notesOf(entry)) {
         notes.push(note);
         bytes += noteBytes(note.invalidation.length);
       }
       last = entry.sequence;
+      if (storesInSync(entry.record, data.store)) lastStoredInSync = last;
       if (++records === batchRecordsMax || bytes >= chunkBytes) break;
     }
     const lineage = this.#hasLineage ? undefined : data.lineage;
-    const coverage = { base, last, time: data.clock.now(now), lineage };
+    const coverage = { base, last, lastStoredInSync, time: data.clock.now(now), lineage };
     return { standby: this.standby, batch: { coverage, notes } };
   }
 

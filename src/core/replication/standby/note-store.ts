@@ -55,7 +55,8 @@ export class NoteStore {
     // ⚑ keeper-admits-gaps
     const base = coverage.base > before.last ? coverage.base : before.base;
     const { last, time } = coverage.last > before.last ? coverage : before;
-    shard.coverage = { base, last, time, lineage };
+    const stored = Math.max(before.lastStoredInSync, coverage.lastStoredInSync) as Sequence;
+    shard.coverage = { base, last, lastStoredInSync: stored, time, lineage };
     for (const { namespace, sequence, invalidation } of notes) {
       const group = getOrCreate(shard.groups, namespace, emptyGroup);
       this.#put(group, byteText(invalidation), sequence);

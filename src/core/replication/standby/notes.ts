@@ -17,6 +17,7 @@ import { type DataRecord, flattenRecord } from "../../../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../../model/data-record-codec.js";
 import type { NamespaceId, ShardTime } from "../../../model/ids.js";
 import { streamSequence } from "../../../model/sequence.js";
+import type { ShardStore } from "../../../model/shard-store.js";
 import { lineage } from "../lineage.js";
 import type { StreamRecord } from "../message.js";
 
@@ -33,6 +34,8 @@ export type Note = ValueOf<typeof note>;
 const coverage = struct({
   base: streamSequence,
   last: streamSequence,
+  /** The last of these records that {@link storesInSync}. */
+  lastStoredInSync: streamSequence,
   /** The primary's shard time. Items may have expired up to here. */
   time: counter<ShardTime>(),
   /** The primary's epochs. It omits them once the keeper has acknowledged a batch. */
@@ -67,6 +70,15 @@ export function notesOf({ sequence, record }: StreamRecord): Note[] {
     encodeDataRecord(writer, invalidation);
     return { namespace, sequence, invalidation: writer.finish() };
   });
+}
+
+/** Whether a record stores a value whose writer has asked that it survive a failover. */
+export function storesInSync(record: DataRecord, store: Pick<ShardStore, "configOf">): boolean {
+  if (record.kind === "set") return record.insync;
+  if (record.kind !== "group" && record.kind !== "paged-group") return false;
+  // A step that removes elements is synchronous under any write concern.
+  if (store.configOf(record.namespace)?.config.writeConcern === "async") return false;
+  return record.insync && record.changes.some(({ kind }) => kind === "set");
 }
 
 export function isOverflow({ invalidation }: Note): boolean {

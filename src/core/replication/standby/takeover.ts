@@ -35,8 +35,11 @@ export class Takeover {
   keptThrough: Sequence;
   /** The last record of the primary that the notes cover. */
   notedThrough: Sequence = noSequence;
-  /** Whether a namespace is lost only because its notes overflowed. */
-  hasOverflowed = false;
+  /**
+   * Whether a promotion costs more than a failover may: an `insync` value, or a namespace whose
+   * notes overflowed. A primary that returns in time would save them.
+   */
+  isCostly = false;
   /** The records that drop the items which may have changed. */
   readonly records: DataRecord[] = [];
   readonly #data: ReplicaData;
@@ -110,7 +113,8 @@ export class Takeover {
   }
 
   /** Returns false if some difference from the primary is named neither here nor in the notes. */
-  #adopt({ base, last, time, lineage = [] }: Coverage, now: Instant): boolean {
+  #adopt(coverage: Coverage, now: Instant): boolean {
+    const { base, last, lastStoredInSync, time, lineage = [] } = coverage;
     const data = this.#data;
     // The replica may have received records that the keeper has not.
     const common = lastCommon(data, { lineage, last: Number.MAX_SAFE_INTEGER as Sequence });
@@ -120,6 +124,8 @@ export class Takeover {
     if (hasDiverged && common < Math.max(data.log.floor, data.namesFrom)) return false;
     this.keptThrough = common;
     this.notedThrough = last;
+    // ⚑ in-sync-values-await-the-primary
+    this.isCostly = lastStoredInSync > common;
     // ⚑ standby-adopts-the-time
     if (time > data.clock.now(now)) data.clock.receive(time, now);
     // A deposed primary has records that its successor never had.
@@ -131,7 +137,7 @@ export class Takeover {
   #add(note: Note): void {
     // The config of a namespace that the replica has missed rejects all earlier loads.
     if (this.#data.store.configOf(note.namespace) === undefined) return;
-    this.hasOverflowed ||= isOverflow(note);
+    this.isCostly ||= isOverflow(note);
     this.records.push(recordOf(note));
   }
 }
