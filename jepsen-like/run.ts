@@ -18,6 +18,7 @@ import {
   seedsPerCycle,
 } from "./scenarios/scenarios.js";
 import { combineOutcomes } from "./verdict.js";
+import { workerScenarioOf, workerScenarios } from "./workers/scenarios.js";
 
 async function main(): Promise<number> {
   const options = readOptions(process.argv.slice(2));
@@ -60,6 +61,11 @@ async function run(options: Options): Promise<number> {
     throw new UsageError(`--scenario must be one of ${names.join(", ")}, not "${scenario}"`);
   }
   if (scenario === protocolScenario.name) return finish(await protocols(options), options.json);
+  const workerScenario = workerScenarioOf(scenario);
+  if (workerScenario !== undefined) {
+    const { workersCommand } = await import("./command/workers-command.js");
+    return finish(await workersCommand(options, workerScenario), options.json);
+  }
   if (options.world === "live") {
     const { liveCommand } = await import("./command/live-command.js");
     return liveCommand(options, scenario);
@@ -87,7 +93,8 @@ async function protocols(options: Options): Promise<CommandResult> {
 type Listed = { readonly name: string; readonly summary: string };
 
 function scenariosOf(world: World): readonly Listed[] {
-  return world === "sim" ? simScenarios() : [...scenarios.filter(isLive), protocolScenario];
+  if (world === "sim") return simScenarios();
+  return [...scenarios.filter(isLive), protocolScenario, ...workerScenarios];
 }
 
 function listText(rows: readonly Listed[]): string {

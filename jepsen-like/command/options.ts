@@ -4,6 +4,7 @@ import { type ParseArgsConfig, parseArgs } from "node:util";
 import { faultNames } from "../scenarios/redis-clients/faults.js";
 import { type World, worlds } from "../scenarios/registry.js";
 import { protocolScenario, seedsPerCycle } from "../scenarios/scenarios.js";
+import { workerScenarioOf } from "../workers/scenarios.js";
 import { defaultBasePort, portsOfRuns } from "../world/live/reserved-ports.js";
 
 /** The seeds of `redis-clients` in the default run: two for each of its faults. */
@@ -16,12 +17,12 @@ then ${seedsPerCycle} seeds of the live scenario protocols.
   --world sim|live    simulated on a virtual clock, or real processes (default sim)
   --scenario NAME     which workload and faults (default swarm, live: register-insync)
   --list              print the scenarios of the world
-  --seeds N           sim and protocols: how many seeds to run (default 100 and ${seedsPerCycle})
+  --seeds N           how many seeds to run (default 100; protocols and workers: ${seedsPerCycle})
   --first-seed N      where to begin, any 32-bit integer (default 1)
   --seed N            run this one seed
-  --faults A,B        protocols: inject these faults instead of the seed's own
+  --faults A,B        protocols and workers: inject these faults instead of the seed's own
   --minutes M         start no seed or mutant after M minutes; in live scenarios other than
-                      protocols, the duration of the faults (default 1)
+                      protocols and workers, the duration of the faults (default 1)
   --base-port PORT    live: first of ${portsOfRuns} ports of all runs (default ${defaultBasePort})
   --history FILE      write the run's history as JSON lines; of many seeds, that of the first
                       that failed, else of the last
@@ -105,11 +106,11 @@ const config = {
 export function readOptions(args: readonly string[]): Options {
   const values = parse(args);
   const { history, report, trace, json, scenario } = values;
-  const isProtocols = scenario === protocolScenario.name;
+  const hasRounds = scenario === protocolScenario.name || workerScenarioOf(scenario) !== undefined;
   const bothWorlds = Object.entries(values).every(
     ([name, value]) => !isGiven(value) || ["json", "verbose", "base-port"].includes(name),
   );
-  const { world: worldName = isProtocols ? "live" : "sim" } = values;
+  const { world: worldName = hasRounds ? "live" : "sim" } = values;
   const world = worlds.find((name) => name === worldName);
   if (world === undefined) throw invalidOption("world", worlds.join(" or "), worldName);
   for (const [first, second] of conflicts) {
@@ -119,21 +120,21 @@ export function readOptions(args: readonly string[]): Options {
   const single = values.seed !== undefined;
   const firstSeed = seedOf(single ? "seed" : "first-seed", values.seed ?? values["first-seed"]);
   const minutes = values.minutes === undefined ? undefined : minutesOf(values.minutes);
-  const defaultSeeds = isProtocols ? seedsPerCycle : 100;
+  const defaultSeeds = hasRounds ? seedsPerCycle : 100;
   const unbounded = minutes === undefined ? defaultSeeds : Number.POSITIVE_INFINITY;
   const requested = values.seeds === undefined ? unbounded : countOf(values.seeds);
   const seeds = single || values.plan !== undefined ? 1 : requested;
   if (trace && seeds !== 1 && values.mutant === undefined)
     throw new UsageError("--trace needs one seed: --seed N");
-  const many = values.seeds !== undefined && requested > 1 && !isProtocols;
-  if (values.faults !== undefined && !isProtocols) {
-    throw new UsageError("--faults needs --scenario protocols");
+  const many = values.seeds !== undefined && requested > 1 && !hasRounds;
+  if (values.faults !== undefined && !hasRounds) {
+    throw new UsageError("--faults needs --scenario protocols, or that of a worker");
   }
   if (!values.mutants && (values.part ?? values.results) !== undefined) {
     throw new UsageError("--part and --results need --mutants");
   }
-  if (isProtocols && (history !== undefined || report !== undefined)) {
-    throw new UsageError("--history and --report show registers, which protocols does not use");
+  if (hasRounds && (history !== undefined || report !== undefined)) {
+    throw new UsageError(`--history and --report show registers, which ${scenario} does not use`);
   }
   if (world === "live" && (many || values.plan !== undefined)) {
     throw new UsageError("--seeds and --plan need --world sim; a live run has one seed");

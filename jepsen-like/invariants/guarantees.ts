@@ -20,6 +20,8 @@ const checkers: Readonly<Record<Exclude<InvariantName, `I${number}`>, string>> =
   livelock: "no process works without end",
   tables: "the results kept for retries stay within their age and memory limits",
   growth: "a node's memory, file descriptors and disk use level off",
+  "worker-safety": "a worker changes nothing that nobody asked for",
+  "worker-progress": "a worker's backlog drains in time proportional to its size",
   crash: "no process exits without a fault",
   conservation: "a job is queued or was delivered, once",
   order: "a connection's commands run in order and once; WATCH loses no update",

@@ -39,6 +39,10 @@ export type InvariantName =
   | "tables"
   /** Memory, file descriptors or disk use keep rising in a soak test. */
   | "growth"
+  /** A worker changed data that nobody asked it to change. */
+  | "worker-safety"
+  /** A worker's backlog did not drain. */
+  | "worker-progress"
   /** A process exited without an injected fault. */
   | "crash";
 

@@ -58,6 +58,21 @@ export class LinkProxy {
     }
   }
 
+  /**
+   * Holds everything on the open connections, as when a firewall has forgotten them. New ones work.
+   * Returns a function that delivers what was held.
+   */
+  silence(): () => void {
+    const silent = [...this.#connections];
+    for (const connection of silent) connection.isSilent = true;
+    return () => {
+      for (const connection of silent) {
+        connection.isSilent = false;
+        connection.pump();
+      }
+    };
+  }
+
   close(): void {
     this.#server.close();
     for (const connection of this.#connections) connection.reset();
@@ -78,11 +93,13 @@ export class LinkProxy {
 
 /** One connection through the proxy. */
 class Connection {
+  isSilent = false;
   readonly #inside: Socket;
   readonly #outside: Socket;
   readonly #pipes: readonly Pipe[];
 
-  constructor(inside: Socket, outside: Socket, shape: () => LinkShape) {
+  constructor(inside: Socket, outside: Socket, linkShape: () => LinkShape) {
+    const shape = (): LinkShape => (this.isSilent ? { kind: "blackhole" } : linkShape());
     this.#inside = inside;
     this.#outside = outside;
     for (const socket of [inside, outside]) {

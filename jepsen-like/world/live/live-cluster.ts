@@ -37,7 +37,7 @@ export class LiveCluster implements AsyncDisposable {
   readonly operator: Operator;
   /** Processes that ended although no fault had hit them. */
   readonly unexpectedExits: readonly UnexpectedExit[];
-  readonly #directory: RunDirectory;
+  readonly directory: RunDirectory;
   readonly #ports: ReservedPorts;
 
   private constructor(parts: {
@@ -52,7 +52,7 @@ export class LiveCluster implements AsyncDisposable {
     this.nodes = new Map(parts.nodes.map((node) => [node.id, node]));
     this.network = parts.network;
     this.unexpectedExits = parts.unexpectedExits;
-    this.#directory = parts.directory;
+    this.directory = parts.directory;
     this.#ports = parts.ports;
     this.operator = new Operator(new Map(parts.nodes.map((node) => [node.id, node.address])));
   }
@@ -119,7 +119,7 @@ export class LiveCluster implements AsyncDisposable {
 
   /** Runs the built `cachectl` as a process. The code is −1 if it hangs. */
   runCachectl(...args: readonly string[]): Promise<{ code: number; output: string }> {
-    const program = join(this.#directory.path, "dist/cli/cachectl.js");
+    const program = join(this.directory.path, "dist/cli/cachectl.js");
     const endpoints = ["--endpoints", [...this.clientAddresses().values()].join()];
     const options = { timeout: commandMsMax, killSignal: "SIGKILL", env: {} } as const;
     return new Promise((resolve) => {
@@ -129,7 +129,7 @@ export class LiveCluster implements AsyncDisposable {
         options,
         (_, out, err) => resolve({ code: child.exitCode ?? -1, output: (out + err).trim() }),
       );
-      this.#directory.noteProcess(child.pid);
+      this.directory.noteProcess(child.pid);
     });
   }
 
@@ -160,8 +160,8 @@ export class LiveCluster implements AsyncDisposable {
 
   /** Keeps the data for inspection; returns its path. */
   keepData(): string {
-    this.#directory.keep();
-    return this.#directory.path;
+    this.directory.keep();
+    return this.directory.path;
   }
 
   /** The last output of every node. */
@@ -175,7 +175,7 @@ export class LiveCluster implements AsyncDisposable {
     await Promise.all([...this.nodes.values()].map((node) => node.kill()));
     this.network[Symbol.dispose]();
     this.#ports[Symbol.dispose]();
-    this.#directory[Symbol.dispose]();
+    this.directory[Symbol.dispose]();
   }
 
   #missing(status: ClusterStatus | undefined): string | undefined {

@@ -63,6 +63,14 @@ export class LiveNetwork implements Disposable {
     this.#setLink("clients", to, shape);
   }
 
+  /** Silences the open connections of clients. Returns a function that ends the silence. */
+  silenceClients(): () => void {
+    const ends = this.#nodes.map((to) => this.#links.get(nameOf("clients", to))?.silence());
+    return () => {
+      for (const end of ends) end?.();
+    };
+  }
+
   /** Changes the connections that `from` opens to `to`. */
   #setLink(from: string, to: string, shape: LinkShape): void {
     const link = this.#links.get(nameOf(from, to));
