@@ -39,7 +39,8 @@ export async function workersCommand(
       for (const name of report.injected) faults[name] = (faults[name] ?? 0) + 1;
       if (report.violation === undefined) continue;
       const { invariant, message } = report.violation;
-      const replay = `npm run chaos -- --scenario ${scenario.name} --seed ${seed} --faults ${planned}`;
+      const flags = `--scenario ${scenario.name} --seed ${seed} --faults ${planned}`;
+      const replay = `npm run chaos -- ${flags}`;
       failures.push({ seed, invariant, message, replay });
       log(`seed ${seed} failed by ${message}`);
     } catch (error) {
