@@ -5,7 +5,9 @@ import { existsSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { redactUrl } from "../../src/base/redaction.js";
+import { importLossProblem, slotsText } from "../../src/model/import-losses.js";
 import { missedFlushProblem } from "../../src/model/links.js";
+import type { NamespaceView } from "../../src/sdk/admin/admin-view.js";
 import {
   changeImportPhase,
   clusterOf,
@@ -38,7 +40,10 @@ type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly allowIncomplete?: boolean;
 };
 type ForceOption = { readonly force?: boolean };
-type PhaseOptions = ForceOption & { readonly maxPause?: DurationArgument };
+type PhaseOptions = ForceOption & {
+  readonly maxPause?: DurationArgument;
+  readonly acceptLoss?: boolean;
+};
 
 const inNamespace = { namespace: true };
 /** How often progress output repeats a state in which only the numbers have changed. */
@@ -84,6 +89,9 @@ export function addImport(program: Command, register: RegisterVerb): void {
   ] as const) {
     const command = group.command(turn).description(description);
     command.option("--force", `proceed even if ${condition}`);
+    if (turn === "back") {
+      command.option("--accept-loss", "also overwrite the source where Holdfast has lost data");
+    }
     command.option(
       "--max-pause <duration>",
       "how long requests may wait for the final changes (default: 3s)",
@@ -270,10 +278,13 @@ function stripVolatile(text: string): string {
 function statusLines(status: ImportStatus): string[] {
   const { namespace, source, phase, isComplete, scanned, keys, pending, oldClients } = status;
   const since = status.switchedAt === null ? "" : ` since ${status.switchedAt}`;
+  const exception = status.lostSlots ? `, except in ${slotsText(status.lostSlots)}` : "";
   const role =
-    phase === "following" ? "is authoritative" : `is no longer read${since}, and is kept in sync`;
+    phase === "following"
+      ? "is authoritative"
+      : `is no longer read${since}, and is kept in sync${exception}`;
   const copy = isComplete
-    ? `all ${keys} keys are copied`
+    ? `all ${keys} keys are copied${exception}`
     : `copied ${scanned} of about ${keys} keys`;
   const isReady =
     phase === "following" && isComplete && oldClients?.length === 0 && !status.trouble;
@@ -288,11 +299,24 @@ function statusLines(status: ImportStatus): string[] {
     ...(status.deafness
       ? [`the cutover will recopy all keys because change tracking failed: ${status.deafness}`]
       : []),
+    ...sourceNotices(status),
     ...(status.trouble ? [`error: ${status.trouble}`] : []),
     ...(isReady
       ? ["no other client uses the source server: ready for `cachectl import switch`"]
       : []),
   ];
+}
+
+function* sourceNotices({
+  sourceOnly,
+  mayKeepDeletedKeys,
+  fencingError,
+}: ImportStatus): Iterable<string> {
+  if (sourceOnly) yield `the source keeps ${countText(sourceOnly, "key")} that Holdfast never had`;
+  if (mayKeepDeletedKeys)
+    yield "keys that are deleted during an interruption may stay in the source";
+  if (fencingError)
+    yield `the connections of a replaced importer cannot be closed: ${fencingError}`;
 }
 
 async function showStatus(context: Context): Promise<ExitCode> {
@@ -302,7 +326,10 @@ async function showStatus(context: Context): Promise<ExitCode> {
     const effect = phase === "switched" ? "the source server is falling behind" : "requests fail";
     return `${namespace}: ${phase}, but no importer is running, so ${effect}`;
   };
-  context.emit(views, () => views.map(viewText).join("\n") || "no migration in progress");
+  const lossText = ({ namespace, lostSlots }: ImportView): string =>
+    lostSlots ? `\n  ${importLossProblem(namespace, lostSlots)}` : "";
+  const text = views.map((view) => viewText(view) + lossText(view)).join("\n");
+  context.emit(views, () => text || "no migration in progress");
   warnOfEviction(context, views);
   return views.some(({ status }) => status === null) ? exitCodes.failed : exitCodes.ok;
 }
@@ -331,17 +358,31 @@ async function namespacesInProgress(context: Context): Promise<string[]> {
   return views.map(({ namespace }) => namespace);
 }
 
+async function acceptLostSlots(context: Context, namespace: NamespaceView): Promise<void> {
+  if (namespace.lostSlots === undefined) return;
+  const where = `${slotsText(namespace.lostSlots)} of ${namespace.name}`;
+  await context.confirm(`Delete the source's keys that Holdfast has lost in ${where}?`);
+  await context.change("accepting the loss", context.client.admin.acceptImportLoss(namespace));
+}
+
 async function setAllPhases(
   context: Context,
   turn: "switch" | "back",
-  { force = false, maxPause }: PhaseOptions,
+  { force = false, maxPause, acceptLoss = false }: PhaseOptions,
 ) {
+  if (force && acceptLoss) {
+    throw new UsageError(
+      "--force keeps the source's data and --accept-loss replaces it; choose one",
+    );
+  }
   const maxPauseMs = maxPause && context.toMillis("--max-pause", maxPause);
   const namespaces = await namespacesInProgress(context);
   if (turn === "switch") await confirmEviction(context);
   const outcome =
     turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
   for (const [index, namespace] of namespaces.entries()) {
+    const before = await context.client.admin.namespace(namespace);
+    if (acceptLoss) await acceptLostSlots(context, before);
     const backgroundWork =
       "interrupted; `cachectl import status` shows which side is authoritative";
     using progress = context.progress({
@@ -361,6 +402,10 @@ async function setAllPhases(
         context.note(`cachectl: in ${namespaces.slice(0, index).join(", ")} ${outcome}`);
       throw error;
     });
+    if (turn === "back" && force && before.lostSlots) {
+      const where = `${slotsText(before.lostSlots)} of ${namespace}`;
+      context.note(`warning: Holdfast had lost data in ${where}; the source's may be outdated`);
+    }
     const { hasMissedFlush } = await context.client.admin.namespace(namespace);
     if (hasMissedFlush) context.note(`cachectl: warning: ${missedFlushProblem(namespace)}`);
     // A database may have joined the migration meanwhile.
@@ -377,6 +422,9 @@ async function finishAll(context: Context, { force = false }: ForceOption): Prom
   const views = await listImports(context.client, context.options.namespace);
   const aborted = views.flatMap(({ namespace, phase }) => (phase === "following" ? namespace : []));
   if (aborted[0] !== undefined && !force) throw notCutOverError(aborted[0]);
+  for (const { namespace, lostSlots } of views) {
+    if (lostSlots) context.note(`warning: ${importLossProblem(namespace, lostSlots)}`);
+  }
   const loss = aborted.length > 0 ? `, and empty ${aborted.join(", ")}` : "";
   await context.confirm(
     `Permanently stop replicating ${namespaces.join(", ")} to the source server${loss}?`,

@@ -11,6 +11,7 @@ import { failoverMutants } from "./catalogue-failover.js";
 import { plainMutants } from "./catalogue-fast-path.js";
 import { hotKeyMutants } from "./catalogue-hot-keys.js";
 import { identityMutants } from "./catalogue-identity.js";
+import { importMutants } from "./catalogue-imports.js";
 import { leaseMutants } from "./catalogue-lease.js";
 import { leaseChangeMutants } from "./catalogue-lease-changes.js";
 import { linkMutants } from "./catalogue-links.js";
@@ -69,6 +70,7 @@ export const catalogue: readonly Mutant[] = [
   ...nestedLoadMutants,
   ...copyMutants,
   ...originMutants,
+  ...importMutants,
   ...linkMutants,
   ...regionFailoverMutants,
   ...writeBehindMutants,

@@ -118,6 +118,7 @@ export declare const Namespace_config = 5;
 export declare const Namespace_id = 6;
 export declare const Namespace_readModeWaits = 7;
 export declare const Namespace_missedFlush = 8;
+export declare const Namespace_lostSlots = 9;
 export declare const Namespace_asOf = 15;
 export declare const AsOf_node = 1;
 export declare const AsOf_confirmed = 2;

@@ -3183,6 +3183,9 @@ export namespace cache {
             /** It skipped a link's flush during its import, which was neither repeated nor dismissed. */
             missedFlush: boolean;
 
+            /** The slots in which it has lost data since the cutover of its import. */
+            lostSlots: cache.v1.SlotRange[];
+
             /** Only in the response of GetNamespace. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -3241,6 +3244,9 @@ export namespace cache {
 
                 /** It skipped a link's flush during its import, which was neither repeated nor dismissed. */
                 missedFlush?: (boolean|null)|undefined;
+
+                /** The slots in which it has lost data since the cutover of its import. */
+                lostSlots?: (cache.v1.SlotRange.$Properties[]|null)|undefined;
 
                 /** Only in the response of GetNamespace. */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;
@@ -4481,6 +4487,89 @@ export namespace cache {
 
             /** Shape of a DismissFlushRequest. */
             type $Shape = cache.v1.DismissFlushRequest.$Properties;
+        }
+
+        /**
+         * Properties of an AcceptImportLossRequest.
+         * @deprecated Use cache.v1.AcceptImportLossRequest.$Properties instead.
+         */
+        interface IAcceptImportLossRequest extends cache.v1.AcceptImportLossRequest.$Properties {
+        }
+
+        /** Represents an AcceptImportLossRequest. */
+        class AcceptImportLossRequest {
+
+            /**
+             * Constructs a new AcceptImportLossRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.AcceptImportLossRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The namespace. */
+            name: string;
+
+            /** AcceptImportLossRequest requestId. */
+            requestId: string;
+
+            /** AcceptImportLossRequest basisIndex. */
+            basisIndex: number;
+
+            /** The namespace's config_version at which the caller saw the loss. */
+            configVersion: number;
+
+            /**
+             * Creates a new AcceptImportLossRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AcceptImportLossRequest instance
+             */
+            static create(properties: cache.v1.AcceptImportLossRequest.$Shape): cache.v1.AcceptImportLossRequest & cache.v1.AcceptImportLossRequest.$Shape;
+            static create(properties?: cache.v1.AcceptImportLossRequest.$Properties): cache.v1.AcceptImportLossRequest;
+
+            /**
+             * Encodes the specified AcceptImportLossRequest message. Does not implicitly {@link cache.v1.AcceptImportLossRequest.verify|verify} messages.
+             * @param message AcceptImportLossRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.AcceptImportLossRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AcceptImportLossRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.AcceptImportLossRequest & cache.v1.AcceptImportLossRequest.$Shape} AcceptImportLossRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.AcceptImportLossRequest & cache.v1.AcceptImportLossRequest.$Shape;
+        }
+
+        namespace AcceptImportLossRequest {
+
+            /** Properties of an AcceptImportLossRequest. */
+            interface $Properties {
+
+                /** The namespace. */
+                name?: (string|null)|undefined;
+
+                /** AcceptImportLossRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** AcceptImportLossRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** The namespace's config_version at which the caller saw the loss. */
+                configVersion?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AcceptImportLossRequest. */
+            type $Shape = cache.v1.AcceptImportLossRequest.$Properties;
         }
 
         /**

@@ -4860,6 +4860,7 @@ export const cache = $root.cache = (() => {
         v1.Namespace = (function() {
 
             const Namespace = function (properties) {
+                this.lostSlots = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -4874,6 +4875,7 @@ export const cache = $root.cache = (() => {
             Namespace.prototype.id = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Namespace.prototype.readModeWaits = false;
             Namespace.prototype.missedFlush = false;
+            Namespace.prototype.lostSlots = $util.emptyArray;
             Namespace.prototype.asOf = null;
 
             Namespace.create = function(properties) {
@@ -4903,6 +4905,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(56).bool(message.readModeWaits);
                 if (message.missedFlush != null && $Object.hasOwnProperty.call(message, "missedFlush") && message.missedFlush !== false)
                     writer.uint32(64).bool(message.missedFlush);
+                if (message.lostSlots != null && message.lostSlots.length)
+                    for (let i = 0; i < message.lostSlots.length; ++i)
+                        $root.cache.v1.SlotRange.encode(message.lostSlots[i], writer.uint32(74).fork(), _depth + 1).ldelim();
                 if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf"))
                     $root.cache.v1.AsOf.encode(message.asOf, writer.uint32(122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -5005,6 +5010,14 @@ export const cache = $root.cache = (() => {
                                 message.missedFlush = value;
                             else
                                 delete message.missedFlush;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.lostSlots && message.lostSlots.length))
+                                message.lostSlots = [];
+                            message.lostSlots.push($root.cache.v1.SlotRange.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     case 15: {
@@ -6903,6 +6916,128 @@ export const cache = $root.cache = (() => {
             };
 
             return DismissFlushRequest;
+        })();
+
+        v1.AcceptImportLossRequest = (function() {
+
+            const AcceptImportLossRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            AcceptImportLossRequest.prototype.name = "";
+            AcceptImportLossRequest.prototype.requestId = "";
+            AcceptImportLossRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            AcceptImportLossRequest.prototype.configVersion = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            AcceptImportLossRequest.create = function(properties) {
+                return new AcceptImportLossRequest(properties);
+            };
+
+            AcceptImportLossRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(10).string(message.name);
+                if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId") && message.requestId !== "")
+                    writer.uint32(18).string(message.requestId);
+                if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
+                    writer.uint32(24).uint64(message.basisIndex);
+                if (message.configVersion != null && $Object.hasOwnProperty.call(message, "configVersion") && (typeof message.configVersion === "object" ? message.configVersion.low || message.configVersion.high : message.configVersion !== 0))
+                    writer.uint32(32).uint64(message.configVersion);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            AcceptImportLossRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.AcceptImportLossRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.requestId = value;
+                            else
+                                delete message.requestId;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.basisIndex = value;
+                            else
+                                delete message.basisIndex;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.configVersion = value;
+                            else
+                                delete message.configVersion;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return AcceptImportLossRequest;
         })();
 
         v1.RecoverNamespaceRequest = (function() {

@@ -71,6 +71,7 @@ export declare const adminServiceDefinition: {
   readonly addLinks: MethodDefinition<typeof cache.v1.AddLinksRequest, typeof cache.v1.AdminChange, false, false>;
   readonly removeLink: MethodDefinition<typeof cache.v1.RemoveLinkRequest, typeof cache.v1.AdminChange, false, false>;
   readonly dismissFlush: MethodDefinition<typeof cache.v1.DismissFlushRequest, typeof cache.v1.AdminChange, false, false>;
+  readonly acceptImportLoss: MethodDefinition<typeof cache.v1.AcceptImportLossRequest, typeof cache.v1.AdminChange, false, false>;
   readonly listRegions: MethodDefinition<typeof cache.v1.ListRegionsRequest, typeof cache.v1.ListRegionsResponse, false, false>;
   readonly upgradeCluster: MethodDefinition<typeof cache.v1.UpgradeClusterRequest, typeof cache.v1.AdminChange, false, false>;
   readonly backUpCluster: MethodDefinition<typeof cache.v1.BackUpClusterRequest, typeof cache.v1.ClusterBackup, false, false>;

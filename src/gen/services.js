@@ -362,6 +362,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
   },
+  acceptImportLoss: {
+    path: "/cache.v1.AdminService/AcceptImportLoss",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.AcceptImportLossRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.AcceptImportLossRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
+  },
   listRegions: {
     path: "/cache.v1.AdminService/ListRegions",
     requestStream: false,

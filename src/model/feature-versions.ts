@@ -184,6 +184,8 @@ export const introducedIn = {
   listenerProbes: 10,
   /** Heartbeats name the backups that a primary cannot reach, and the leader replaces them. */
   silentBackups: 10,
+  /** An importing namespace records the slots in which it has lost data. */
+  importLosses: 10,
   /** Under a volatile policy, an outage spares the items without a TTL. */
   volatileOutages: 10,
 } as const;

@@ -535,8 +535,11 @@ export type StoreReports = {
   populatedNamespaces(): readonly NamespaceId[];
   /** The number of live items. It examines about `max` items, and extrapolates from them. */
   countLive(max: number, now: ShardTime): number;
-  /** Counts the stale, unevictable items of these namespaces. Those with none are omitted. */
-  countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
+  /** Counts stale items (default: unevictable ones) by namespace, omitting those with none. */
+  countStale(
+    ids: ReadonlySet<NamespaceId>,
+    scope?: "unevictable" | "all",
+  ): ReadonlyMap<NamespaceId, number>;
 };
 
 /** A new shard and the slots that it takes over. */

@@ -21,3 +21,14 @@ export function intersection(ranges: readonly Range[], others: readonly Range[])
       .filter(({ lo, hi }) => lo <= hi),
   );
 }
+
+/** The slots of both sets, as disjoint ranges in ascending order. */
+export function union(ranges: readonly Range[], others: readonly Range[]): Range[] {
+  const joined: Range[] = [];
+  for (const { lo, hi } of [...ranges, ...others].sort((a, b) => a.lo - b.lo)) {
+    const last = joined.at(-1);
+    if (last === undefined || lo > last.hi + 1) joined.push({ lo, hi });
+    else joined[joined.length - 1] = { lo: last.lo, hi: Math.max(last.hi, hi) };
+  }
+  return joined;
+}

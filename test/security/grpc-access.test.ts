@@ -90,6 +90,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
     ...["CreateNamespace", "SetNamespace", "FlushNamespace", "DeleteNamespace"],
     "RecoverNamespace",
     "DismissFlush",
+    "AcceptImportLoss",
   ],
   "nodes, shards, voters, settings, history": [
     ...["SetNodeState", "FailoverShard", "MoveShard", "SplitShard", "Rebalance", "ChangeVoters"],

@@ -179,6 +179,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   SetNamespace: settingsRule("operate"),
   FlushNamespace: settingsRule("operate"),
   DismissFlush: settingsRule("operate"),
+  AcceptImportLoss: settingsRule("operate"),
   RecoverNamespace: settingsRule("operate"),
   DeleteNamespace: settingsRule("operate"),
   SetNodeState: cluster("operate"),

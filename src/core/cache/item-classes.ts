@@ -83,12 +83,13 @@ export function countLive(state: ShardState, max: number, now: ShardTime): numbe
 export function countStale(
   state: ShardState,
   ids: ReadonlySet<NamespaceId>,
+  scope: "unevictable" | "all",
 ): ReadonlyMap<NamespaceId, number> {
   const counts = new Map<NamespaceId, number>();
   for (const item of state.all()) {
     const namespace = state.ownerOf(item);
     if (!ids.has(namespace.id) || state.isPage(namespace, item)) continue;
-    if (!namespace.pins(state.items.expiresAt(item))) continue;
+    if (scope === "unevictable" && !namespace.pins(state.items.expiresAt(item))) continue;
     if (namespace.softenedBy(item) === undefined || state.isDead(namespace, item)) continue;
     counts.set(namespace.id, (counts.get(namespace.id) ?? 0) + 1);
   }

@@ -372,9 +372,12 @@ export class CacheShardStore implements ShardStore {
     return countLive(this.#state, max, now);
   }
 
-  countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number> {
+  countStale(
+    ids: ReadonlySet<NamespaceId>,
+    scope: "unevictable" | "all" = "unevictable",
+  ): ReadonlyMap<NamespaceId, number> {
     this.#state.deferred?.finish();
-    return countStale(this.#state, ids);
+    return countStale(this.#state, ids, scope);
   }
 
   get comparesItems(): boolean {

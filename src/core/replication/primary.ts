@@ -426,7 +426,7 @@ export class Primary {
     progress.respondedAt = distantPast;
     const records = neededInvalidations(this.#shard, this.#data, message);
     if (records.length > 0) this.#logAll(records, now);
-    this.#outbox.record({ kind: "lost-keys-invalidated", by: from, count: records.length });
+    this.#outbox.record({ kind: "lost-keys-invalidated", by: from, records });
   }
 
   /** Receives the list of items that a replica already has, during a full resynchronization. */

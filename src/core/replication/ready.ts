@@ -1,6 +1,7 @@
 // The types of a replica's output (messages, proposals and events), and the order in which the
 // driver must process it.
 
+import type { DataRecord } from "../../model/data-record.js";
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import type { Member, PromotedItems, ShardExpectation, Standby } from "../../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
@@ -80,7 +81,11 @@ export type ReplicaEvent =
   /** A deposed primary's records are gone and cannot be counted: its log was too short. */
   | { readonly kind: "loss-uncounted"; readonly fromEpoch: Epoch }
   /** The primary invalidated keys that a deposed primary had overwritten. */
-  | { readonly kind: "lost-keys-invalidated"; readonly by: Member; readonly count: number }
+  | {
+      readonly kind: "lost-keys-invalidated";
+      readonly by: Member;
+      readonly records: readonly DataRecord[];
+    }
   /** The primary proposes to continue without this replica. */
   | { readonly kind: "lagging"; readonly member: Member; readonly acked: Sequence };
 

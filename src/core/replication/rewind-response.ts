@@ -37,7 +37,7 @@ export function serveFetch(fetch: RewindFetch, context: FetchContext): boolean {
   if (outdated.length > 0) {
     if (invalidate === undefined) return false;
     invalidate(outdated);
-    outbox.record({ kind: "lost-keys-invalidated", by: member, count: outdated.length });
+    outbox.record({ kind: "lost-keys-invalidated", by: member, records: outdated });
   }
   const at = data.last;
   outbox.send(member, { kind: "rewind-answer", ...head, offset: fetch.offset, at, answers });

@@ -44,7 +44,7 @@ export class ReplicaReports {
   }
 
   /** Handles the output of one replica. */
-  handle({ shard, record }: ShardDriver, ready: ReplicaReady): void {
+  handle({ shard, record, importLosses }: ShardDriver, ready: ReplicaReady): void {
     const { self, submit, clock, metrics } = this.#options;
     // The caller handles the release and the notes.
     const { released: _released, notes: _notes, ...reports } = ready;
@@ -77,7 +77,12 @@ export class ReplicaReports {
       const event = { level: "warn", message, fields, counts: { lostCount } } as const;
       this.events.record(shard, event, clock.now());
     }
-    for (const event of events) this.#record(shard, event);
+    for (const event of events) {
+      this.#record(shard, event);
+      if (event.kind !== "lost-keys-invalidated" || record === undefined) continue;
+      // ⚑ lost-writes-are-import-losses
+      importLosses.onLostWrites(event.records, record.slots);
+    }
     for (const { reason } of dropped) {
       metrics.count("holdfast_replication_dropped_total", 1, { reason });
     }

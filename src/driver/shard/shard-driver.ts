@@ -30,6 +30,7 @@ import { ConfigLog, type LatestUpdate } from "./config-records.js";
 import { DerivedFills } from "./derived-fills.js";
 import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath } from "./fast-path.js";
+import { ImportLossReports } from "./import-loss-reports.js";
 import { LinkRecords, type WriteCause } from "./link-records.js";
 import { leaseEndOf } from "./near-terms.js";
 import { outageRecords, staleReport } from "./outage.js";
@@ -52,6 +53,7 @@ export class ShardDriver {
   readonly store: ShardStore;
   readonly journal: ShardJournal;
   readonly reads: ShardReads;
+  readonly importLosses: ImportLossReports;
   /** Whether this driver is queued to have its effects performed. */
   isListed = false;
   /** Whether {@link isIdle} has held since the last tick, so that ticks can be less frequent. */
@@ -150,6 +152,12 @@ export class ShardDriver {
     this.#flushes = new ShardFlushes({ slots: () => this.#slots(), ...shared });
     this.#writes = this.#createWrites(options);
     this.fastPath = this.#createFastPath(options);
+    this.importLosses = this.#createImportLosses(options);
+  }
+
+  #createImportLosses({ clock, store, state, submit }: ShardDriverOptions): ImportLossReports {
+    const onPause = (): void => this.fastPath.invalidate();
+    return new ImportLossReports({ clock, store, state, submit, onPause });
   }
 
   #createFastPath({ store, hotKeys }: ShardDriverOptions): ShardFastPath {
@@ -273,7 +281,9 @@ export class ShardDriver {
     this.#record = shard;
     this.#splitSlot = splitSlotOf(state.inProgress, shard);
     this.journal.configure(shard, state.settings.journal);
+    const { isPartial } = this.replica;
     this.replica.configure(shard, now);
+    if (isPartial && this.#isPrimary()) this.importLosses.onPartialTakeover(shard.slots);
     this.store.setPrimary(this.#isPrimary(), this.replica.releasing());
   }
 
@@ -328,7 +338,7 @@ export class ShardDriver {
 
   /** Whether it can run a request as primary now. */
   mayServe(): boolean {
-    return !this.#isPaused && this.confirmServing();
+    return !this.#isPaused && this.confirmServing() && !this.importLosses.isPending();
   }
 
   /**
@@ -420,6 +430,7 @@ export class ShardDriver {
   /** Primary only. Logs which items a hang or lost quorum has made stale. */
   logInterruption(records: readonly DataRecord[], now: Instant): void {
     this.#append(records, now);
+    this.importLosses.onStale(records, this.#slots());
   }
 
   /** Cancels a blocked step whose caller has disconnected. */
@@ -594,6 +605,8 @@ export class ShardDriver {
     const staleIds = records.flatMap(({ namespaces }) => namespaces);
     // ⚑ long-outage-is-distrusted
     this.#append(records, now);
+    // ⚑ stale-items-are-import-losses
+    this.importLosses.onStale(records, shard.slots);
     const report = staleReport(state, outage, { store: this.store, shard });
     if (report !== undefined) this.#options.submit(report, true);
     const links = this.#links.forOutage(staleIds, beganStale);

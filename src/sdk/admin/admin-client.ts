@@ -475,6 +475,14 @@ export class AdminClient {
   }
 
   /**
+   * Lets the importer overwrite its source in the `lostSlots` that this view of a namespace shows.
+   * @internal
+   */
+  async acceptImportLoss({ name, configVersion }: NamespaceView): Promise<ChangeView> {
+    return this.#calls.change(admin.acceptImportLoss, { name, configVersion }, {});
+  }
+
+  /**
    * Registers a link worker's targets in its source.
    * @internal
    */

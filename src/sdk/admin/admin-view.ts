@@ -156,6 +156,8 @@ export type NamespaceView = {
   readonly readModeWaits: boolean;
   /** Set if it skipped a link's flush during its import, until that is repeated or dismissed. */
   readonly hasMissedFlush?: boolean;
+  /** The inclusive ranges of slots in which it has lost data since the cutover of its import. */
+  readonly lostSlots?: readonly { readonly lo: number; readonly hi: number }[];
 };
 
 /** The type, tags and size of a cached item. */
@@ -363,6 +365,7 @@ export function shardStatusOf(shard: cache.v1.ShardStatus.$Properties): ShardSta
 
 /** @throws {CacheError} INTERNAL when this client does not support the settings */
 export function namespaceViewOf(namespace: cache.v1.Namespace.$Properties): NamespaceView {
+  const lostSlots = (namespace.lostSlots ?? []).map(({ lo, hi }) => ({ lo: lo ?? 0, hi: hi ?? 0 }));
   return {
     name: namespace.name ?? "",
     configVersion: namespace.configVersion ?? 0,
@@ -371,6 +374,7 @@ export function namespaceViewOf(namespace: cache.v1.Namespace.$Properties): Name
     config: configOf(namespace.config ?? {}),
     readModeWaits: namespace.readModeWaits ?? false,
     ...(namespace.missedFlush && { hasMissedFlush: true }),
+    ...(lostSlots.length > 0 && { lostSlots }),
   };
 }
 

@@ -1,11 +1,12 @@
 // Collects the inputs of the health check, either from the local control state alone or also from
 // the reports of all nodes.
 
-import type { ControlState } from "../../core/control/state/control-state.js";
+import { type ControlState, lostSlotsOf } from "../../core/control/state/control-state.js";
 import { recoveringNamespaces } from "../../core/control/state/recovery-source.js";
 import { holdsItems, isEligible } from "../../core/control/state/registry.js";
 import type { HealthInput } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
+import { importLossProblem } from "../../model/import-losses.js";
 import { linkProblems, missedFlushProblem } from "../../model/links.js";
 import { excludedRegionsOf } from "../../model/settings.js";
 import type { Member, Shard } from "../../model/shard-map.js";
@@ -88,7 +89,10 @@ export function healthFacts(sources: HealthSources): HealthInput {
       ...linkProblems(reports.flatMap(({ links }) => links ?? [])),
       ...missedFlushes(state),
     ],
-    warnings: [...new Set(reports.flatMap(({ warnings }) => warnings ?? []))],
+    warnings: [
+      ...importLosses(state),
+      ...new Set(reports.flatMap(({ warnings }) => warnings ?? [])),
+    ],
     members: members.map(({ id }) => id),
     silent: members.filter(({ id }) => !isResponsive(id)).map(({ id }) => id),
     locations: members,
@@ -106,4 +110,11 @@ export function healthFacts(sources: HealthSources): HealthInput {
 function missedFlushes({ namespaces }: HealthSources["state"]): string[] {
   const missed = [...namespaces.values()].filter((one) => one.missedFlushAt !== undefined);
   return missed.map(({ name }) => missedFlushProblem(name));
+}
+
+function importLosses({ namespaces }: HealthSources["state"]): string[] {
+  return [...namespaces.values()].flatMap((namespace) => {
+    const slots = lostSlotsOf(namespace);
+    return slots.length === 0 ? [] : importLossProblem(namespace.name, slots);
+  });
 }

@@ -1,8 +1,11 @@
 // Flushes that a link delivers while an import's source server is authoritative (PROTOCOL §20).
 // That server may hold more than copies, and a late flush would erase newer writes, so such a flush
-// is never applied. The link is told, and the namespace is marked until an operator acts.
+// is never applied. The link is told, and the namespace is marked until an operator acts. After the
+// cutover the flush is applied, but counts as a loss of data, which does not reach the source.
 
 import { introducedIn } from "../../model/feature-versions.js";
+import type { Slot } from "../../model/ids.js";
+import { slotCount } from "../../model/slot.js";
 import type { AdminService } from "../admin/admin-service.js";
 import type { DataNode } from "../data-node.js";
 import type { InvalidationResult, InvalidationService } from "../invalidation/invalidation.js";
@@ -19,12 +22,24 @@ const skipped: InvalidationResult = {
   receipt: { id: "", complete: true, parts: [], appliedMs: new Map(), isSkipped: true },
 };
 
+const everySlot = [{ lo: 0 as Slot, hi: (slotCount - 1) as Slot }];
+
+/** Whether a link's flush removes items that the importer would then delete from its source. */
+function isLoss(
+  { namespaces, clusterVersion }: DataNode["state"],
+  { namespace, local }: Parameters<InvalidationService["invalidate"]>[0],
+): boolean {
+  const config = namespaces.get(namespace)?.config;
+  if (config?.import !== "switched" || clusterVersion < introducedIn.importLosses) return false;
+  return local !== "gap" || config.eviction !== "none";
+}
+
 export function withMissedFlushes<Service extends Pick<InvalidationService, "invalidate">>(
   service: Service,
   { node, admin, gate }: Deps,
 ): Service {
   const invalidate: InvalidationService["invalidate"] = (invalidation, respond) => {
-    const { namespace: name, wholeNamespace, fromLink, local, soft, deadline } = invalidation;
+    const { namespace: name, wholeNamespace, fromLink, local, deadline } = invalidation;
     if (!wholeNamespace) return service.invalidate(invalidation, respond);
     const record = node.state.namespaces.get(name);
     const options = { requestId: "", basisIndex: 0, deadline };
@@ -36,7 +51,19 @@ export function withMissedFlushes<Service extends Pick<InvalidationService, "inv
         respond(changed.ok ? skipped : changed);
       });
     }
-    const through = record?.missedFlushAt;
+    if (!(fromLink || local === "gap") || !isLoss(node.state, invalidation))
+      return flush(invalidation, respond);
+    // ⚑ link-flush-is-import-loss
+    admin.change({ kind: "report-import-loss", name, slots: everySlot }, options, (changed) => {
+      if (changed.ok) flush(invalidation, respond);
+      else respond(changed);
+    });
+  };
+  const flush: InvalidationService["invalidate"] = (invalidation, respond) => {
+    const { namespace: name, local, soft, deadline } = invalidation;
+    const options = { requestId: "", basisIndex: 0, deadline };
+    const isRelayed = gate.relays(name);
+    const through = node.state.namespaces.get(name)?.missedFlushAt;
     const removesAll = isRelayed || (!soft && local !== "gap");
     if (through === undefined || !removesAll) return service.invalidate(invalidation, respond);
     service.invalidate(invalidation, (result) => {

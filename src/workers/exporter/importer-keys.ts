@@ -13,6 +13,7 @@ const stateValues: ReadonlyMap<string, RegExp> = new Map([
   ["record", /^\{"source":"[^"]+","switchedAt":/],
   ["wish", /^\{"id":"[^"]+","turn":"(?:switch|back)"/],
   ["flushed", /^\{"generation":\d+,"note":\d+\}$/],
+  ["source-only", /^\{"sourceOnly":\[/],
   ["unused", /^\[[\d,]*\]$/],
   ["script", /^"script [\da-f]{40} calls /],
   ["flush", /^""$/],
@@ -20,6 +21,6 @@ const stateValues: ReadonlyMap<string, RegExp> = new Map([
 
 export function isImporterState(namespace: string, key: Uint8Array, value: Uint8Array): boolean {
   if (namespace !== importsNamespace) return false;
-  const [, kind = ""] = /^(\w+):/.exec(textOf(key)) ?? [];
+  const [, kind = ""] = /^([\w-]+):/.exec(textOf(key)) ?? [];
   return stateValues.get(kind)?.test(textOf(value)) === true;
 }

@@ -5,8 +5,10 @@ import { Duplex } from "node:stream";
 import type { Client, ServiceError } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { originServiceDefinition } from "../../gen/services.js";
+import type { AdminOptions } from "../../sdk/admin/admin-options.js";
+import type { AsOf } from "../../sdk/admin/admin-view.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
-import { Connection, Unreachable } from "./connection.js";
+import { Connection, messageOf, Unreachable } from "./connection.js";
 import { RedisServer } from "./redis-server.js";
 
 /** A client of the cluster, and how to open dedicated channels to its nodes. */
@@ -31,7 +33,7 @@ const openTimeoutMs = 7000;
 
 /** Connects to any responsive node, and fails over to another if it goes down. */
 export function clusterAsRedis(cluster: Cluster, header: StreamHeader): RedisServer {
-  const server = new RedisServer("the cluster", async (_address, version) => {
+  return new RedisServer("the cluster", async (_address, version) => {
     const addresses = liveNodes(cluster);
     let failure: unknown = new Unreachable("no node of the cluster is reachable", false);
     while (addresses.length > 0) {
@@ -47,8 +49,6 @@ export function clusterAsRedis(cluster: Cluster, header: StreamHeader): RedisSer
     }
     throw failure;
   });
-  server.unsupported.add("DUMP");
-  return server;
 }
 
 /**
@@ -72,6 +72,22 @@ export async function mayImportInto(cluster: Cluster, namespace: string): Promis
   } finally {
     server.close();
   }
+}
+
+/**
+ * Runs a query of the control state that must reflect every earlier loss of data.
+ * @throws {Unreachable} if it fails, or no leader confirms the answer
+ */
+export async function confirmed<T>(query: (options: AdminOptions) => Promise<T>): Promise<T> {
+  let isConfirmed = false;
+  const onAnswer = (asOf: AsOf): void => {
+    isConfirmed = asOf.confirmed;
+  };
+  const answer = await query({ onAnswer }).catch((error: unknown) => {
+    throw new Unreachable(`cannot check for lost data: ${messageOf(error)}`, false);
+  });
+  if (!isConfirmed) throw new Unreachable("cannot check for lost data: no Raft leader", false);
+  return answer;
 }
 
 function liveNodes({ cache }: Cluster): string[] {

@@ -4,22 +4,23 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { displayKey } from "../../base/display-key.js";
-import { limits } from "../../model/limits.js";
 import { ServerError } from "../../protocol/resp/reply-parser.js";
-import { type KeyCommand, type KeyContent, NotCopyable } from "../../redis/rdb/key-content.js";
+import type { KeyCommand, KeyContent } from "../../redis/rdb/key-content.js";
+import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
 import { ChangeWatch } from "./change-watch.js";
-import { messageOf, textOf } from "./connection.js";
-import { readKey } from "./key-reader.js";
+import { messageOf, textOf, Unreachable } from "./connection.js";
+import { isCopyable, isValidKey, readKey } from "./key-reader.js";
 import { isTransient, writeKey } from "./key-writer.js";
 import { MemberCopies, membersOf } from "./member-copies.js";
-import type { RedisServer, ServerPair } from "./redis-server.js";
+import type { ServerPair } from "./redis-server.js";
+import { SlotLost, type SourceGuard } from "./source-guard.js";
 
 export type CopierOptions = ServerPair & {
   /**
-   * Whether `to` is the cluster. The first pass then takes priority over changes, and every pass
-   * removes the keys that `from` lacks. Otherwise only `prune` does that.
+   * Present if `to` is the source server. Otherwise it is the cluster, whose copy is expendable,
+   * and the first pass takes priority over changes.
    */
-  readonly isForward: boolean;
+  readonly guard?: SourceGuard | undefined;
   /** Called for every key that has changed; undefined means any may have. */
   readonly onChange?: (key: Uint8Array | undefined) => void;
 };
@@ -32,6 +33,8 @@ const skippedMax = 10_000;
 /** The window in which a key's changes are coalesced into one copy. */
 const coalesceMs = 20;
 const checkMs = 1000;
+/** How often the keys that the source has refused are tried again. */
+const retryMs = 5000;
 /** How long a failure remains in the status. */
 const errorDisplayMs = 6000;
 /**
@@ -51,7 +54,7 @@ type RelayedWrite = {
 };
 
 export class Copier {
-  /** Keys that could not be copied, with the reason. The other server does not have them. */
+  /** Keys that could not be copied, with the reason. The source keeps their old values. */
   readonly skipped = new Map<string, string>();
   /** Keys visited by the current or last full pass. */
   scanned = 0;
@@ -79,7 +82,7 @@ export class Copier {
 
   constructor(options: CopierOptions) {
     this.#options = options;
-    this.isForward = options.isForward;
+    this.isForward = options.guard === undefined;
     this.#members = new MemberCopies(options);
     this.#targetDisconnects = options.to.disconnects;
   }
@@ -87,6 +90,10 @@ export class Copier {
   /** Whether a pass has covered all missed changes. */
   get isComplete(): boolean {
     return this.#passesCompleted === this.#passesRequested;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopping.signal.aborted;
   }
 
   /** The reason for a recent failure. */
@@ -122,16 +129,19 @@ export class Copier {
     void this.#repeat(coalesceMs, () => this.#passIfDue());
     void this.#repeat(checkMs, () => this.#checkSource());
     void this.#repeat(checkMs, () => this.#checkTarget());
+    if (!this.isForward) void this.#repeat(retryMs, () => this.#retrySkipped());
   }
 
   /** Resolves once all in-flight copies have finished. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#watch?.close();
+    this.#options.guard?.close();
     await Promise.all(this.#running.values());
   }
 
   onKeyChanged(key: Uint8Array, extent: "whole" | "members" = "whole"): void {
+    if (isUnfinishedCopy(key)) return;
     const name = textOf(key);
     this.#notifyChange(key);
     if (extent === "whole" || !this.#changed.has(name)) this.#changed.set(name, extent);
@@ -185,7 +195,8 @@ export class Copier {
   async catchUp(): Promise<void> {
     const watch = this.#watch;
     if (watch === undefined && this.trackingError !== undefined) return;
-    if (watch === undefined) throw new Error(this.recentError ?? "change tracking is not active");
+    if (watch === undefined)
+      throw new Unreachable(this.recentError ?? "change tracking is not active", false);
     try {
       await watch.catchUp();
     } catch (error) {
@@ -225,21 +236,35 @@ export class Copier {
     }
   }
 
-  /** Removes the keys that `from` lacks, except those that could not have been copied to it. */
-  async prune(throwIfCancelled?: () => void): Promise<void> {
-    const { from, to } = this.#options;
-    await this.#eachKey(to, async (key) => {
-      throwIfCancelled?.();
-      const isValid = key.length > 0 && key.length <= limits.keyBytesMax;
-      if (!isValid || (await from.call(key, "EXISTS", key)) !== 0) return;
-      try {
-        await readKey(to, key, { isTracked: true });
-      } catch (error) {
-        if (error instanceof NotCopyable) return;
-        throw error;
-      }
-      await this.#scheduleCopy(textOf(key));
-    });
+  /**
+   * Removes the keys that `from` lacks, except those that could not have been copied to it.
+   * @param isFlush whether a client has deleted all keys, so that none needs evidence of its own
+   */
+  async prune(isFlush = false): Promise<void> {
+    const { to, guard } = this.#options;
+    for await (const keys of to.keyPages()) {
+      this.#stopping.signal.throwIfAborted();
+      await guard?.catchUp();
+      await Promise.all(
+        keys.map(async (key) => {
+          if (await this.isSurplus(key, isFlush)) await this.#scheduleCopy(textOf(key));
+        }),
+      );
+    }
+  }
+
+  /** Whether a key of `to` has been deleted from `from`. */
+  async isSurplus(key: Uint8Array, isFlush = false): Promise<boolean> {
+    const { from, to, guard } = this.#options;
+    if (!isValidKey(key) || guard?.isStopped(key)) return false;
+    if ((await from.call(key, "EXISTS", key)) !== 0) return false;
+    if (guard !== undefined && !isFlush && !(await guard.wasDeleted(key))) return false;
+    return isCopyable(to, key);
+  }
+
+  #retrySkipped(): void {
+    if (this.skipped.size === skippedMax && this.isComplete) this.requestFullPass();
+    for (const name of this.skipped.keys()) this.#changed.set(name, "whole");
   }
 
   #isPending(name: string): boolean {
@@ -320,19 +345,14 @@ export class Copier {
     const requested = this.#passesRequested;
     this.scanned = 0;
     this.skipped.clear();
-    await this.#eachKey(this.#options.from, async (key) => {
-      await this.#scheduleCopy(textOf(key));
-      this.scanned++;
-    });
-    if (this.#options.isForward) await this.prune();
-    this.#passesCompleted = requested;
-  }
-
-  async #eachKey(server: RedisServer, visit: (key: Uint8Array) => Promise<void>): Promise<void> {
-    for await (const keys of server.keyPages()) {
+    for await (const keys of this.#options.from.keyPages()) {
       this.#stopping.signal.throwIfAborted();
-      await Promise.all(keys.map(visit));
+      await Promise.all(keys.map((key) => this.#scheduleCopy(textOf(key))));
+      this.scanned += keys.length;
     }
+    // ⚑ pass-removes-deleted-keys
+    await this.prune();
+    this.#passesCompleted = requested;
   }
 
   /** Copies a key now, or again afterwards if a copy is already in progress. */
@@ -343,7 +363,7 @@ export class Copier {
 
   async #copyChanged(): Promise<void> {
     // Frequently changed keys would otherwise stall the pass.
-    const mayWait = this.#options.isForward && this.#changed.size < changedMax / 2;
+    const mayWait = this.isForward && this.#changed.size < changedMax / 2;
     if (mayWait && this.#passesCompleted === 0) return;
     const now = performance.now();
     for (const [name, until] of this.#pausedUntil) if (until <= now) this.#pausedUntil.delete(name);
@@ -368,7 +388,8 @@ export class Copier {
       () => undefined,
       (error: unknown) => {
         this.#changed.set(name, "whole");
-        this.#pausedUntil.set(name, performance.now() + slowMs);
+        const until = Math.max(this.#pausedUntil.get(name) ?? 0, performance.now() + slowMs);
+        this.#pausedUntil.set(name, until);
         return this.#recordFailure(
           `${displayKey(Buffer.from(name, "latin1"))}: ${messageOf(error)}`,
         );
@@ -384,30 +405,59 @@ export class Copier {
   }
 
   async #write(name: string): Promise<void> {
-    const { from, to } = this.#options;
+    const { to, guard } = this.#options;
     const key = Buffer.from(name, "latin1");
-    const startedAt = performance.now();
-    const commands = new Set<string>();
-    this.skipped.delete(name);
-    this.#members.beginFullCopy(name);
     try {
-      const content = await readKey(from, key, { isTracked: true });
-      const isLarge = content !== undefined && content.length >= largeLength;
-      const observed = isLarge ? { ...content, parts: recordCommands(content, commands) } : content;
-      const end = observed && (await writeKey(to, key, observed, "in-place"));
-      this.#members.endFullCopy(name, commands);
-      const tookMs = performance.now() - startedAt;
-      if (isLarge || tookMs > slowMs) this.#pausedUntil.set(name, performance.now() + 5 * tookMs);
-      if (end === "written") return;
+      if (guard?.isStopped(key)) throw new SlotLost();
+      if (!(await this.#writeValue(key))) {
+        await guard?.confirmRead(key);
+        await to.call(key, "UNLINK", key);
+      }
+      guard?.sourceOnly.delete(key);
+      this.skipped.delete(name);
     } catch (error) {
       if (isTransient(error)) throw error;
+      if (error instanceof SlotLost) return void this.skipped.delete(name);
       if (this.skipped.size < skippedMax) this.skipped.set(name, messageOf(error));
+      // In the cluster, a miss is better than a stale value. The source may have the only copy.
+      // ⚑ failed-copy-keeps-old-value
+      if (guard !== undefined) return;
+      await to.call(key, "UNLINK", key).catch((failure: unknown) => {
+        if (isTransient(failure)) throw failure;
+      });
     }
-    // A miss is better than a stale value.
-    await to.call(key, "UNLINK", key).catch((error: unknown) => {
-      if (isTransient(error)) throw error;
-    });
   }
+
+  /** Returns false if `from` has no such key. */
+  async #writeValue(key: Uint8Array): Promise<boolean> {
+    const { from, to, guard } = this.#options;
+    const name = textOf(key);
+    const startedAt = performance.now();
+    const commands = new Set<string>();
+    const hasChanged = async (): Promise<boolean> => {
+      await this.catchUp();
+      return this.#changed.has(name);
+    };
+    this.#members.beginFullCopy(name);
+    const content = await readKey(from, key, { isTracked: true, ...(guard && { hasChanged }) });
+    const isLarge = content !== undefined && content.length >= largeLength;
+    const observed = isLarge ? { ...content, parts: recordCommands(content, commands) } : content;
+    const mode = guard === undefined ? "in-place" : "whole";
+    try {
+      const end = observed && (await writeKey(to, key, observed, mode, guard?.checksFor(key)));
+      this.#members.endFullCopy(name, commands);
+      return end === "written";
+    } finally {
+      const tookMs = performance.now() - startedAt;
+      const pauseMs = Math.min(5 * tookMs, pauseMsMax(content?.length ?? 0));
+      if (isLarge || tookMs > slowMs) this.#pausedUntil.set(name, performance.now() + pauseMs);
+    }
+  }
+}
+
+/** A copy that took longer than its size explains has waited for a timeout or a frozen process. */
+function pauseMsMax(length: number): number {
+  return Math.max(5000, length / 10);
 }
 
 /** Passes the parts of a key through, and collects the names of their commands. */

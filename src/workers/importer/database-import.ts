@@ -3,20 +3,25 @@
 // cutover and rollback.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { displayKey } from "../../base/display-key.js";
 import { CacheError } from "../../model/cache-error.js";
+import { importLossProblem } from "../../model/import-losses.js";
 import type { ImportPhase } from "../../model/namespace-config.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import { type Cluster, clusterAsRedis, syncAllNodes } from "./cluster-side.js";
-import { compareKey } from "./comparison.js";
-import { bytesOf, messageOf, textOf } from "./connection.js";
+import { messageOf, textOf } from "./connection.js";
 import { Copier } from "./copier.js";
+import { recordsLosses } from "./databases.js";
 import { EventForwarder } from "./event-forwarder.js";
 import type { ImportStateStore, ImportStatus, PhaseRequest } from "./import-state-store.js";
+import { LeftBehind } from "./left-behind.js";
 import type { RedisServer, ServerPair } from "./redis-server.js";
 import { Relay } from "./relay.js";
+import { Sampler } from "./sampler.js";
 import { listSourceClients } from "./source-clients.js";
 import { parseSourceEviction } from "./source-eviction.js";
+import { SourceFence } from "./source-fence.js";
+import { SourceGuard } from "./source-guard.js";
+import { SourceOnlyKeys } from "./source-only-keys.js";
 import { clusterTarget, forceHint, sourceTarget, Verification } from "./verification.js";
 
 export type DatabaseImportDeps = {
@@ -29,7 +34,11 @@ export type DatabaseImportDeps = {
   readonly selected: readonly number[] | undefined;
   /** Looks for new databases, and returns why one of them cannot be migrated. */
   readonly checkDatabases: () => Promise<string | undefined>;
+  /** What earlier terms have found out, if the cutover has happened. */
+  readonly sourceOnly: SourceOnlyKeys;
   readonly term: number;
+  /** Resolves if this importer still has the claim. */
+  readonly confirmClaim: () => Promise<void>;
   /** Aborted when the term ends. */
   readonly signal: AbortSignal;
 };
@@ -41,28 +50,37 @@ export class Refusal extends Error {
   override readonly name = "Refusal";
 }
 
+type Prepared = {
+  /** To be confirmed while requests are held; undefined if the change is forced. */
+  readonly verification: Verification | undefined;
+  /** Only for a cutover. */
+  readonly leftBehind: LeftBehind | undefined;
+};
+
 /** Bounds the time for which a phase change holds requests. */
 type Pause = { readonly msMax: number; readonly throwIfCancelled: () => void };
 
 /** Held requests time out after five seconds. */
 const defaultPauseMs = 3000;
 const cancellationCheckMs = 250;
-const compareBatchSize = 10;
 const examplesMax = 5;
 
 export class DatabaseImport {
   readonly relay: Relay;
   readonly #deps: DatabaseImportDeps;
   readonly #target: RedisServer;
+  readonly #fence: SourceFence;
+  /** The source server. Anything that writes to it must use these fenced connections. */
+  readonly #source: RedisServer;
   #namespace: NamespaceView;
   #copier: Copier;
+  /** Present while the copier writes to the source. */
+  #guard: SourceGuard | undefined;
+  readonly #sampler = new Sampler();
   readonly #events: EventForwarder;
   #scriptProblem: string | undefined;
   readonly #stats = {
     keys: 0,
-    compared: 0,
-    different: 0,
-    differentKeys: [] as string[],
     oldClients: null as readonly string[] | null,
     sourceEviction: null as ReturnType<typeof parseSourceEviction>,
     switchedAt: null as string | null,
@@ -72,16 +90,29 @@ export class DatabaseImport {
     this.#deps = deps;
     this.#namespace = namespace;
     this.#target = clusterAsRedis(deps.cluster, this.#streamHeader());
-    this.#copier = this.#copierFor(namespace.config.import);
+    this.#fence = new SourceFence(deps.sourceServer, {
+      clusterId: deps.cluster.cache.map.clusterId,
+      database: deps.database,
+      number: deps.term,
+      confirm: deps.confirmClaim,
+    });
+    this.#source = this.#fence.server;
+    this.#guard = this.#isSwitched() ? this.#guardWith(deps.sourceOnly) : undefined;
+    this.#copier = this.#copierFor(this.#guard);
     this.#events = new EventForwarder(this.#sides("following"), deps.database);
     this.relay = new Relay({
-      sourceServer: deps.sourceServer,
+      sourceServer: this.#source,
       onWritten: (key) =>
         key === undefined ? this.#copier.requestFullPass() : this.#copier.onKeyChanged(key),
       beginWrite: (write) => this.#copier.beginWrite(write),
       catchUp: () => this.#copier.catchUp(),
       ttls: () => this.#namespace.config,
     });
+  }
+
+  /** Undefined before the cutover. */
+  get sourceOnly(): SourceOnlyKeys | undefined {
+    return this.#guard?.sourceOnly;
   }
 
   #isSwitched(): boolean {
@@ -109,6 +140,7 @@ export class DatabaseImport {
     const stopped = this.#copier.stop();
     this.#target.close();
     await stopped;
+    this.#fence.close();
   }
 
   progress(): Progress {
@@ -116,6 +148,9 @@ export class DatabaseImport {
     const skippedKeys = this.#copier.skippedExamples(examplesMax);
     return {
       ...this.#stats,
+      ...this.#sampler.stats,
+      ...this.#guard?.progress(),
+      ...(this.#fence.problem !== undefined && { fencingError: this.#fence.problem }),
       ...{ isComplete, scanned, pending, skipped: skipped.size, skippedKeys },
       oldClients: this.#stats.oldClients?.slice(0, examplesMax) ?? null,
       phase: this.#namespace.config.import,
@@ -153,7 +188,7 @@ export class DatabaseImport {
       applied !== undefined &&
       (latest.generation > applied.generation || (latest.note > 0 && latest.note !== applied.note));
     if (isFlushed) {
-      await copier.prune();
+      await copier.prune(true);
       await copier.drain();
     }
     if (isFlushed || applied === undefined) await stateStore.setAppliedFlushes(name, latest);
@@ -161,7 +196,7 @@ export class DatabaseImport {
 
   /** Counts keys and clients, and compares a few keys. */
   async inspect(): Promise<void> {
-    const copier = this.#copier;
+    const [copier, guard] = [this.#copier, this.#guard];
     const sides = this.#sides(copier.isForward ? "following" : "switched");
     const stats = this.#stats;
     const { name } = this.#namespace;
@@ -172,22 +207,19 @@ export class DatabaseImport {
     await this.#readSourceEviction();
     // The cluster's own count would scan small namespaces in full.
     stats.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
-    for (let index = 0; index < compareBatchSize; index++) {
-      if (!copier.isComplete || copier.trackingError !== undefined) return;
-      const keys = (await sides.from.callAll("RANDOMKEY")).filter((one) => one !== null);
-      if (keys.length === 0) return;
-      const key = bytesOf(keys[index % keys.length]);
-      const different = await copier.findUnchanged([key], async () => {
-        const isMatch = await compareKey(sides, key);
-        if (isMatch === true) stats.compared++;
-        return isMatch === false;
-      });
-      if (different.length === 0 || !copier.isComplete || copier !== this.#copier) continue;
-      stats.compared++;
-      stats.different++;
-      stats.differentKeys = [...stats.differentKeys, displayKey(key)].slice(-examplesMax);
-      copier.onKeyChanged(key);
-    }
+    const { eviction, ttlMaxMs, ttlDefaultMs } = this.#namespace.config;
+    const mayDropKeys = copier.isForward
+      ? eviction !== "none" || ttlMaxMs > 0 || ttlDefaultMs > 0
+      : stats.sourceEviction?.policy !== "noeviction";
+    await this.#sampler.compareSome({ ...sides, copier, guard, mayDropKeys });
+  }
+
+  /** Stores what the next importer must know about the source, also after the cluster lost it. */
+  async guardSource(): Promise<void> {
+    const [{ stateStore, source }, { name }] = [this.#deps, this.#namespace];
+    if ((await stateStore.getRecord(name)) === undefined)
+      await stateStore.setRecord(name, { source, switchedAt: this.#stats.switchedAt });
+    await this.#guard?.maintain();
   }
 
   /** The result is only advisory, so a denied INFO is not an error. */
@@ -207,16 +239,16 @@ export class DatabaseImport {
       if (!isAwaited())
         throw new Refusal("the cutover or rollback request was cancelled or expired");
     };
-    const verification = await rejectOnError(async () => {
-      const prepared = await this.#prepare(isForced, throwIfCancelled);
+    const prepared = await rejectOnError(async () => {
+      const result = await this.#prepare(isForced, throwIfCancelled);
       await syncAllNodes(this.#deps.cluster, this.#streamHeader());
       throwIfCancelled();
-      return prepared;
+      return result;
     });
     try {
       const pause = { msMax: maxPauseMs, throwIfCancelled };
-      if (turn === "switch") await this.#switch(verification, pause);
-      else await this.#rollBack(verification, pause);
+      if (prepared.leftBehind === undefined) await this.#rollBack(prepared.verification, pause);
+      else await this.#switch(prepared.verification, prepared.leftBehind, pause);
       this.#openRelay();
     } catch (error) {
       // Otherwise the authoritative side is unknown: requests wait for the next term.
@@ -230,38 +262,41 @@ export class DatabaseImport {
     await stateStore.setRecord(name, { source, switchedAt }).catch(() => undefined);
   }
 
-  /** Returns the verification to confirm while requests are held; undefined if it is forced. */
-  async #prepare(
-    isForced: boolean,
-    throwIfCancelled: () => void,
-  ): Promise<Verification | undefined> {
-    const { sourceServer, cluster } = this.#deps;
+  async #prepare(isForced: boolean, throwIfCancelled: () => void): Promise<Prepared> {
+    const { cluster } = this.#deps;
     const { name, config } = this.#namespace;
     const copier = this.#copier;
     const target = copier.isForward
       ? clusterTarget(cluster.cache, name)
-      : sourceTarget(sourceServer);
+      : sourceTarget(this.#source);
     const verification = new Verification({
       ...this.#sides(config.import),
       copier,
       target,
       throwIfCancelled,
     });
+    const keys = copier.isForward && SourceOnlyKeys.atCutover(await recordsLosses(cluster.cache));
+    const leftBehind = keys ? new LeftBehind(keys, this.#source, copier) : undefined;
     if (isForced) {
       await this.#deps.checkDatabases();
-      // A forced rollback must not remove the keys that the cluster has lost.
       if (copier.isForward) await verification.recopy();
-      return undefined;
+      await leftBehind?.addMissing(verification);
+      return { verification: undefined, leftBehind };
     }
     // The verification may take long, so the conditions are checked before and after it.
     await this.#checkConditions();
+    using _rollback = this.#guard?.beginRollback();
     await verification.recopy();
     await verification.check();
     await this.#checkConditions();
-    return verification;
+    return { verification, leftBehind };
   }
 
   async #checkConditions(): Promise<void> {
+    await this.#guard?.refresh();
+    const lost = this.#guard?.stoppedSlots ?? [];
+    // ⚑ rollback-refuses-after-loss
+    if (lost.length > 0) throw new Refusal(importLossProblem(this.#namespace.name, lost));
     const problem = (await this.#deps.checkDatabases()) ?? (await this.#findBlocker());
     if (problem !== undefined) throw new Refusal(`${problem}${forceHint}`);
   }
@@ -269,7 +304,7 @@ export class DatabaseImport {
   async #findBlocker(): Promise<string | undefined> {
     const { name, config } = this.#namespace;
     if (this.#isSwitched()) {
-      if (config.nearAllowed) return undefined;
+      if (config.nearAllowed) return this.#guard?.rollbackProblem;
       return "changes to the namespace cannot be tracked with near_allowed=false";
     }
     const clients = (await listSourceClients(this.#deps.sourceServer, this.#deps.selected))
@@ -284,16 +319,31 @@ export class DatabaseImport {
     await verification?.confirm();
   }
 
-  async #switch(verification: Verification | undefined, pause: Pause): Promise<void> {
+  async #switch(
+    verification: Verification | undefined,
+    leftBehind: LeftBehind,
+    pause: Pause,
+  ): Promise<void> {
     const [{ stateStore }, { name }] = [this.#deps, this.#namespace];
+    const guard = this.#guardWith(leftBehind.keys);
+    const copyLastChanges = async (): Promise<void> => {
+      await this.relay.hold();
+      // A direct write to the source is then either copied below, or noticed by the guard.
+      await guard.catchUp();
+      await this.#copyLastChanges(verification);
+      await leftBehind.addSkipped();
+      await stateStore.setSourceOnlyKeys(name, leftBehind.keys.toRecord());
+    };
     await rejectOnError(async () => {
       await stateStore.setAppliedFlushes(name, await stateStore.latestFlushes(name));
-      const copying = this.relay.hold().then(() => this.#copyLastChanges(verification));
-      await withinPause(copying, pause, performance.now());
+      await withinPause(copyLastChanges(), pause, performance.now());
+    }).catch((error: unknown) => {
+      guard.close();
+      throw error;
     });
     // A late copy, such as of a key that expires now, would overwrite new client writes.
     await this.#copier.stop();
-    const next = this.#copierFor("switched");
+    const next = this.#copierFor(guard);
     try {
       await next.listen();
       await this.#setPhase("switched");
@@ -303,6 +353,7 @@ export class DatabaseImport {
     }
     this.#events.stop();
     this.#copier = next;
+    this.#guard = guard;
     next.start(true);
   }
 
@@ -322,8 +373,12 @@ export class DatabaseImport {
     }
     // A late copy would overwrite new writes by the source server's clients.
     await this.#copier.stop();
+    await this.#fence.seal().catch((error: unknown) => {
+      if (verification !== undefined) throw error;
+    });
     await this.#setPhase("following");
-    this.#copier = this.#copierFor("following");
+    this.#guard = undefined;
+    this.#copier = this.#copierFor(undefined);
     await this.forwardEvents().catch(() => undefined);
     await this.#copier.listen();
     this.#copier.start(false);
@@ -349,18 +404,28 @@ export class DatabaseImport {
   }
 
   #sides(phase: ImportPhase): ServerPair {
-    const { sourceServer } = this.#deps;
     return phase === "following"
-      ? { from: sourceServer, to: this.#target }
-      : { from: this.#target, to: sourceServer };
+      ? { from: this.#source, to: this.#target }
+      : { from: this.#target, to: this.#source };
   }
 
-  #copierFor(phase: ImportPhase): Copier {
-    const onChange = (key: Uint8Array | undefined): void => {
-      if (phase === "following") this.relay.items.onKeyChanged(key);
-    };
-    // If the cluster loses its items, the source keeps them until an operator rolls back.
-    return new Copier({ ...this.#sides(phase), isForward: phase === "following", onChange });
+  /** Copies to the source if there is a guard for it, and otherwise to the cluster. */
+  #copierFor(guard: SourceGuard | undefined): Copier {
+    if (guard !== undefined) return new Copier({ ...this.#sides("switched"), guard });
+    const onChange = (key: Uint8Array | undefined): void => this.relay.items.onKeyChanged(key);
+    return new Copier({ ...this.#sides("following"), onChange });
+  }
+
+  #guardWith(sourceOnly: SourceOnlyKeys): SourceGuard {
+    return new SourceGuard({
+      sides: this.#sides("switched"),
+      admin: this.#deps.cluster.cache.admin,
+      stateStore: this.#deps.stateStore,
+      namespace: this.#namespace,
+      sourceOnly,
+      sourcePolicy: () => this.#stats.sourceEviction?.policy,
+      onDiverged: () => this.#copier.requestFullPass(),
+    });
   }
 
   async #itemCount(): Promise<number> {

@@ -101,3 +101,8 @@ export async function evictionsOf({ admin }: CacheClient, name: string): Promise
   const { maxBytes = 0, maxItems = 0, shrunk = 0 } = stats?.evictions ?? {};
   return maxBytes + maxItems + shrunk;
 }
+
+/** Whether the cluster records the slots in which an importing namespace loses data. */
+export async function recordsLosses({ admin }: CacheClient): Promise<boolean> {
+  return (await admin.status()).version >= introducedIn.importLosses;
+}

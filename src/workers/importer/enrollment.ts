@@ -3,6 +3,7 @@
 // namespaces in advance would divide the cluster's memory among them.
 
 import { invalid } from "../../model/cache-error.js";
+import { isImporting } from "../../model/import-losses.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { type Cluster, mayImportInto } from "./cluster-side.js";
@@ -13,11 +14,13 @@ import {
   ensureNamespaces,
   namespaceOf,
   openSource,
+  recordsLosses,
 } from "./databases.js";
 import { ImportStateStore } from "./import-state-store.js";
 import type { RedisServer } from "./redis-server.js";
 import type { SourceAddress } from "./source-address.js";
 import { SourceCatalog } from "./source-catalog.js";
+import { SourceOnlyKeys } from "./source-only-keys.js";
 
 export type EnrolledDatabase = {
   readonly database: number;
@@ -196,7 +199,13 @@ export class Enrollment {
         await createDatabase(this.#deps.cache, database, phase);
         await this.#stateStore.begin(one.namespace, one.source);
       }
-      await this.#begin(one, await this.#validate(one, phase), phase);
+      const unbegun = await this.#validate(one, phase);
+      await this.#begin(one, unbegun, phase);
+      // Such a database is empty on the source, and has no cutover of its own.
+      if (phase === "switched" && (view === undefined || unbegun !== undefined)) {
+        const keys = SourceOnlyKeys.atCutover(await recordsLosses(this.#deps.cache));
+        await this.#stateStore.setSourceOnlyKeys(one.namespace, keys.toRecord());
+      }
       this.databases.push(one);
     } catch (error) {
       one.sourceServer.close();
@@ -261,7 +270,7 @@ export class Enrollment {
 }
 
 export function isInProgress({ config }: NamespaceView): boolean {
-  return config.import !== "none" && config.import !== "finished";
+  return isImporting(config.import);
 }
 
 /** Checks the recorded source, so that copying cannot overwrite the keys of an unrelated server. */

@@ -2,11 +2,14 @@
 // importer's claim and progress, the source server's address, and operators' cutover and rollback
 // requests. Exports recognize these keys in exporter/importer-keys.ts.
 
+import { isDeepStrictEqual } from "node:util";
 import { CacheError } from "../../model/cache-error.js";
 import type { ImportPhase } from "../../model/namespace-config.js";
 import { importMarkerKey, importsNamespace } from "../../model/relay.js";
+import type { Range } from "../../model/slot-ranges.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
+import type { SourceOnlyRecord } from "./source-only-keys.js";
 
 /** The progress of one namespace's live import from Redis, as last reported by its importer. */
 export type ImportStatus = {
@@ -40,6 +43,14 @@ export type ImportStatus = {
   readonly oldClients: readonly string[] | null;
   /** The source's `maxmemory-policy`, and its keys without a TTL. Absent or `null` if unknown. */
   readonly sourceEviction?: { readonly policy: string; readonly keysWithoutTtl: number } | null;
+  /** The slots that are no longer copied, because the cluster lost data there after the cutover. */
+  readonly lostSlots?: readonly Range[];
+  /** After the cutover, the known keys of the source that the cluster never had. */
+  readonly sourceOnly?: number;
+  /** Set if keys that are deleted while changes are not tracked may stay in the source. */
+  readonly mayKeepDeletedKeys?: boolean;
+  /** The error with which the source refused to let importers close each other's connections. */
+  readonly fencingError?: string;
   /** The time of the cutover in ISO 8601 format; `null` before it. */
   readonly switchedAt: string | null;
   /** The error with which the authoritative side refused change tracking, if it did. */
@@ -102,8 +113,10 @@ export class ImportStateStore {
   /**
    * Claims the namespace for this importer. Returns the claim's version, which increases with each
    * claim, or undefined if another importer holds it.
+   * @param isRenewal whether it must be held already. After a lapse, another importer may have had
+   * a later term.
    */
-  async claim(status: ImportStatus): Promise<number | undefined> {
+  async claim(status: ImportStatus, isRenewal = false): Promise<number | undefined> {
     const key = `status:${status.namespace}`;
     const items = this.#items<ImportStatus>();
     // A rejected write may only mean that the claim has expired, or that an earlier one was
@@ -111,6 +124,8 @@ export class ImportStateStore {
     for (let tries = 0; tries < claimTriesMax; tries++) {
       const current = await items.lookup(key);
       const isHeld = current.status === "HIT";
+      // ⚑ lapsed-claim-ends-term
+      if (!isHeld && isRenewal) return undefined;
       if (isHeld && current.value.importer !== status.importer) return undefined;
       const condition = isHeld ? { ifVersion: current.version } : { ifAbsent: true };
       const { stored, version } = await items.set(key, status, { ttl: claimTtlMs, ...condition });
@@ -147,6 +162,7 @@ export class ImportStateStore {
       importMarkerKey("script", namespace),
       importMarkerKey("flush", namespace),
       `flushed:${namespace}`,
+      `source-only:${namespace}`,
     ];
     await Promise.all(stale.map((key) => this.#items().delete(key)));
     await this.setRecord(namespace, { source, switchedAt: null });
@@ -185,6 +201,16 @@ export class ImportStateStore {
 
   async setAppliedFlushes(namespace: string, flushes: FlushVersions): Promise<void> {
     await this.#items().set(`flushed:${namespace}`, flushes, { ttl: "none" });
+  }
+
+  /** Returns undefined if the cutover stored none, or the cluster has lost it. */
+  sourceOnlyKeys(namespace: string): Promise<SourceOnlyRecord | undefined> {
+    return this.#get(`source-only:${namespace}`);
+  }
+
+  async setSourceOnlyKeys(namespace: string, record: SourceOnlyRecord): Promise<void> {
+    if (isDeepStrictEqual(await this.sourceOnlyKeys(namespace), record)) return;
+    await this.#items().set(`source-only:${namespace}`, record, { ttl: "none" });
   }
 
   phaseRequest(namespace: string): Promise<PhaseRequest | undefined> {

@@ -23,6 +23,7 @@ import {
 import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import-state-store.js";
 import { slotWarning } from "./slot-warning.js";
 import { type OldServerOptions, sourceAddressOf } from "./source-address.js";
+import { SourceOnlyKeys } from "./source-only-keys.js";
 
 /** Options of a live migration from Redis; see docs/guides/migrate-from-redis.md. */
 export type ImportOptions = OldServerOptions & DatabaseChoice;
@@ -35,6 +36,8 @@ type Assignment = EnrolledDatabase & {
   answer: ImportStatus["answer"];
   trouble: string | undefined;
   isFinished: boolean;
+  /** From this importer's last term, until another takes over. The cluster may lose its copy. */
+  sourceOnly?: SourceOnlyKeys | undefined;
 };
 
 /** The intervals of claim attempts and of inspections. */
@@ -204,7 +207,8 @@ export class Importer implements AsyncDisposable {
     while (!signal.aborted && !assignment.isFinished) {
       try {
         const term = await this.#stateStore.claim(this.#statusOf(assignment));
-        if (term !== undefined) await this.#serve(assignment, term);
+        if (term === undefined) assignment.sourceOnly = undefined;
+        else await this.#serve(assignment, term);
       } catch (error) {
         this.#recordError(assignment, error);
       }
@@ -221,21 +225,19 @@ export class Importer implements AsyncDisposable {
     await requireSource(assignment, this.#stateStore);
     const termEnd = new AbortController();
     const signal = AbortSignal.any([termEnd.signal, this.#shutdown.signal]);
-    const parts = {
+    const stored = await this.#stateStore.sourceOnlyKeys(namespace.name);
+    const deps = {
       ...assignment,
+      sourceOnly: SourceOnlyKeys.resume(stored, assignment.sourceOnly),
       cluster: this.#deps,
       stateStore: this.#stateStore,
+      selected: this.#enrollment.selected,
+      checkDatabases: () => this.#checkDatabases(),
       term: number,
+      confirmClaim: () => this.#confirmClaim(assignment, termEnd),
       signal,
     };
-    const migration = new DatabaseImport(
-      {
-        checkDatabases: () => this.#checkDatabases(),
-        selected: this.#enrollment.selected,
-        ...parts,
-      },
-      namespace,
-    );
+    const migration = new DatabaseImport(deps, namespace);
     let request: PhaseRequest | undefined;
     assignment.term = { number, migration };
     assignment.trouble = undefined;
@@ -244,7 +246,8 @@ export class Importer implements AsyncDisposable {
     // Requests continue while the state store cannot be reached: nodes prefer the highest term
     // anyway.
     const claiming = this.#repeat(claimIntervalMs, signal, assignment, async () => {
-      if ((await this.#stateStore.claim(this.#statusOf(assignment))) === undefined) termEnd.abort();
+      const renewed = await this.#stateStore.claim(this.#statusOf(assignment), true);
+      if (renewed === undefined) termEnd.abort();
       request = await this.#stateStore.phaseRequest(assignment.namespace);
     });
     let inspecting: Promise<void>[] = [];
@@ -253,6 +256,7 @@ export class Importer implements AsyncDisposable {
       const tasks = [
         () => migration.inspect(),
         () => migration.applyFlushes(),
+        () => migration.guardSource(),
         () => migration.forwardEvents(),
       ];
       inspecting = tasks.map((task) => this.#repeat(inspectionMs, signal, assignment, task));
@@ -270,11 +274,18 @@ export class Importer implements AsyncDisposable {
     } finally {
       termEnd.abort();
       assignment.term = undefined;
+      assignment.sourceOnly = migration.sourceOnly;
       this.#links.report();
       // Finish running requests, so that a graceful shutdown causes no client errors.
       await migration.relay.hold();
       await Promise.all([migration.close(), claiming, ...inspecting]);
     }
+  }
+
+  /** @throws {Error} unless the term's claim is still held */
+  async #confirmClaim({ namespace }: Assignment, termEnd: AbortController): Promise<void> {
+    if ((await this.#stateStore.status(namespace))?.importer !== this.#name) termEnd.abort();
+    if (termEnd.signal.aborted) throw new Error("this importer's claim has ended");
   }
 
   async #handlePhaseRequest(work: DatabaseImport, request: PhaseRequest, isWanted: () => boolean) {

@@ -1,21 +1,21 @@
 // The cluster's side of a one-time import: writes keys into the namespaces of their databases,
 // detects conflicts with existing keys, and counts the results.
 
-import { setTimeout as delay } from "node:timers/promises";
 import { displayKey } from "../../base/display-key.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
-import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { KeyCommand, KeyContent } from "../../redis/rdb/key-content.js";
 import { type Cluster, clusterAsRedis } from "./cluster-side.js";
 import { ContentDigest } from "./comparison.js";
 import { messageOf } from "./connection.js";
 import { ensureNamespaces, evictionsOf } from "./databases.js";
-import { readKey } from "./key-reader.js";
-import { isTransient, type WriteOutcome, writeKey } from "./key-writer.js";
+import { ImportPasses } from "./import-passes.js";
+import { isValidKey, readKey } from "./key-reader.js";
+import { type WriteChecks, type WriteOutcome, writeKey } from "./key-writer.js";
 import type { RdbFile } from "./rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
 import { hasDependentKeys, hasOrigin, type Omission } from "./restore-rules.js";
+import { withRetries } from "./retries.js";
 import { leaseMs, RoomAwaitingWriter } from "./temporary-keys.js";
 
 /** The import results for one database. */
@@ -75,8 +75,6 @@ export type KeySource = (
 ) => AsyncIterable<readonly SourceKey[]> | Iterable<readonly SourceKey[]>;
 
 const examplesMax = 20;
-/** How long to keep retrying after a failure on either side. */
-const timeoutMs = 20_000;
 
 export class KeyLoader implements Disposable {
   readonly targets: Target[] = [];
@@ -121,12 +119,15 @@ export class KeyLoader implements Disposable {
 
   /**
    * Imports the keys of some targets, and returns the reports of all.
+   * @param servers the source's databases, unless it is a file
    * @throws {CacheError} CONFLICT if a namespace with dependent keys has a different value for one
+   * @throws {CacheError} ORIGIN_FAILED if no pass completes without an interruption
    */
   async load(
     targets: readonly Target[],
     source: KeySource,
     total: number,
+    servers: readonly RedisServer[] = [],
   ): Promise<DatabaseReport[]> {
     const { cache, onBegin } = this.#deps;
     const populated: Target[] = [];
@@ -140,13 +141,16 @@ export class KeyLoader implements Disposable {
     const onProgress = onBegin(total);
     for await (const keys of source(populated)) await Promise.all(keys.map(checkKey));
     requireNoConflicts(targets, "No keys were imported");
-    let done = 0;
-    for await (const keys of source(targets)) {
-      await Promise.all(keys.map((key) => this.#importKey(key)));
-      requireNoConflicts(targets, "A client wrote to it during the import, which is incomplete");
-      done += keys.length;
-      onProgress(done);
-    }
+    const passes = new ImportPasses({ ...this.#deps, servers, targets, total });
+    await passes.repeat(async () => {
+      let done = 0;
+      for await (const keys of source(targets)) {
+        await Promise.all(keys.map((key) => this.#importKey(key, passes.checks)));
+        requireNoConflicts(targets, "A client wrote to it during the import, which is incomplete");
+        done += keys.length;
+        onProgress(done);
+      }
+    });
     const evicting: Target[] = [];
     for (const [target, before] of evictedBefore) {
       const evicted = (await evictionsOf(cache, target.report.namespace)) - before;
@@ -178,10 +182,10 @@ export class KeyLoader implements Disposable {
     onWarning(`namespace ${namespace} has an origin, and the imported values ${effect}`);
   }
 
-  async #importKey(source: SourceKey): Promise<void> {
+  async #importKey(source: SourceKey, checks: WriteChecks): Promise<void> {
     const { report } = source.target;
     try {
-      const outcome = await withRetries(() => this.#write(source));
+      const outcome = await withRetries(() => this.#write(source, checks));
       if (outcome === "conflict") recordConflict(source);
       else report[({ written: "copied", kept: "kept", empty: "expired" } as const)[outcome]]++;
     } catch (error) {
@@ -191,7 +195,7 @@ export class KeyLoader implements Disposable {
     }
   }
 
-  async #write(source: SourceKey): Promise<WriteOutcome | "conflict"> {
+  async #write(source: SourceKey, checks: WriteChecks): Promise<WriteOutcome | "conflict"> {
     const { key, target } = source;
     const { writer, config, checksConflicts } = target;
     const content = await source.read();
@@ -202,8 +206,8 @@ export class KeyLoader implements Disposable {
     // Write policies reject transactions.
     const isPersistent = target.isRestore && hasDefaultTtl && config.writePolicy === "cache";
     return checksConflicts
-      ? writeUnlessDifferent(target, key, { isPersistent, ...content })
-      : writeKey(writer, key, { isPersistent, ...content }, mode);
+      ? writeUnlessDifferent(target, key, { isPersistent, ...content }, checks)
+      : writeKey(writer, key, { isPersistent, ...content }, mode, checks);
   }
 
   /**
@@ -264,6 +268,7 @@ async function writeUnlessDifferent(
   { server, writer }: Target,
   key: Uint8Array,
   content: KeyContent,
+  checks: WriteChecks,
 ): Promise<WriteOutcome | "conflict"> {
   // A repeated import must not need the memory for a second copy of each collection.
   const stored = await storedDigest(server, key);
@@ -280,7 +285,7 @@ async function writeUnlessDifferent(
       yield part;
     }
   }
-  const outcome = await writeKey(writer, key, { ...content, parts: parts() }, "if-absent");
+  const outcome = await writeKey(writer, key, { ...content, parts: parts() }, "if-absent", checks);
   if (outcome !== "kept") return outcome;
   return (await storedDigest(server, key)) === digest.finish() ? "kept" : "conflict";
 }
@@ -311,23 +316,6 @@ async function countIfMissing({
   expiresAt,
 }: SourceKey): Promise<void> {
   if (hasExpired({ expiresAt })) return;
-  const isValid = key.length > 0 && key.length <= limits.keyBytesMax;
-  if (!isValid || (await withRetries(() => server.call(key, "EXISTS", key))) === 0)
+  if (!isValidKey(key) || (await withRetries(() => server.call(key, "EXISTS", key))) === 0)
     report.missing++;
-}
-
-/** @throws {CacheError} ORIGIN_FAILED when a failure persists; other errors pass through */
-export async function withRetries<T>(work: () => Promise<T>): Promise<T> {
-  let until: number | undefined;
-  for (;;) {
-    try {
-      return await work();
-    } catch (error) {
-      if (!isTransient(error)) throw error;
-      until ??= performance.now() + timeoutMs;
-      const text = `the import stopped and can safely be run again: ${messageOf(error)}`;
-      if (performance.now() > until) throw new CacheError("ORIGIN_FAILED", text);
-      await delay(250);
-    }
-  }
 }

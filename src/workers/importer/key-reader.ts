@@ -28,7 +28,15 @@ const dumpedLengthMax = 100_000;
 export type ReadOptions = {
   /** Whether the caller reads the key again if it changes meanwhile. */
   readonly isTracked: boolean;
+  /** Whether the key has changed since the read began. A list in pages is then rejected. */
+  readonly hasChanged?: () => Promise<boolean>;
 };
+
+/** A key changed while it was read in pages, so they may not add up to a value that it ever had. */
+export class TornRead extends Error {
+  override readonly name = "TornRead";
+  override readonly message = "the key changed while it was being read";
+}
 
 type Reader = (
   server: RedisServer,
@@ -68,7 +76,8 @@ export async function readKey(
     const collection = collections.get(name);
     if (collection === undefined) throw new NotCopyable(`type ${name} is not supported`);
     const length = Number(await server.call(key, collection.count, key));
-    const paged = collection.read(server, key, options);
+    const pages = collection.read(server, key, options);
+    const paged = unlessEmptied(pages, length, () => server.call(key, collection.count, key));
     const isDumped = name === "list" || length <= dumpedLengthMax;
     return { expiresAt, length, parts: isDumped ? readDump(server, key, paged) : paged };
   }
@@ -89,6 +98,34 @@ export async function readKey(
     length: 1,
     parts: [["SET", value]],
   };
+}
+
+export function isValidKey(key: Uint8Array): boolean {
+  return key.length > 0 && key.length <= limits.keyBytesMax;
+}
+
+/** Whether the cluster supports a key's name, type and size. */
+export async function isCopyable(server: RedisServer, key: Uint8Array): Promise<boolean> {
+  try {
+    await readKey(server, key, { isTracked: true });
+    return isValidKey(key);
+  } catch (error) {
+    if (error instanceof NotCopyable) return false;
+    throw error;
+  }
+}
+
+/**
+ * A scan returns every element that exists throughout, but simply ends if its key is deleted.
+ * @throws {TornRead} if the collection has lost most of its elements by then
+ */
+async function* unlessEmptied(
+  pages: AsyncIterable<KeyCommand>,
+  length: number,
+  count: () => Promise<ParsedReply>,
+): AsyncIterable<KeyCommand> {
+  yield* pages;
+  if (length > pageSize && Number(await count()) < length / 2) throw new TornRead();
 }
 
 async function* readDump(
@@ -115,7 +152,9 @@ async function callIfAvailable(
     // Ignoring a denied HPTTL would silently make fields permanent.
     const unavailable = name === "DUMP" ? /^(?:ERR|NOPERM) / : /^ERR (?!max number)/;
     if (!(error instanceof ServerError) || !unavailable.test(error.message)) throw error;
-    server.unsupported.add(name);
+    // DUMP may also fail for the size of one key.
+    if (name !== "DUMP" || /^(?:NOPERM|ERR unknown) /.test(error.message))
+      server.unsupported.add(name);
     return undefined;
   }
 }
@@ -178,7 +217,7 @@ async function* readSortedSet(server: RedisServer, key: Uint8Array): AsyncIterab
 async function* readList(
   server: RedisServer,
   key: Uint8Array,
-  { isTracked }: ReadOptions,
+  { isTracked, hasChanged }: ReadOptions,
 ): AsyncIterable<KeyCommand> {
   for (let from = 0; ; from += pageSize) {
     const to = isTracked ? from + pageSize - 1 : -1;
@@ -187,7 +226,9 @@ async function* readList(
       "RPUSH",
       elements.map((element) => [bytesOf(element)]),
     );
-    if (!isTracked || elements.length < pageSize) return;
+    if (isTracked && elements.length === pageSize) continue;
+    if (from > 0 && (await hasChanged?.())) throw new TornRead();
+    return;
   }
 }
 

@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
 import type { ImportPhase } from "../../model/namespace-config.js";
+import type { Range } from "../../model/slot-ranges.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { isInProgress } from "./enrollment.js";
 import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import-state-store.js";
@@ -15,6 +16,8 @@ export type ImportView = {
   readonly phase: ImportPhase;
   /** Null if no importer is running. */
   readonly status: ImportStatus | null;
+  /** The slots that are no longer copied, because the cluster lost data there after the cutover. */
+  readonly lostSlots?: readonly Range[] | undefined;
   /** Present if the namespace evicts keys that the source would keep. */
   readonly evictionWarning?: string | undefined;
 };
@@ -35,6 +38,7 @@ export async function listImports(cache: CacheClient, only?: string): Promise<Im
         namespace: view.name,
         phase: view.config.import,
         status,
+        lostSlots: view.lostSlots,
         evictionWarning: evictionWarning(view, status?.sourceEviction?.policy),
       };
     });

@@ -8,12 +8,14 @@ import {
   type ParsedReply,
   splitArrayReply,
 } from "../../protocol/resp/reply-parser.js";
+import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
 import {
   bytesOf,
   type Command,
   type Connection,
   listOf,
   textOf,
+  Unreachable,
   unwrapReply,
 } from "./connection.js";
 
@@ -56,6 +58,20 @@ export class RedisServer {
     this.#dial = dial;
   }
 
+  /** Returns a client of the same server that runs `setUp` on each connection before using it. */
+  withSetup(setUp: (connection: Connection, address: string) => Promise<void>): RedisServer {
+    const server = new RedisServer(this.#address, async (address, version) => {
+      const connection = await this.#dial(address, version);
+      await setUp(connection, address).catch((error: unknown) => {
+        connection.close();
+        throw error;
+      });
+      return connection;
+    });
+    server.#owners = this.#owners?.slice();
+    return server;
+  }
+
   /** Detects Redis Cluster and fetches its slot map. */
   async discover(): Promise<void> {
     let failure: unknown;
@@ -75,6 +91,13 @@ export class RedisServer {
 
   get isCluster(): boolean {
     return this.#owners !== undefined;
+  }
+
+  /** A value that changes whenever a slot moves to another node. */
+  get layout(): string {
+    return (this.#owners ?? [])
+      .flatMap((owner, slot, all) => (owner === all[slot - 1] ? [] : `${slot} ${owner}`))
+      .join();
   }
 
   /** The primaries, in a stable order. */
@@ -116,8 +139,12 @@ export class RedisServer {
 
   /** The replies of all primaries. @throws {ServerError} @throws {Unreachable} */
   callAll(...command: Command): Promise<ParsedReply[]> {
-    const query = async (address: string) => (await this.#connection(address, 2)).call(...command);
-    return Promise.all(this.primaries.map(query));
+    return Promise.all(this.primaries.map((address) => this.callAt(address, ...command)));
+  }
+
+  /** The reply of one node. @throws {ServerError} @throws {Unreachable} */
+  async callAt(address: string, ...command: Command): Promise<ParsedReply> {
+    return (await this.#connection(address, 2)).call(...command);
   }
 
   /** Returns the key count, which may include expired keys. */
@@ -138,14 +165,17 @@ export class RedisServer {
     return { cursor: nextCursor, keys: listOf(keys).map(bytesOf) };
   }
 
-  /** Scans all keys. @param attempt runs each request, and may retry it */
+  /**
+   * Scans all keys but the temporary ones of imports.
+   * @param attempt runs each request, and may retry it
+   */
   async *keyPages(
     attempt = (request: () => Promise<KeyPage>): Promise<KeyPage> => request(),
   ): AsyncIterable<readonly Uint8Array[]> {
     let cursor = 0n;
     do {
       const page = await attempt(() => this.scan(cursor, "COUNT", pageSize));
-      yield page.keys;
+      yield page.keys.filter((key) => !isUnfinishedCopy(key));
       cursor = page.cursor;
     } while (cursor !== 0n);
   }
@@ -170,6 +200,7 @@ export class RedisServer {
     const name = `${version} ${address}`;
     const existing = this.#connections.get(name);
     if (existing !== undefined) return existing;
+    if (this.#isClosed) return Promise.reject(new Unreachable("the importer has stopped", false));
     const opening = this.#dial(address, version);
     const forget = (): void => void this.#connections.delete(name);
     this.#connections.set(name, opening);

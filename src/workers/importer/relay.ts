@@ -6,6 +6,7 @@ import { LRUCache } from "lru-cache";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import type { RelayRequest, RelayResponse } from "../../model/relay.js";
 import { ServerError } from "../../protocol/resp/reply-parser.js";
+import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
 import {
   type Command,
   type Connection,
@@ -140,7 +141,8 @@ export class Relay {
         // An unknown alias, as from another importer, restarts the scan so that no key is missed.
         const from = cursor < firstAlias ? BigInt(cursor) : (this.#cursors.get(cursor) ?? 0n);
         const page = await sourceServer.scan(from, ...options);
-        return { kind: "keys", keys: page.keys, cursor: this.#shortCursor(page.cursor) };
+        const keys = page.keys.filter((key) => !isUnfinishedCopy(key));
+        return { kind: "keys", keys, cursor: this.#shortCursor(page.cursor) };
       }
       case "delete": {
         const { keys } = request;

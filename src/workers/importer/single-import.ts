@@ -9,15 +9,16 @@ import {
   NotCopyable,
   sizeOf,
 } from "../../redis/rdb/key-content.js";
+import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
 import { type DatabaseChoice, openSource } from "./databases.js";
 import type { ImportOptions } from "./importer.js";
 import {
   type DatabaseReport,
   KeyLoader,
+  type KeySource,
   type SingleImportDeps,
   type SourceKey,
   type Target,
-  withRetries,
 } from "./key-loader.js";
 import { readKey } from "./key-reader.js";
 import { RdbFile, type RdbKey, type RdbOptions } from "./rdb-file.js";
@@ -31,6 +32,7 @@ import {
   type RestoreOptions,
   selectDatabases,
 } from "./restore-rules.js";
+import { withRetries } from "./retries.js";
 import { sourceAddressOf } from "./source-address.js";
 import { SourceCatalog } from "./source-catalog.js";
 
@@ -55,7 +57,8 @@ export async function importServer(
     );
     using loader = await KeyLoader.open([...servers.keys()], options.namespace, deps);
     const total = counts.reduce((sum, count) => sum + count, 0);
-    return await loader.load(loader.targets, (targets) => serverKeys(servers, targets), total);
+    const keys: KeySource = (targets) => serverKeys(servers, targets);
+    return await loader.load(loader.targets, keys, total, [...servers.values()]);
   } finally {
     catalog.close();
     for (const server of servers.values()) server.close();
@@ -146,7 +149,7 @@ function* keysOf(file: RdbFile, targets: readonly Target[]): Iterable<readonly [
   const byDatabase = new Map(targets.map((target) => [target.report.database, target]));
   for (const key of file.keys()) {
     const target = byDatabase.get(key.database);
-    if (target !== undefined) yield [key, target];
+    if (target !== undefined && !isUnfinishedCopy(key.key)) yield [key, target];
   }
 }
 

@@ -34,7 +34,7 @@ export async function listSourceClients(
     const [command, flags] = [field("cmd"), field("flags")];
     // Clients blocked on a job or a message appear idle, but would wait forever.
     const isActive = Number(field("idle")) < activeSeconds || /[bP]/.test(flags);
-    const isInternal = field("name") === clientName || /[MS]/.test(flags);
+    const isInternal = field("name").split(":")[0] === clientName || /[MS]/.test(flags);
     const isSentinel = /^sentinel-\w+-(?:cmd|pubsub)$/.test(field("name"));
     if (command === "" || isSentinel || isInternal || !isActive) return [];
     // Channels belong to no database.

@@ -21,8 +21,10 @@ export function parseSourceEviction(
   return { policy, keysWithoutTtl };
 }
 
+/** Among the nodes of a Redis Cluster, one that protects keys decides. */
 function policyIn(info: string): string | undefined {
-  return /^maxmemory_policy:([\w-]+)/m.exec(info)?.[1];
+  const policies = Array.from(info.matchAll(/^maxmemory_policy:([\w-]+)/gm), ([, one]) => one);
+  return policies.find((one) => !one?.startsWith("allkeys-")) ?? policies[0];
 }
 
 /** Returns undefined if the namespace evicts no more than the source, or the policy is unknown. */

@@ -82,7 +82,6 @@ export class Verification {
       }
       await Promise.all([from.callAll("PING"), to.callAll("PING"), delay(50)]);
     }
-    if (!copier.isForward) await copier.prune(throwIfCancelled);
     await copier.drain();
   }
 
@@ -119,14 +118,22 @@ export class Verification {
     );
   }
 
-  /** Queues the missing keys for copying, and describes them. */
-  async #findMissing(): Promise<string | undefined> {
-    const { from, copier, target, throwIfCancelled } = this.#deps;
-    let [total, missing, example] = [0, 0, ""];
+  /** Yields the keys that the target lacks, with the number of keys that were looked up. */
+  async *missingKeys(): AsyncIterable<readonly [readonly Uint8Array[], number]> {
+    const { from, copier, throwIfCancelled } = this.#deps;
     for await (const keys of from.keyPages()) {
       throwIfCancelled();
-      total += keys.length;
-      for (const key of await copier.findUnchanged(keys, (one) => this.#isMissing(one))) {
+      yield [await copier.findUnchanged(keys, (one) => isMissing(this.#deps, one)), keys.length];
+    }
+  }
+
+  /** Queues the missing keys for copying, and describes them. */
+  async #findMissing(): Promise<string | undefined> {
+    const { copier, target } = this.#deps;
+    let [total, missing, example] = [0, 0, ""];
+    for await (const [keys, count] of this.missingKeys()) {
+      total += count;
+      for (const key of keys) {
         missing++;
         example ||= displayKey(key);
         copier.onKeyChanged(key);
@@ -136,11 +143,11 @@ export class Verification {
     const finding = `${target.name} is missing ${missing} of ${total} keys, for example ${example}`;
     return `${finding}; its ${target.limit} may be too small${forceHint}`;
   }
+}
 
-  async #isMissing(key: Uint8Array): Promise<boolean> {
-    const { from, to } = this.#deps;
-    if ((await to.call(key, "EXISTS", key)) === 1) return false;
-    const ttlMs = Number(await from.call(key, "PTTL", key));
-    return ttlMs === -1 || ttlMs > expiryToleranceMs;
-  }
+/** Whether `to` lacks a key that `from` has, and that is not about to expire. */
+export async function isMissing({ from, to }: ServerPair, key: Uint8Array): Promise<boolean> {
+  if ((await to.call(key, "EXISTS", key)) === 1) return false;
+  const ttlMs = Number(await from.call(key, "PTTL", key));
+  return ttlMs === -1 || ttlMs > expiryToleranceMs;
 }

@@ -196,6 +196,11 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
   "add-links": { names: texts },
   "miss-flush": { name: text },
   "dismiss-flush": { name: text, through: fc.option(fc.nat(), { nil: undefined }) },
+  "report-import-loss": {
+    name: text,
+    slots: fc.array(fc.record({ lo: fc.nat(16_383), hi: fc.nat(16_383) }), { maxLength: 3 }),
+  },
+  "accept-import-loss": { name: text, through: fc.nat() },
   "end-standby": { shard: fc.nat(), since: counter, by: member },
   "promote-standby": {
     by: member,

@@ -156,7 +156,7 @@ describe("the loss report", () => {
     expect(world.primary.valueOf("b")).toBe("newer");
     expect(
       world.events.filter(({ event }) => event.kind === "lost-keys-invalidated"),
-    ).toMatchObject([{ event: { count: 1 } }]);
+    ).toMatchObject([{ event: { records: [{ kind: "delete" }] } }]);
     expectEqualReplicas(world);
   });
 

@@ -30,7 +30,7 @@ it.skipIf(!hasRedis7())(
     const [original, copy] = [source.client({ protocol: 2 }), target.client({ protocol: 2 })];
     const open = ({ url }: RedisProcess) => openSource(sourceAddressOf({ url }), 0);
     const [from, to] = [await open(source), await open(target)];
-    const copier = new Copier({ from, to, isForward: true });
+    const copier = new Copier({ from, to });
     const relay = relayTo(from, copier);
     const relayed = async (line: string): Promise<void> => {
       const args = line.split(" ").map((arg) => Buffer.from(arg));
@@ -83,7 +83,7 @@ it("follows 64-bit SCAN cursors, and gives clients short ones", async () => {
     },
   });
   const old = new RedisServer("source", async () => new Connection(stream, "source"));
-  const relay = relayTo(old, new Copier({ from: old, to: old, isForward: true }));
+  const relay = relayTo(old, new Copier({ from: old, to: old }));
   const [scanned, relayed]: [string[], string[]] = [[], []];
   for await (const keys of old.keyPages()) scanned.push(...keys.map(textOf));
   let cursor = 0;

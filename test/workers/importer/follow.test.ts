@@ -425,7 +425,8 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await runPhase("switch", "--force");
     expect(await holdfast.mget(...keys, "b")).toEqual([...keys, "b!?"]);
     await holdfast.set("b", "back");
+    await holdfast.rpush("{b}large", ...Array.from({ length: 5000 }, (_, at) => at));
     await runPhase("back");
-    expect(await b.get("b")).toBe("back");
+    expect([await b.get("b"), await b.llen("{b}large")]).toEqual(["back", 5000]);
   });
 });

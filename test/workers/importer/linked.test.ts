@@ -125,6 +125,8 @@ it.skipIf(!hasRedis7())("reports a link's flush that an importing region skips",
   expect(await us.get("set")).toBeUndefined();
   await eventually(async () => expect((await run("health")).out).not.toContain(report));
   expect(await source.client().get("set")).toBe("1");
+  expect((await run("import back")).err).toContain("has lost data in slots 0–16383");
+  expect(await source.client().get("set")).toBe("1");
 });
 
 it.skipIf(!hasRedis7())("spares the source when a client fails over after a flush", async () => {

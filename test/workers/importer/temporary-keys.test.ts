@@ -64,9 +64,8 @@ it("needs no memory for a collection that was imported already", async () => {
 
 it("stores nothing if its key is gone before the last part", async () => {
   const deleteAll = async (): Promise<void> => {
-    for await (const keys of server.keyPages()) {
-      for (const key of keys) await server.call(key, "DEL", key);
-    }
+    const { keys } = await server.scan(0n, "COUNT", 10_000);
+    for (const key of keys) await server.call(key, "DEL", key);
   };
   await expect(writeList(list, deleteAll)).rejects.toThrow("evicted");
   expect(await server.call(list, "EXISTS", list)).toBe(0);

@@ -5,6 +5,7 @@ import {
   type ControlState,
   type HistoryRow,
   type LossRecord,
+  lostSlotsOf,
   type NamespaceRecord,
   type NodeRecord,
   readModeOf,
@@ -161,6 +162,7 @@ export function namespaceMessage(record: NamespaceRecord): cache.v1.Namespace.$P
     effectiveVersion: record.effectiveVersion,
     config: configToMessage(record.config),
     missedFlush: record.missedFlushAt !== undefined,
+    lostSlots: [...lostSlotsOf(record)],
     readModeWaits: readModeOf(record) !== record.config.readMode,
   };
 }

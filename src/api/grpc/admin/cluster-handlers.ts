@@ -46,6 +46,12 @@ export function clusterHandlers(
     dismissFlush: changeHandler<cache.v1.DismissFlushRequest>(context, ({ name }, ...rest) => {
       admin.change({ kind: "dismiss-flush", name, through: undefined }, ...rest);
     }),
+    acceptImportLoss: changeHandler<cache.v1.AcceptImportLossRequest>(
+      context,
+      ({ name, configVersion: through }, ...rest) => {
+        admin.change({ kind: "accept-import-loss", name, through }, ...rest);
+      },
+    ),
     upgradeCluster: changeHandler<cache.v1.UpgradeClusterRequest>(
       context,
       ({ reason }, options, respond) => {

@@ -19,6 +19,11 @@ import {
   applyTransfer,
 } from "./hand-over.js";
 import { recordStartedOperations } from "./history-details.js";
+import {
+  applyAcceptImportLoss,
+  applyReportImportLoss,
+  updateImportLosses,
+} from "./import-losses.js";
 import { applyAddLinks, applyPutIncomingLink, applyRemoveLink } from "./links.js";
 import { applyEndLockWait, applyRaiseLockTtl } from "./lock-waits.js";
 import { applyReportLoss, applyReportStale } from "./losses.js";
@@ -97,6 +102,7 @@ export function applyCommand(
     settleOperations(draft, state);
     updateRecoverySets(draft, state);
     updateStandbys(draft, state);
+    updateImportLosses(draft, state);
     const { nodes, namespaces, settings } = draft;
     const isSame = nodes === state.nodes && namespaces === state.namespaces;
     if (!isSame || settings !== state.settings) resizeAutoNamespaces(draft);
@@ -169,6 +175,10 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyMissFlush(draft, command);
     case "dismiss-flush":
       return applyDismissFlush(draft, command);
+    case "report-import-loss":
+      return applyReportImportLoss(draft, command);
+    case "accept-import-loss":
+      return applyAcceptImportLoss(draft, command);
     case "remove-link":
       return applyRemoveLink(draft, command);
     case "put-incoming-link":

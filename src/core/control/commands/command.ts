@@ -36,6 +36,7 @@ import { incomingLink } from "../../../model/links.js";
 import { namespaceConfig } from "../../../model/namespace-config.js";
 import { eventScopes, journalModes, settings } from "../../../model/settings.js";
 import { member, promotedItems, registration, shardExpectation } from "../../../model/shard-map.js";
+import { slotRange } from "../../../model/shard-parts.js";
 import { grant } from "../../../model/user.js";
 
 const expect = shardExpectation;
@@ -425,6 +426,10 @@ const command = union({
     10,
     struct({ shard: counter<ShardId>(), epoch: counter<Epoch>(), items: promotedItems }),
   ),
+  /** An importing namespace has lost items that were stored in these slots. */
+  "report-import-loss": kindSince(10, struct({ name: text(), slots: list(slotRange) })),
+  /** Lets the importer copy the lost slots again, unless a loss is later than `through`. */
+  "accept-import-loss": kindSince(10, struct({ name: text(), through: counter() })),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -483,6 +488,8 @@ export type ApplyPolicy = CommandOf<"apply-policy">;
 export type AddLinks = CommandOf<"add-links">;
 export type MissFlush = CommandOf<"miss-flush">;
 export type DismissFlush = CommandOf<"dismiss-flush">;
+export type ReportImportLoss = CommandOf<"report-import-loss">;
+export type AcceptImportLoss = CommandOf<"accept-import-loss">;
 export type RemoveLink = CommandOf<"remove-link">;
 export type PutIncomingLink = CommandOf<"put-incoming-link">;
 export type CreateUser = CommandOf<"create-user">;

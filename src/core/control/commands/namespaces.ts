@@ -19,6 +19,7 @@ import type {
   SetNamespace,
 } from "./command.js";
 import { creationText, hasDetailedHistory, namespaceChangeText } from "./history-details.js";
+import { withoutOutdatedLoss } from "./import-losses.js";
 import { oneSlotRefusal } from "./one-slot-budget.js";
 import { done, type Refusal, refused } from "./outcome.js";
 import { updateOverrides } from "./overrides.js";
@@ -117,7 +118,8 @@ export function replaceConfig(
     config.writePolicy !== "write_behind";
   const backlog = endsWriteBehind && { mayHaveBacklog: true };
   const before = draft.namespaces.get(namespace.name) ?? namespace;
-  const after = { ...namespace, version: draft.index, generation, config, ...linked, ...backlog };
+  const retained = withoutOutdatedLoss(namespace, config);
+  const after = { ...retained, version: draft.index, generation, config, ...linked, ...backlog };
   draft.putNamespace(after);
   const reason = hasDetailedHistory(draft) ? namespaceChangeText(before, after) : "";
   draft.record({ kind: "namespace-set", to: namespace.name, reason });

@@ -30,9 +30,11 @@ import type {
   NodeId,
   ShardId,
 } from "../../../model/ids.js";
+import { isMirrored } from "../../../model/import-losses.js";
 import { namespaceConfig, type ReadMode } from "../../../model/namespace-config.js";
 import { defaultSettings, settings } from "../../../model/settings.js";
 import { member, nodeState, promotedItems, registration, shard } from "../../../model/shard-map.js";
+import { type SlotRange, slotRange } from "../../../model/shard-parts.js";
 import { type User, type Users, user } from "../../../model/user.js";
 import { type OperationRecord, type Operations, operation } from "./operation.js";
 import { inKeyOrder } from "./ordered.js";
@@ -90,7 +92,15 @@ export type NodeRecord = ValueOf<typeof node>;
 export const overridableSettings = ["eviction", "keyspaceEvents"] as const;
 const override = struct({ setting: enumOf(overridableSettings), before: text() });
 
-/** `version` is the log index of its last change of config or generation. */
+/** The data that a namespace has lost in the current phase of its live migration. */
+const importLoss = struct({
+  /** The log index of the latest loss. */
+  at: counter(),
+  /** The slots of the clients' keys; empty once the loss is accepted. */
+  slots: list(slotRange),
+});
+
+/** `version` is the log index of its last change of config or generation, or of `importLoss.at`. */
 const namespace = struct({
   id: counter<NamespaceId>(),
   name: text(),
@@ -115,8 +125,14 @@ const namespace = struct({
   mayHaveBacklog: omittable(since(7, optional(flag), undefined), undefined),
   /** The log index of the last flush of a link that was skipped, until an operator acts. */
   missedFlushAt: omittable(since(9, optional(counter()), undefined), undefined),
+  importLoss: omittable(since(10, optional(importLoss), undefined), undefined),
 });
 export type NamespaceRecord = ValueOf<typeof namespace>;
+
+/** The slots that are no longer copied to the source server of an import. */
+export function lostSlotsOf({ config, importLoss }: NamespaceRecord): readonly SlotRange[] {
+  return isMirrored(config.import) ? (importLoss?.slots ?? []) : [];
+}
 
 /** The default read mode. */
 export function readModeOf({ config, hasReadMode }: NamespaceRecord): ReadMode {

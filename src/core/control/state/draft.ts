@@ -105,6 +105,11 @@ export class Draft {
     return this.#state.losses;
   }
 
+  /** The loss records of this command, which `losses` does not include yet. */
+  get addedLosses(): readonly LossRecord[] {
+    return this.#losses;
+  }
+
   bootstrapCluster(initial: InitialState): void {
     this.#change(initial);
     this.#mapChanged = true;

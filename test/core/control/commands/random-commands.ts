@@ -38,6 +38,8 @@ type SimulatorOnlyKind =
   | "remove-link"
   | "miss-flush"
   | "dismiss-flush"
+  | "report-import-loss"
+  | "accept-import-loss"
   | "put-incoming-link"
   | "restore"
   | "recover-namespace";
