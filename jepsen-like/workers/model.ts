@@ -31,6 +31,8 @@ export type WorkerAddresses = {
 export type WorkerModel = AsyncDisposable & {
   /** The port of the real server, on loopback. */
   readonly serverPort: number;
+  /** Whether workers identify the server by its address, and must therefore share one proxy. */
+  readonly needsOneAddress?: boolean;
   /** Crashes the server, and resolves once it runs again. */
   restartServer(): Promise<void>;
   workerFile(addresses: WorkerAddresses): WorkerFile;

@@ -23,6 +23,7 @@ export class WorkerPool implements AsyncDisposable {
       id,
       directory: this.#cluster.directory,
       serverPort: this.#model.serverPort,
+      sharesLinkOf: this.#model.needsOneAddress ? this.#workers[0] : undefined,
       fileOf: (serverPort) => this.#model.workerFile({ name: name ?? id, endpoints, serverPort }),
     });
     this.#workers.push(worker);

@@ -2,7 +2,7 @@
 // faults by changing how it forwards bytes, at any moment.
 
 import { once } from "node:events";
-import { connect, createServer, type Server, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 
 /** How a link treats its connections. */
 export type LinkShape =
@@ -43,6 +43,10 @@ export class LinkProxy {
     // From now on a failed accept concerns one connection and not the proxy.
     server.on("error", () => undefined);
     return proxy;
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
   }
 
   get shape(): LinkShape {

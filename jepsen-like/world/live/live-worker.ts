@@ -20,6 +20,8 @@ type WorkerPlan = {
   readonly serverPort: number;
   /** @param port where this worker reaches the server */
   readonly fileOf: (port: number) => WorkerFile;
+  /** A worker whose proxy this one uses too. */
+  readonly sharesLinkOf?: LiveWorker | undefined;
 };
 
 /** Milliseconds within which a process that was killed must be gone. */
@@ -40,13 +42,14 @@ export class LiveWorker implements AsyncDisposable {
   }
 
   /** Starts the process; does not wait for it. */
-  static async start({ id, directory, serverPort, fileOf }: WorkerPlan): Promise<LiveWorker> {
-    const port = await freePort();
-    const { kind, config } = fileOf(port);
+  static async start(plan: WorkerPlan): Promise<LiveWorker> {
+    const { id, directory, serverPort, fileOf, sharesLinkOf } = plan;
+    const serverLink =
+      sharesLinkOf?.serverLink ?? (await LinkProxy.listen(await freePort(), serverPort));
+    const { kind, config } = fileOf(serverLink.port);
     const configPath = join(directory.data, `${id}.yaml`);
     const outputPath = join(directory.data, `${id}.out`);
     writeFileSync(configPath, JSON.stringify(config));
-    const serverLink = await LinkProxy.listen(port, serverPort);
     const output = openSync(outputPath, "a");
     const args = [mainModuleOf(directory.path), kind, "--config", configPath];
     const child = spawn(process.execPath, args, { stdio: ["ignore", output, output] });
