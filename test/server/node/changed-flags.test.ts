@@ -1,5 +1,5 @@
 // Real nodes that restart with other flags or disks, and what operators are told.
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -109,6 +109,20 @@ it("voters that all return at other addresses find each other through --join", a
   addresses = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
   const [a, b] = [await start("a"), await start("b", { join: addresses["a"] })];
   await Promise.all([a.serves(), b.serves()]);
+});
+
+it("health reports a cluster that runs on copies of another's data directories", async () => {
+  const first = await start("a");
+  await first.serves();
+  await first.stop();
+  cpSync(join(folder, "a"), join(folder, "b"), { recursive: true });
+  const nodes = [await start("b", { id: "a" }), await start("a")];
+  await Promise.all(nodes.map(({ serves }) => serves()));
+  await eventually(async () => expect((await ask(["a", "a"], "health")).code).toBe(0));
+  expect(await ask(["a", "b"], "health")).toMatchObject({
+    code: 1,
+    out: expect.stringContaining("two clusters with the same ID"),
+  });
 });
 
 it("a node that an earlier release renamed names the former ID that is still a member", () => {
