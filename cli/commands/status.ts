@@ -59,8 +59,12 @@ function watchStatus(context: Context): Promise<ExitCode> {
   };
   return watch(context, poll, ({ status, namespaces }) => {
     const record = statusRecord(status);
-    // Without a leader, `asOf` differs in every response.
-    const current = JSON.stringify({ ...record, asOf: status.asOf?.confirmed });
+    // `asOf` without a leader, and the time left for a node, differ in every response.
+    const current = JSON.stringify({
+      ...record,
+      asOf: status.asOf?.confirmed,
+      awaitedNodes: status.awaitedNodes?.map(({ node, waits }) => [node, waits]),
+    });
     if (current === previous) return;
     previous = current;
     emitNext(
@@ -105,6 +109,7 @@ function statusRecord(status: ClusterStatus) {
     ...(disks.length > 0 && { disks }),
     ...(linkProblems.length > 0 && { linkProblems }),
     ...(shardWaits && { shardWaits }),
+    ...(status.awaitedNodes && { awaitedNodes: status.awaitedNodes }),
     ...(status.warnings && { warnings: status.warnings }),
   };
   const head = { clusterId, leader, term, mapVersion, nodes, shards, ...recovery, ...problems };
@@ -147,6 +152,13 @@ function homeText(status: ClusterStatus): [string, string][] {
   const survived =
     leftOut.length > 0 ? `node only, since region ${leftOut.join(", ")} is out of sync` : survive;
   return [["home", `${home}; writes survive the loss of a ${survived}`]];
+}
+
+function awaitedText({ awaitedNodes = [] }: ClusterStatus): [string, string][] {
+  return awaitedNodes.map(({ node, inMs, waits }, at) => [
+    at === 0 ? "awaited" : "",
+    `${node}, for ${Math.ceil(inMs / 1000)} s more; waiting: ${waits.join("; ")}`,
+  ]);
 }
 
 /** Explains why a full cluster holds less than its `--memory`. */
@@ -205,6 +217,7 @@ function statusText(
     ["cluster", status.clusterId],
     ["leader", status.leader === null ? red("none") : `${status.leader} (term ${status.term})`],
     ["shards", `${serving === total ? green(servingText) : red(servingText)}, ${copies}`],
+    ...awaitedText(status),
     ...homeText(status),
     ...memoryText(status),
   ]);

@@ -18,6 +18,8 @@ type CheckpointWriterOptions = {
   readonly state: ControlState;
   readonly clusterId: ClusterId;
   readonly clock: Clock;
+  /** When the writing must begin, and when it must end. */
+  readonly startBy: Instant;
   readonly deadline: Instant;
 };
 
@@ -54,6 +56,8 @@ export class CheckpointWriter implements CheckpointContents {
   get essentialBytes(): number {
     return this.#sealed.reduce((sum, one) => sum + one.unevictableBytes, 0);
   }
+
+  readonly canWait = (): boolean => this.#options.clock.now() < this.#options.startBy;
 
   *parts(roomBytes: number): Generator<Uint8Array> {
     const sealed = this.#sealed;

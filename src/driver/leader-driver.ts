@@ -10,10 +10,12 @@ import { missingHistoryRow } from "../core/control/commands/note-change.js";
 import { Coordinator } from "../core/control/leader/coordinator.js";
 import type { CongestionCheck } from "../core/control/leader/detector.js";
 import type { Divergence } from "../core/control/leader/divergence.js";
+import type { Voters } from "../core/control/leader/leader-choice.js";
 import type { LeaseMessage } from "../core/control/lease/message.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { allMembers, type Membership } from "../core/raft/membership.js";
 import type { Raft } from "../core/raft/raft.js";
+import { newStoreProblem } from "../model/disk-health.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { LogIndex, NodeId, ShardId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
@@ -56,6 +58,8 @@ export class LeaderDriver {
   #isLeader = false;
   /** The Raft term for which the coordinator was started. */
   #term: Term | undefined;
+  /** The end of the log at the election. */
+  #termStart = 0;
   #isBootstrapping = false;
   #isRecording = false;
   #isUpgrading = false;
@@ -83,11 +87,40 @@ export class LeaderDriver {
     return this.#coordinator.coldStartDeadlines;
   }
 
+  get returns(): Coordinator["returns"] {
+    return this.#coordinator.returns;
+  }
+
+  /** Why a registration with an unknown store must wait (PROTOCOL §12). */
+  refusal(command: Command): CommandResult | undefined {
+    const { self, raft, machine, clock } = this.#options;
+    if (command.kind !== "register" || command.node === self) return undefined;
+    const { role, term } = raft.status();
+    if (role !== "leader") return undefined;
+    const { node, storeId } = command;
+    const isVoter = raft
+      .membership()
+      .voters.some((one) => one.id === node && one.storeId === storeId);
+    const isKnown = isVoter || machine.state.nodes.get(node)?.storeId === storeId;
+    // After a restart, the state may lack even the node's record until the log is replayed.
+    const isCurrent = term === this.#term && machine.state.appliedIndex >= this.#termStart;
+    // ⚑ new-store-awaits-the-log
+    if (!isKnown && !isCurrent) {
+      return { ok: false, index: 0, code: "CONFLICT", message: "the leader is replaying its log" };
+    }
+    const shards = this.#coordinator.deferRegistration(command, clock.now());
+    if (shards.length === 0) return undefined;
+    return { ok: false, index: 0, code: "CONFLICT", message: newStoreProblem(node, shards) };
+  }
+
   /** Handles a change of this node's role. */
   changeRole(leading: boolean, term: Term, now: Instant): void {
     this.#held.end();
     // A node may win two consecutive terms without a role change. Restart the coordinator then too.
-    if (leading && this.#term !== term) this.#coordinator.becomeLeader(term, now, this.#voters());
+    if (leading && this.#term !== term) {
+      this.#termStart = this.#options.raft.status().lastIndex;
+      this.#coordinator.becomeLeader(term, now, this.#voters());
+    }
     if (leading !== this.#isLeader) this.#options.upgrade.changeRole(leading);
     if (!leading && this.#isLeader) this.#coordinator.stepDown();
     this.#isLeader = leading;
@@ -187,9 +220,13 @@ export class LeaderDriver {
     logger.error(message, { node, appliedIndex });
   }
 
-  #voters(): { readonly self: NodeId; readonly ids: readonly NodeId[] } {
-    const { raft, self } = this.#options;
-    return { self, ids: raft.membership().voters.map(({ id }) => id) };
+  #voters(): Voters {
+    const { raft, self, machine } = this.#options;
+    const { voters } = raft.membership();
+    const lost = voters.filter(
+      ({ id, storeId }) => machine.state.nodes.get(id)?.storeId !== storeId,
+    );
+    return { self, ids: voters.map(({ id }) => id), lost: lost.map(({ id }) => id) };
   }
 
   #transferLeadership(successor: NodeId, now: Instant): void {

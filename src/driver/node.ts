@@ -118,7 +118,8 @@ export class NodeDriver {
     const wake = () => this.#wake();
     const common = { self, calls, clock, state, leader: () => this.leader };
     const propose = (command: Command) => this.#submitInternal(command, true);
-    this.voters = new VoterChanges({ ...common, node: options, raft, propose, wake });
+    const returns = () => this.asLeader.returns;
+    this.voters = new VoterChanges({ ...common, node: options, raft, returns, propose, wake });
     this.#bootstrap = new BootstrapDriver({ ...common, node: options, raft, onFatal });
     this.#duplicates = new DuplicateNodeIds({
       ...common,
@@ -145,7 +146,10 @@ export class NodeDriver {
       raft: this.#raftDriver,
       machine,
       timers,
-      refusal: (command) => this.upgrade.refusal(command) ?? this.#duplicates.refusal(command),
+      refusal: (command) =>
+        this.upgrade.refusal(command) ??
+        this.#leaderDriver.refusal(command) ??
+        this.#duplicates.refusal(command),
       voters: () => voters().map(({ id }) => id),
     });
     this.#registration = this.#newRegistration();
@@ -364,12 +368,14 @@ export class NodeDriver {
     return this.#role.leader;
   }
 
-  get hasFailedVerification(): boolean {
-    return this.#leaderDriver.hasFailedVerification;
+  /** What only the leader knows. At other nodes, it is all empty. */
+  get asLeader(): Pick<LeaderDriver, "hasFailedVerification" | "coldStartDeadlines" | "returns"> {
+    return this.#leaderDriver;
   }
 
-  get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
-    return this.#leaderDriver.coldStartDeadlines;
+  /** Why the leader has been deferring this process's registration. */
+  get registrationProblem(): string | undefined {
+    return this.#registration.problem;
   }
 
   /** The free disk space that the journals need. */

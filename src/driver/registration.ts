@@ -20,6 +20,8 @@ const attemptMs = 2000;
 const applyWaitMs = { first: 2000, max: 60_000 };
 /** The retry delay while the node's previous process may still be alive. */
 const conflictRetryMs = 50;
+/** Shorter conflicts are normal: the leader first makes sure that a previous process is gone. */
+const conflictReportMs = 3000;
 /**
  * After this many milliseconds without a known leader, a registered process repeats its idempotent
  * registration. This is its only way to detect that its node was removed while unreachable.
@@ -46,6 +48,9 @@ export class Registration {
   #nextAttemptAt: Instant = distantPast;
   /** The number of registrations that are logged but not yet applied locally. */
   #unappliedCount = 0;
+  #conflictSince: Instant | undefined;
+  /** Why the leader keeps deferring the registration. */
+  problem: string | undefined;
 
   constructor(
     options: NodeOptions,
@@ -156,6 +161,8 @@ export class Registration {
       this.#nextAttemptAt = distantPast;
       if (!submitted.ok) return;
       if (submitted.result.ok) {
+        this.#conflictSince = undefined;
+        this.problem = undefined;
         const doubled = applyWaitMs.first * 2 ** Math.min(this.#unappliedCount++, 10);
         const timeout = Math.min(applyWaitMs.max, doubled);
         this.#nextAttemptAt = after(this.#options.ports.clock.now(), timeout);
@@ -164,14 +171,22 @@ export class Registration {
       // The node was removed, perhaps by an entry that has not been applied locally. It exits once
       // its vote is no longer needed.
       if (this.#isVoter() && this.#knowsLeader()) return;
-      if (submitted.result.code === "CONFLICT") {
-        this.#nextAttemptAt = after(this.#options.ports.clock.now(), conflictRetryMs);
-      }
+      if (submitted.result.code === "CONFLICT") this.#onConflict(submitted.result.message);
       // An invalid registration will never succeed.
       if (submitted.result.code !== "INVALID_ARGUMENT") return;
       const { message } = submitted.result;
       onFatal(message, message === removedStoreText(self.id) ? "removed" : undefined);
     });
+  }
+
+  #onConflict(reason: string): void {
+    const { clock, logger } = this.#options.ports;
+    const now = clock.now();
+    this.#nextAttemptAt = after(now, conflictRetryMs);
+    this.#conflictSince ??= now;
+    if (now < after(this.#conflictSince, conflictReportMs)) return;
+    if (this.problem === undefined) logger.error("cannot register yet; waiting", { reason });
+    this.problem = reason;
   }
 }
 

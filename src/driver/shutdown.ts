@@ -39,6 +39,8 @@ type ShutdownOptions = Pick<DepartureOptions, "self" | "raft" | "state" | "wake"
 type StopDeadlines = { readonly seal: Instant; readonly lastPart: Instant; readonly exit: Instant };
 
 const pollMs: Duration = 25;
+/** How long a backup waits for its primary's last sequence: a round trip between continents. */
+const proofMsMax: Duration = 400;
 /** The assumed throughput of a slow disk. */
 const diskBytesPerMs = 50_000;
 /** The time for the final sync, and the least for a whole checkpoint. Short timeouts get less. */
@@ -107,16 +109,28 @@ export class Shutdown {
     this.#phase = "draining";
     const next = (): void => {
       timer.cancel();
-      if (this.#phase === "draining") this.#save();
+      if (this.#phase !== "draining") return;
+      this.#phase = "saving";
+      const proofMs = Math.min(proofMsMax, this.#request.timeoutMs / 20);
+      this.#awaitProofs(after(this.#options.node.ports.clock.now(), proofMs));
     };
     const deadline = earlier(this.#deadlines.seal, after(now, stallMs));
     const timer = this.#options.node.ports.timers.after(Math.max(0, deadline - now), next);
     drainClients(next);
   }
 
+  /** With its primary's last sequence, a backup's checkpoint can serve without that primary. */
+  #awaitProofs(deadline: Instant): void {
+    const { node, process } = this.#options;
+    const { clock, timers } = node.ports;
+    // ⚑ sealing-backup-asks-for-the-proof
+    const isWaiting = clock.now() < deadline && process()?.shards.requestFinalSequences();
+    if (isWaiting) timers.after(pollMs, () => this.#awaitProofs(deadline));
+    else this.#save();
+  }
+
   #save(): void {
     const { node, restart, process, withdraw } = this.#options;
-    this.#phase = "saving";
     const shards = process()?.shards;
     // ⚑ stop-keeps-unused-checkpoint
     const keepsCheckpoint = restart.endLoad() === "still-usable";
@@ -148,8 +162,8 @@ export class Shutdown {
     if (!checkpoints || !clusterId || state.clusterVersion < introducedIn.checkpoints) {
       result = { savedReplicas: 0, failure: undefined };
     } else {
-      const deadline = this.#deadlines.lastPart;
-      const writer = new CheckpointWriter({ shards, sealed, state, clusterId, clock, deadline });
+      const times = { clock, startBy: this.#deadlines.seal, deadline: this.#deadlines.lastPart };
+      const writer = new CheckpointWriter({ shards, sealed, state, clusterId, ...times });
       // Even a checkpoint without replicas is written, as evidence that the stop was planned.
       checkpoints.write(writer, (error) => {
         if (error === undefined) this.#warnOfOmittedItems(writer);

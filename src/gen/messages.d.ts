@@ -341,6 +341,9 @@ export namespace cache {
             /** Why the responding node's cluster may not be the intended one; empty if nothing suggests that. */
             identityProblem: string;
 
+            /** GetStatusResponse awaitedNodes. */
+            awaitedNodes: cache.v1.AwaitedNode[];
+
             /**
              * Creates a new GetStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -457,12 +460,92 @@ export namespace cache {
                 /** Why the responding node's cluster may not be the intended one; empty if nothing suggests that. */
                 identityProblem?: (string|null)|undefined;
 
+                /** GetStatusResponse awaitedNodes */
+                awaitedNodes?: (cache.v1.AwaitedNode.$Properties[]|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a GetStatusResponse. */
             type $Shape = cache.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of an AwaitedNode.
+         * @deprecated Use cache.v1.AwaitedNode.$Properties instead.
+         */
+        interface IAwaitedNode extends cache.v1.AwaitedNode.$Properties {
+        }
+
+        /** An absent node that the leader still waits for. */
+        class AwaitedNode {
+
+            /**
+             * Constructs a new AwaitedNode.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.AwaitedNode.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** AwaitedNode node. */
+            node: string;
+
+            /** The rest of `return_wait`. It does not pass while no other node could serve. */
+            inMs: number;
+
+            /** A description of everything that waits for the node. */
+            waits: string[];
+
+            /**
+             * Creates a new AwaitedNode instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AwaitedNode instance
+             */
+            static create(properties: cache.v1.AwaitedNode.$Shape): cache.v1.AwaitedNode & cache.v1.AwaitedNode.$Shape;
+            static create(properties?: cache.v1.AwaitedNode.$Properties): cache.v1.AwaitedNode;
+
+            /**
+             * Encodes the specified AwaitedNode message. Does not implicitly {@link cache.v1.AwaitedNode.verify|verify} messages.
+             * @param message AwaitedNode message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.AwaitedNode.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AwaitedNode message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.AwaitedNode & cache.v1.AwaitedNode.$Shape} AwaitedNode
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.AwaitedNode & cache.v1.AwaitedNode.$Shape;
+        }
+
+        namespace AwaitedNode {
+
+            /** Properties of an AwaitedNode. */
+            interface $Properties {
+
+                /** AwaitedNode node */
+                node?: (string|null)|undefined;
+
+                /** The rest of `return_wait`. It does not pass while no other node could serve. */
+                inMs?: (number|null)|undefined;
+
+                /** A description of everything that waits for the node. */
+                waits?: (string[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AwaitedNode. */
+            type $Shape = cache.v1.AwaitedNode.$Properties;
         }
 
         /**

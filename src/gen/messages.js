@@ -347,6 +347,7 @@ export const cache = $root.cache = (() => {
                 this.linkProblems = [];
                 this.shardWaits = [];
                 this.warnings = [];
+                this.awaitedNodes = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -380,6 +381,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.shardWaits = $util.emptyArray;
             GetStatusResponse.prototype.warnings = $util.emptyArray;
             GetStatusResponse.prototype.identityProblem = "";
+            GetStatusResponse.prototype.awaitedNodes = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -471,6 +473,9 @@ export const cache = $root.cache = (() => {
                 if (message.shardWaits != null && message.shardWaits.length)
                     for (let i = 0; i < message.shardWaits.length; ++i)
                         writer.uint32(410).string(message.shardWaits[i]);
+                if (message.awaitedNodes != null && message.awaitedNodes.length)
+                    for (let i = 0; i < message.awaitedNodes.length; ++i)
+                        $root.cache.v1.AwaitedNode.encode(message.awaitedNodes[i], writer.uint32(418).fork(), _depth + 1).ldelim();
                 if (message.delays != null && message.delays.length)
                     for (let i = 0; i < message.delays.length; ++i)
                         $root.cache.v1.NodeDelays.encode(message.delays[i], writer.uint32(482).fork(), _depth + 1).ldelim();
@@ -731,6 +736,14 @@ export const cache = $root.cache = (() => {
                                 delete message.identityProblem;
                             continue;
                         }
+                    case 52: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.awaitedNodes && message.awaitedNodes.length))
+                                message.awaitedNodes = [];
+                            message.awaitedNodes.push($root.cache.v1.AwaitedNode.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -749,6 +762,117 @@ export const cache = $root.cache = (() => {
             };
 
             return GetStatusResponse;
+        })();
+
+        v1.AwaitedNode = (function() {
+
+            const AwaitedNode = function (properties) {
+                this.waits = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            AwaitedNode.prototype.node = "";
+            AwaitedNode.prototype.inMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            AwaitedNode.prototype.waits = $util.emptyArray;
+
+            AwaitedNode.create = function(properties) {
+                return new AwaitedNode(properties);
+            };
+
+            AwaitedNode.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(10).string(message.node);
+                if (message.inMs != null && $Object.hasOwnProperty.call(message, "inMs") && (typeof message.inMs === "object" ? message.inMs.low || message.inMs.high : message.inMs !== 0))
+                    writer.uint32(16).uint64(message.inMs);
+                if (message.waits != null && message.waits.length)
+                    for (let i = 0; i < message.waits.length; ++i)
+                        writer.uint32(26).string(message.waits[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            AwaitedNode.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.AwaitedNode();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.inMs = value;
+                            else
+                                delete message.inMs;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.waits && message.waits.length))
+                                message.waits = [];
+                            message.waits.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return AwaitedNode;
         })();
 
         v1.DiskStatus = (function() {

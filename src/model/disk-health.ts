@@ -1,5 +1,7 @@
 // Health messages about disks and journals, used by `cluster-health.ts`.
 
+import { rangesText } from "./id-ranges.js";
+
 /** A node whose disk needs attention. */
 export type DiskStatus = {
   readonly node: string;
@@ -43,4 +45,14 @@ export function journalProblem(
   if (failures.length > 0 || damage.length === 0) return undefined;
   const fix = `\`cachectl namespace recover ${name}\` accepts what is intact and keeps the file`;
   return `${text}: unless another replica returns, ${fix}`;
+}
+
+/** Why a node's registration is deferred, as the node itself and `health` report it. */
+export function newStoreProblem(node: string, shards: readonly number[]): string {
+  const which = shards.length === 1 ? `shard ${shards[0]}` : `shards ${rangesText(shards)}`;
+  return (
+    `${node} started with another data directory, so its volume may not be mounted: ` +
+    `restart it with the previous one, which has the data of ${which}, or give that data up ` +
+    `with \`cachectl node remove ${node}\`; after return_wait it joins without the data`
+  );
 }

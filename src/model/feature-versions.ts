@@ -188,4 +188,8 @@ export const introducedIn = {
   importLosses: 10,
   /** Under a volatile policy, an outage spares the items without a TTL. */
   volatileOutages: 10,
+  /** A primary proves to a stopping backup that its checkpoint lacks no write. */
+  finalSequences: 10,
+  /** The leader reports the deadline of each absent node. */
+  returnReports: 10,
 } as const;

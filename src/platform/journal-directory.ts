@@ -147,9 +147,9 @@ export class JournalDirectory implements JournalFiles {
     this.#removals = this.#removals.then(remove).catch(() => undefined);
   }
 
-  syncedBytes(file: number, done: (bytes: number) => void): void {
+  syncedBytes(file: number, done: (bytes: number | Error) => void): void {
     void readFile(this.markPathOf(file))
-      .then(decodeMark, () => 0)
+      .then(decodeMark, (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? 0 : error))
       .then(done);
   }
 

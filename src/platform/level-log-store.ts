@@ -279,12 +279,14 @@ class LevelLogStore implements LogStore {
     const { signal } = this.#closing;
     for (let pauseMs = retryMs.first; ; pauseMs = Math.min(2 * pauseMs, retryMs.max)) {
       try {
+        // ⚑ failed-write-reopens-the-store
         if (this.failure !== undefined) await this.#reopen();
         await this.#append(batch);
         this.failure = undefined;
         return undefined;
       } catch (error) {
         const isDamaged = error instanceof CacheError && error.code === "CORRUPT";
+        // ⚑ failed-write-stays-pending
         if (this.#guard === undefined || isDamaged) return { message: messageOf(error) };
         this.failure = messageOf(error);
       }

@@ -9,6 +9,8 @@ export type StepScheduler = (step: () => boolean) => void;
 export type CheckpointContents = {
   /** The approximate size without evictable items. */
   readonly essentialBytes?: number;
+  /** Whether there is time to wait for disk space before the first part. */
+  readonly canWait?: () => boolean;
   /**
    * The parts, each valid only until the next one is requested.
    * @param roomBytes the free space, less what the Raft log needs

@@ -36,7 +36,7 @@ export type JournalFiles = {
   /**
    * A length that the file is known to have had on disk; 0 means unknown. It is stored elsewhere.
    */
-  syncedBytes(file: number, done: (bytes: number) => void): void;
+  syncedBytes(file: number, done: (bytes: number | Error) => void): void;
   /**
    * Preserves closed files durably in a folder of this name, where `remove` does not affect them.
    */

@@ -49,6 +49,18 @@ it.each(["release", "new primary", "seal"])("stops serving after a %s", (change)
   expect([get(), set("b")]).toEqual([undefined, false]);
 });
 
+it("stops serving when an in-sync backup announces its seal", () => {
+  const { fastPath, driver, set } = fastPathClient();
+  fastPath.begin();
+  expect(set("a")).toBe(true);
+  driver.receive(
+    backup,
+    { kind: "sealing", shard: driver.shard, epoch: epoch(5), round: 0 },
+    instant(10),
+  );
+  expect(set("b")).toBe(false);
+});
+
 it("neither acknowledges nor exposes an insync set before it is replicated", () => {
   const { fastPath, driver, get, set } = fastPathClient();
   const responses: object[] = [];

@@ -4,6 +4,7 @@
 
 import { DecodeError } from "../../base/binary.js";
 import { after, type Instant } from "../../base/time.js";
+import type { Sequence } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import { hasMember, type Member, type Shard } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
@@ -88,6 +89,8 @@ export class Backup {
   #unackedBytes = 0;
   /** Whether the resume waits for the journal, since the primary counts it as an ack. */
   #isResumeHeld = false;
+  /** The primary's last sequence, once it has paused for this replica or sealed. */
+  #finalSequence: Sequence | undefined;
 
   /** Starts replication by reporting the replica's position. */
   constructor(options: BackupOptions) {
@@ -120,6 +123,17 @@ export class Backup {
   /** Whether a verification has found that its items differ from the primary's. */
   get awaitsRepair(): boolean {
     return this.#resyncReason === "repair";
+  }
+
+  /** Whether a checkpoint of this replica would have every write of the epoch. */
+  get hasFinalSequence(): boolean {
+    // ⚑ proof-needs-the-records
+    return this.#data.last >= (this.#finalSequence ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** Asks the primary to pause, and to send its last sequence. */
+  announceSeal(): void {
+    this.#send({ kind: "sealing", ...this.#header() });
   }
 
   get hasPendingAck(): boolean {
@@ -159,6 +173,9 @@ export class Backup {
   }
 
   receive(message: ReplicationMessage, now: Instant): void {
+    // The primary is running, and this replica's next ack ends its pause.
+    // ⚑ running-primary-ends-the-proof
+    this.#data.finalEpoch = undefined;
     if (!this.#checkRound(message, now)) return;
     switch (message.kind) {
       case "append":
@@ -189,6 +206,9 @@ export class Backup {
         return;
       case "rebuild":
         if (this.activity === "following") this.#requestFullResync("repair", now);
+        return;
+      case "final":
+        this.#finalSequence = message.last;
         return;
       case "name-lost": {
         const { common } = message;

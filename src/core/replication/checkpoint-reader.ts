@@ -3,7 +3,7 @@
 import { AssertionError } from "../../base/assert.js";
 import { DecodeError } from "../../base/binary.js";
 import { concatBytes } from "../../base/bytes.js";
-import type { ShardId } from "../../model/ids.js";
+import type { Epoch, ShardId } from "../../model/ids.js";
 import type { ItemRun } from "../../model/item-run.js";
 import { noSequence } from "../../model/sequence.js";
 import type { ShardStore } from "../../model/shard-store.js";
@@ -25,6 +25,7 @@ type PartialReplica = {
   /** Whether only evictable items are still to come. */
   isUsable: boolean;
   isPartial: boolean;
+  finalEpoch?: Epoch;
 };
 
 export class CheckpointReader {
@@ -65,6 +66,7 @@ export class CheckpointReader {
     }
     if (partial === undefined) return;
     if (next.kind === "tables") partial.tables.push(next.bytes.slice());
+    else if (next.kind === "final") partial.finalEpoch = next.epoch;
     else if (next.kind === "items") this.#seed(partial, next.items);
     else if (next.kind === "records")
       partial.log = checkpointPart.decode(encoded.slice()) as LogPart;
@@ -119,9 +121,9 @@ export class CheckpointReader {
     this.#current = undefined;
   }
 
-  #end({ head, store, log, dropped, isPartial }: PartialReplica): void {
+  #end({ head, store, log, dropped, isPartial, finalEpoch }: PartialReplica): void {
     this.#current = undefined;
     this.#usable.delete(head.shard);
-    this.#onRestored(store, { ...head, log, dropped, isPartial });
+    this.#onRestored(store, { ...head, log, dropped, isPartial, finalEpoch });
   }
 }

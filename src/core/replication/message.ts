@@ -253,6 +253,10 @@ export const rareMessage = union(
     }),
     /** Primary → replica: request a full resynchronization, and reuse no item. */
     rebuild: struct(head),
+    /** Backup → primary: it is about to seal. This and the next kind need cluster version 10. */
+    sealing: struct(head),
+    /** Primary → backup: it has paused or sealed, and acknowledged no write after `last`. */
+    final: struct({ ...head, last: streamSequence }),
   },
   2,
 );

@@ -31,6 +31,7 @@ import type { ReplicaProgress } from "./progress.js";
 import type { Release, ReplicaProgressStatus } from "./ready.js";
 import type { ReplicaData } from "./replica-data.js";
 import { serveFetch } from "./rewind-response.js";
+import { SealingBackups } from "./sealing-backups.js";
 import type { ResolvedSettings } from "./settings.js";
 import { NoteSender } from "./standby/note-sender.js";
 import { dropMissedItems, type Takeover } from "./standby/takeover.js";
@@ -70,6 +71,7 @@ export type PrimaryOptions = {
 
 export class Primary {
   readonly lag = new LagWatch();
+  readonly sealing = new SealingBackups();
   /** The latest verification of this epoch, which may have ended. */
   pass: Pass | undefined;
   readonly #data: ReplicaData;
@@ -221,6 +223,7 @@ export class Primary {
     this.#shard = shard;
     this.#followStandby(now);
     this.#inSync.configure(shard);
+    this.sealing.configure(shard.inSync);
     for (const member of this.#feeder.configure(shard, now)) this.#inSync.dropCandidate(member);
     this.#updateAcked();
     // Writes wait for this proposal.
@@ -340,6 +343,7 @@ export class Primary {
       return;
     }
     this.#contacts.recordContact(from);
+    this.sealing.onAck(from);
     progress.confirmed = true;
     // The replica has the tables of an earlier response to the same resume.
     progress.tables = undefined;
@@ -352,6 +356,24 @@ export class Primary {
     this.#considerCandidate(progress);
     this.#updateAcked();
     if (this.#inSync.isCandidate(from)) this.#maintainInSync(now);
+  }
+
+  /** Pauses for an in-sync backup that is about to write its checkpoint. */
+  receiveSealing(from: Member, now: Instant): void {
+    if (!hasMember(this.#inSync.committed, from)) return;
+    this.sealing.add(from);
+    this.sendFinal([from], now);
+  }
+
+  /** Sends the last sequence behind its records. No client write may be acknowledged afterwards. */
+  sendFinal(to: readonly Member[], now: Instant): void {
+    this.#feeder.flush(now);
+    const { id: shard, epoch } = this.#shard;
+    const { last } = this.#data;
+    for (const member of to) {
+      const round = this.#feeder.progressOf(member)?.round;
+      if (round) this.#outbox.send(member, { kind: "final", shard, epoch, round, last });
+    }
   }
 
   /** Responds to a replica that reports its position. */
@@ -551,6 +573,8 @@ export class Primary {
     if (progress.isFollower) return;
     if (!progress.complete || this.#inSync.requiresAck(progress.member)) return;
     if (!progress.isJournalReady || !this.#keepsUp(progress)) return;
+    // ⚑ sealing-backup-does-not-rejoin
+    if (this.sealing.has(progress.member)) return;
     const at = this.#data.log.indexAfter(progress.acked);
     if (at === undefined || this.#data.log.end - at > candidateLagMax) return;
     this.#inSync.addCandidate(progress.member, this.#data.last);

@@ -45,6 +45,8 @@ export class ReplicaData {
    * primary has handled the outage, or that there was none.
    */
   outageMs: number | undefined;
+  /** After a restart: an epoch whose primary has acknowledged no write that this replica lacks. */
+  finalEpoch: Epoch | undefined;
   /**
    * Whether the current epoch began with items that may predate acknowledged writes: on a promoted
    * read replica, or on a primary that missed the epoch of such a promotion.

@@ -146,11 +146,39 @@ export class Replica {
   seal(now: Instant): SealedParts | undefined {
     // A rewinding replica has its old state until the switch, and may be promoted with it.
     const isComplete = this.#role !== "none" && this.#data.complete;
+    this.#data.finalEpoch = this.#backup?.hasFinalSequence ? this.epoch() : undefined;
     this.#role = "none";
     this.#primary = undefined;
     this.#backup = undefined;
     this.#outbox.abandon();
     return isComplete ? serializeReplica(this.#shardId, this.#data, now) : undefined;
+  }
+
+  /**
+   * Asks the primary for proof that a checkpoint of this in-sync backup lacks no write. Repeat it
+   * until it returns false, when there is no proof to wait for.
+   */
+  requestFinalSequence(): boolean {
+    const [backup, shard] = [this.#backup, this.#shard];
+    if (backup?.hasFinalSequence !== false || shard?.primary === undefined) return false;
+    if (!hasMember(shard.inSync, this.#self)) return false;
+    backup.announceSeal();
+    return true;
+  }
+
+  /** At a primary: gives all backups that proof. Call this only in the same turn as the seal. */
+  sendFinalSequence(now: Instant): void {
+    this.#primary?.sendFinal(this.#shard?.inSync ?? [], now);
+  }
+
+  /** Whether this primary must acknowledge no write, because a backup holds that proof. */
+  get pausesWrites(): boolean {
+    return this.#primary?.sealing.pausesWrites === true;
+  }
+
+  /** See {@link ReplicaData.finalEpoch}. */
+  get finalEpoch(): Epoch | undefined {
+    return this.#data.finalEpoch;
   }
 
   /** Call this with the shard's record after every change, in log order. */
@@ -553,6 +581,10 @@ export class Replica {
       case "resume":
         if (this.#primary === undefined) break;
         this.#primary.receiveResume(from, message, now);
+        return;
+      case "sealing":
+        if (this.#primary === undefined) break;
+        this.#primary.receiveSealing(from, now);
         return;
       case "kept":
         if (this.#primary === undefined) break;

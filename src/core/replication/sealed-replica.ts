@@ -57,6 +57,8 @@ export const checkpointPart = message(
     pause: struct({ items: counter(), isPartial: flag }),
     /** The evictable items of a paused replica follow. */
     resume: struct({ shard: counter<ShardId>() }),
+    /** The replica has every acknowledged write of this epoch. Since cluster version 10. */
+    final: struct({ epoch: counter<Epoch>() }),
   }),
 );
 
@@ -70,6 +72,8 @@ export type RestoredReplica = ReplicaHeader & {
   readonly dropped: number;
   /** See {@link ReplicaData.isPartial}. */
   readonly isPartial: boolean;
+  /** See {@link ReplicaData.finalEpoch}. */
+  readonly finalEpoch?: Epoch | undefined;
 };
 
 /**
@@ -140,6 +144,8 @@ function* headParts(shard: ShardId, data: ReplicaData, now: Instant): Generator<
     namesFrom,
     outageMs,
   });
+  const { finalEpoch: epoch } = data;
+  if (epoch !== undefined) yield checkpointPart.encode({ kind: "final", epoch });
   const tables = store.exportTables();
   for (let at = 0; at < tables.length; at += partBytes) {
     yield checkpointPart.encode({ kind: "tables", bytes: tables.subarray(at, at + partBytes) });
@@ -182,4 +188,5 @@ export function restoreInto(data: ReplicaData, from: RestoredReplica, now: Insta
   data.splitAt = from.splitAt;
   for (const epoch of from.led) data.led.add(epoch);
   data.outageMs = from.outageMs;
+  data.finalEpoch = from.finalEpoch;
 }

@@ -187,7 +187,10 @@ export class Catalog {
         },
       });
       if (header !== undefined || !isIntact) return { header, first };
-      const synced = yield* awaitResult<number>((done) => this.files.syncedBytes(file, done));
+      const synced = yield* awaitResult<number | Error>((done) =>
+        this.files.syncedBytes(file, done),
+      );
+      if (synced instanceof Error) throw synced;
       return synced === 0 ? "torn" : { header, first };
     } catch (error) {
       return { header, first, readError: error instanceof Error ? error.message : String(error) };

@@ -184,7 +184,8 @@ export class Scanner {
         return undefined;
       },
     });
-    const synced = yield* awaitResult<number>((done) => files.syncedBytes(file, done));
+    const synced = yield* awaitResult<number | Error>((done) => files.syncedBytes(file, done));
+    if (synced instanceof Error) throw synced;
     // ⚑ synced-bytes-reveal-truncation
     if (isIntact && scan.bytes < synced) scan.damage = "truncated";
     if (!isIntact) {

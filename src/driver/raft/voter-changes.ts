@@ -2,8 +2,9 @@
 // change, and later leaders complete it (PROTOCOL §3, joint consensus).
 
 import { encodedAs, message, struct, text, type ValueOf } from "../../base/shape.js";
-import { after, distantPast, type Instant } from "../../base/time.js";
+import { after, distantFuture, distantPast, type Instant } from "../../base/time.js";
 import { type Command, firstVersionOf } from "../../core/control/commands/command.js";
+import type { Coordinator } from "../../core/control/leader/coordinator.js";
 import { nextSwap } from "../../core/control/leader/vote-spread.js";
 import { nextVoterStep } from "../../core/control/leader/voter-replacement.js";
 import {
@@ -23,11 +24,12 @@ import type { Clock } from "../../ports/clock.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
 import { HomeVotes } from "./home-votes.js";
-import { VoterAbsences } from "./voter-absences.js";
+import { lostVoters } from "./voter-absences.js";
 
 export type VoterChangesOptions = {
   readonly self: NodeId;
   readonly raft: Raft;
+  readonly returns: () => Coordinator["returns"];
   readonly calls: PeerCalls;
   readonly clock: Clock;
   readonly leader: () => NodeId | undefined;
@@ -75,13 +77,11 @@ export class VoterChanges {
   /** Voter placement during a change of home region. */
   readonly home: HomeVotes;
   readonly #options: VoterChangesOptions;
-  readonly #absences: VoterAbsences;
   #nextProposalAt: Instant = distantPast;
 
   constructor(options: VoterChangesOptions) {
     this.#options = options;
     this.home = new HomeVotes(options);
-    this.#absences = new VoterAbsences(options.self);
     options.calls.serve("voters", ({ payload, reply }) =>
       reply(voterResponse.encode(this.#startChange(controlPlaneRequest.decode(payload)))),
     );
@@ -149,10 +149,12 @@ export class VoterChanges {
     const { clusterVersion, settings } = state;
     // Do not override manual voter management.
     if (clusterVersion < introducedIn.restartNotices || settings.autoVoters !== true) return false;
-    const { raft, self } = this.#options;
+    const { raft, self, returns } = this.#options;
     const status = raft.status();
     const { voters, learners } = status.membership;
-    const lost = this.#absences.findLost(status, state, now);
+    const isOverdue = (id: NodeId): boolean =>
+      now >= (returns()?.deadlineOf(id, now) ?? distantFuture);
+    const lost = lostVoters({ self, status, state, isOverdue }, now);
     if (lost.gone.length + lost.wiped.length + lost.leaving.length === 0) return false;
     const activeSince = after(now, -unresponsiveMs);
     const isEligible = ({ id }: GroupMember): boolean =>

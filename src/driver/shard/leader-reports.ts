@@ -42,6 +42,9 @@ export function positionReports(
     // The leader prefers an unstaged replica at the same position.
     const staged = position.staged || replica?.isPartial === true;
     const restored = replica?.outageMs !== undefined && { isRestored: true };
+    // A later primary knows nothing of its predecessor's pause.
+    // ⚑ proof-is-of-one-epoch
+    const isFinal = replica?.finalEpoch === epoch;
     return {
       shard,
       epoch,
@@ -49,6 +52,7 @@ export function positionReports(
       position: position.last,
       staged,
       ...restored,
+      ...(isFinal && { isFinal }),
     };
   });
 }

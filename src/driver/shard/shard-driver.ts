@@ -338,7 +338,9 @@ export class ShardDriver {
 
   /** Whether it can run a request as primary now. */
   mayServe(): boolean {
-    return !this.#isPaused && this.confirmServing() && !this.importLosses.isPending();
+    // ⚑ sealing-backup-pauses-writes
+    if (this.#isPaused || this.replica.pausesWrites) return false;
+    return this.confirmServing() && !this.importLosses.isPending();
   }
 
   /**
@@ -464,6 +466,8 @@ export class ShardDriver {
   /** Handles a peer's replication message. The caller carries out its effects. */
   receive(from: Member, message: ReplicationMessage, now: Instant): void {
     if (sameMember(from, this.#record?.primary)) this.reads.onPrimaryContact(now);
+    // ⚑ sealing-backup-ends-plain-requests
+    if (message.kind === "sealing") this.fastPath.invalidate();
     this.replica.receive(from, message, now);
   }
 

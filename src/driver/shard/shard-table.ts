@@ -18,6 +18,7 @@ import { Contacts } from "../../core/replication/contacts.js";
 import { LogMemory } from "../../core/replication/log-memory.js";
 import type { ReplicaReady } from "../../core/replication/ready.js";
 import type { SealedParts } from "../../core/replication/sealed-replica.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, MapVersion, NodeId, ShardId } from "../../model/ids.js";
 import { unevictableBytesOf } from "../../model/memory/room.js";
 import {
@@ -334,9 +335,23 @@ export class ShardTable {
     this.#options.wake();
   }
 
+  /** See {@link Replica.requestFinalSequence}. Returns whether any proof is still missing. */
+  requestFinalSequences(): boolean {
+    if (this.#state.clusterVersion < introducedIn.finalSequences) return false;
+    const waiting = [...this.all()].filter(({ replica }) => replica.requestFinalSequence());
+    this.#frames.send();
+    return waiting.length > 0;
+  }
+
   /** Permanently stops all changes to the local replicas. Returns the data to checkpoint. */
   seal(now: Instant): readonly SealedShard[] {
     const sealed: SealedShard[] = [];
+    // A backup that seals later can no longer ask this process.
+    // ⚑ sealing-primary-sends-the-proof
+    if (this.#state.clusterVersion >= introducedIn.finalSequences) {
+      for (const { replica } of this.all()) replica.sendFinalSequence(now);
+      this.#frames.send();
+    }
     for (const driver of this.#drivers.values()) {
       const { record, shard } = driver;
       const alone = record !== undefined && this.#options.isTakeoverWaitOver(shard, record.epoch);

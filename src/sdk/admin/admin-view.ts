@@ -109,6 +109,12 @@ export type ClusterStatus = VersionView & {
   readonly linkProblems?: readonly string[];
   /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
   readonly shardWaits?: readonly string[];
+  /** The absent nodes that are awaited, the rest of `return_wait`, and what waits for each. */
+  readonly awaitedNodes?: readonly {
+    readonly node: string;
+    readonly inMs: number;
+    readonly waits: readonly string[];
+  }[];
   /** Conditions that need attention, but leave the cluster healthy, such as an expiring token. */
   readonly warnings?: readonly string[];
   /** Requests rejected in the last hour that Redis might have accepted, by reason. */
@@ -329,6 +335,13 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     })),
     linkProblems: reply.linkProblems,
     ...(reply.shardWaits.length > 0 && { shardWaits: reply.shardWaits }),
+    ...(reply.awaitedNodes.length > 0 && {
+      awaitedNodes: reply.awaitedNodes.map(({ node, inMs, waits }) => ({
+        node: node ?? "",
+        inMs: inMs ?? 0,
+        waits: waits ?? [],
+      })),
+    }),
     ...(reply.warnings.length > 0 && { warnings: reply.warnings }),
     disks: reply.disks.map(({ node, problem, setAside }) => ({
       node: node ?? "",

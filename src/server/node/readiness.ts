@@ -12,7 +12,7 @@ export function notReadyReason(node: NodeDriver, startUp: StartUp): string | und
   if (node.leader === undefined && node.identityProblem) return node.identityProblem;
   if (node.waitsFor !== undefined) return `no cluster yet: waiting for ${node.waitsFor}`;
   if (node.checkpointProblem !== undefined) return node.checkpointProblem;
-  if (node.member === undefined) return "not registered yet";
+  if (node.member === undefined) return node.registrationProblem ?? "not registered yet";
   if (node.leader === undefined) return "no Raft leader";
   if (node.holdsLease()) return startUp.notReady;
   const { problem } = node.disk;

@@ -30,6 +30,7 @@ import {
   namespaceNameProblem,
   parseNamespaceAssignments,
 } from "../../model/namespace-schema.js";
+import { reportedReturns } from "./awaited-nodes.js";
 import { ControlReader, flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { DelayMeter } from "./delay-meter.js";
 import { type NodeReport, nodeReportFormat } from "./node-report.js";
@@ -150,7 +151,8 @@ export class AdminService {
       links: this.#links?.(),
       warnings: warningsOf(this.#node),
       serving: this.#node.servingShards(),
-      coldStarts: Array.from(this.#node.coldStartDeadlines, ([shard, at]) => ({
+      returns: reportedReturns(this.#node, now),
+      coldStarts: Array.from(this.#node.asLeader.coldStartDeadlines, ([shard, at]) => ({
         shard,
         inMs: Math.max(0, Math.ceil(at - now)),
       })),

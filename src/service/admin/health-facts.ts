@@ -10,6 +10,7 @@ import { importLossProblem } from "../../model/import-losses.js";
 import { linkProblems, missedFlushProblem } from "../../model/links.js";
 import { excludedRegionsOf } from "../../model/settings.js";
 import type { Member, Shard } from "../../model/shard-map.js";
+import { deferredNodes } from "./awaited-nodes.js";
 import type { NodeReport } from "./node-report.js";
 import { shardWaits } from "./shard-waits.js";
 
@@ -64,6 +65,7 @@ export function healthFacts(sources: HealthSources): HealthInput {
   const hasStandby = ({ standby }: Shard): boolean =>
     standby !== undefined && isEligible(nodes, standby.member);
   const reports = [...(polled?.reports.values() ?? [])];
+  const ofLeader = leader && polled?.reports.get(leader);
   return {
     identityProblem: sources.identityProblem,
     shards: {
@@ -77,7 +79,7 @@ export function healthFacts(sources: HealthSources): HealthInput {
     },
     leftOut: excludedRegionsOf(settings),
     recovering: recoveringNamespaces(state),
-    shardWaits: shardWaits(state, leader && polled?.reports.get(leader)?.coldStarts),
+    shardWaits: [...deferredNodes(ofLeader), ...shardWaits(state, ofLeader?.coldStarts)],
     disks: [...(polled?.reports ?? [])]
       .map(([node, { disk }]) => ({
         node,

@@ -116,7 +116,8 @@ export class HotNodeOffload {
       this.#overloadedChecks.set(id, checks);
       if (checks >= checksNeeded) overloaded ??= id;
     }
-    const { state, hasFailedVerification } = this.#options.node;
+    const { state, asLeader } = this.#options.node;
+    const { hasFailedVerification } = asLeader;
     if (state.inProgress.size > 0 || hasFailedVerification) return;
     this.#adopt(state);
     const restore = this.#planRestore(state, loads);

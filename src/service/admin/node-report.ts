@@ -16,7 +16,7 @@ import {
 } from "../../base/shape.js";
 import type { Role } from "../../core/raft/ready.js";
 import { introducedIn } from "../../model/feature-versions.js";
-import { nodeNameOrNone, type ShardId } from "../../model/ids.js";
+import { type NodeId, nodeNameOrNone, type ShardId } from "../../model/ids.js";
 import { linkHealth } from "../../model/links.js";
 
 const delays = struct({
@@ -32,6 +32,13 @@ const disk = struct({
 });
 
 const coldStart = struct({ shard: counter<ShardId>(), inMs: counter() });
+
+/** `deferredFor` lists the shards that delay the node's registration with another store. */
+const awaitedNode = struct({
+  node: text<NodeId>(),
+  inMs: counter(),
+  deferredFor: list(counter<ShardId>()),
+});
 
 const report = struct({
   pid: counter(),
@@ -54,6 +61,11 @@ const report = struct({
   ),
   warnings: omittable(
     since(introducedIn.warningReports, optional(list(text())), undefined),
+    undefined,
+  ),
+  /** From the leader: how long it will still await each absent node. */
+  returns: omittable(
+    since(introducedIn.returnReports, optional(list(awaitedNode)), undefined),
     undefined,
   ),
 });

@@ -2,7 +2,7 @@
 // (PROTOCOL §6.7), so that an operator can decide whether their items are worth the wait.
 
 import type { ControlState } from "../../core/control/state/control-state.js";
-import { awaitsCheckpoint } from "../../core/control/state/planned-stops.js";
+import { awaitedReplicas } from "../../core/control/state/planned-stops.js";
 import { holdsItems, isCurrent, isEligible } from "../../core/control/state/registry.js";
 import { mayHoldDirtyItems } from "../../core/control/state/standby-rules.js";
 import { unevictableNamespacesIn } from "../../core/control/state/unevictable-wait.js";
@@ -60,7 +60,8 @@ function absenceWaits(state: ControlState, coldStarts: NodeReport["coldStarts"])
     if (shard.inSync.some((member) => isEligible(state.nodes, member))) return [];
     const nodes = shard.inSync.filter((one) => isCurrent(state.nodes, one)).map(({ node }) => node);
     const namespaces = nodes.length === 0 ? [] : unevictableNamespacesIn(state, shard);
-    const isWaiting = namespaces.length > 0 || hasUnflushed || awaitsCheckpoint(state.nodes, shard);
+    const hasStopped = awaitedReplicas(state.nodes, shard).length > 0;
+    const isWaiting = namespaces.length > 0 || hasUnflushed || hasStopped;
     return isWaiting && nodes.length > 0 ? { id: shard.id, nodes, namespaces } : [];
   });
   if (waits.length === 0) return [];

@@ -23,6 +23,7 @@ import { configToMessage } from "../../../model/namespace-schema.js";
 import { excludedRegionsOf, type Settings } from "../../../model/settings.js";
 import { hasMember, type Member, type Shard, sameMember } from "../../../model/shard-map.js";
 import type { StatusReport } from "../../../service/admin/admin-service.js";
+import { awaitedNodes } from "../../../service/admin/awaited-nodes.js";
 import type { VersionStatus } from "../../../service/admin/cluster-admin.js";
 import type { StateAge } from "../../../service/admin/control-reader.js";
 import { healthFacts } from "../../../service/admin/health-facts.js";
@@ -90,6 +91,7 @@ export function statusMessage(
     disks: disks.map((disk) => ({ ...disk, setAside: [...disk.setAside] })),
     linkProblems: [...linkProblems],
     shardWaits: [...shardWaits],
+    awaitedNodes: awaitedNodes(state, status.voters, leader && status.reports.get(leader)),
     warnings: [...warnings],
     recovering: recoveringNamespaces(state),
     copies: copies ?? null,

@@ -56,6 +56,8 @@ const failoverItem = struct({
   cold: flag,
   /** The last sequence `to` reported: all records up to it survive. 0 when cold. */
   keptThrough: counter(),
+  /** Set if `to` has proof that the previous primary acknowledged no later write. */
+  isFinal: omittable(since(10, optional(flag), undefined), undefined),
 });
 
 /**

@@ -139,8 +139,10 @@ function failOver(
   const changed = withFollowers({ ...next, ...lists }, withoutMember(followersOf(shard), to));
   draft.putShard(cold ? withLockWait(draft, changed) : changed);
   const isResumption = !cold && sameMember(from, to);
+  // ⚑ proof-rules-out-a-loss
+  const isLossless = isSealed || item.isFinal === true;
   // ⚑ loss-is-recorded
-  if (!isFirst && !isResumption && !isSealed) {
+  if (!isFirst && !isResumption && !isLossless) {
     draft.addLoss({
       shard: shard.id,
       fromEpoch: shard.epoch,

@@ -2,11 +2,9 @@
 // `return_wait` if it shut down gracefully, and otherwise after a short delay, unless that would
 // evict items (placement/rebuild-cost.ts).
 
-import { after, type Instant } from "../../../base/time.js";
+import { after } from "../../../base/time.js";
 import type { NodeId } from "../../../model/ids.js";
-import { type Member, memberText } from "../../../model/shard-map.js";
-import type { ControlState, NodeRecord } from "../state/control-state.js";
-import { memberOf } from "../state/registry.js";
+import type { NodeRecord } from "../state/control-state.js";
 import type { LeaderView } from "./roster.js";
 
 /** A snapshot of the absent nodes. */
@@ -21,73 +19,33 @@ export type AbsentNodes = {
   readonly away: ReadonlySet<NodeId>;
 };
 
-/**
- * Records when this process learned that nodes would restart. It outlasts leader changes and uses
- * only the local clock, since two leaders' clocks may differ by more than the whole wait.
- */
-export class RestartNotices {
-  #learnedAt = new Map<string, Instant>();
-
-  onApplied({ nodes }: ControlState, before: ControlState, now: Instant): void {
-    if (nodes === before.nodes) return;
-    const learnedAt = new Map<string, Instant>();
-    for (const record of nodes.values()) {
-      if (record.leftAt === undefined) continue;
-      const name = memberText(memberOf(record));
-      learnedAt.set(name, this.#learnedAt.get(name) ?? now);
+export function absentNodes({ state, roster, time, returns }: LeaderView): AbsentNodes {
+  const [lost, awaited, away] = [new Set<NodeId>(), new Set<NodeId>(), new Set<NodeId>()];
+  const mayReturn = new Set<NodeId>();
+  for (const { record, live, heartbeat, missing } of roster.all) {
+    const { id } = record;
+    if (record.state === "GONE") lost.add(id);
+    const isLeaving = live && heartbeat?.leaving === true;
+    if (record.state === "GONE" || (live && !isLeaving)) continue;
+    // A new leader has received no heartbeats yet, so their absence proves nothing.
+    const isAbsent = isLeaving || missing || record.state === "FENCED";
+    if (isLeaving && !isExpectedBack(record)) {
+      away.add(id);
+      continue;
     }
-    this.#learnedAt = learnedAt;
+    // ⚑ return-is-awaited-briefly
+    const isRecent = !time.hasPassed(returns.deadlineOf(id, time.now));
+    const rebuildAt = after(returns.absentSince(id, time.now), state.settings.restoreAfterMs);
+    if (isRecent && isAbsent) away.add(id);
+    if (isRecent && isExpectedBack(record)) awaited.add(id);
+    else if (!live && time.hasPassed(rebuildAt)) lost.add(id);
+    if (isRecent && lost.has(id) && !record.drained) mayReturn.add(id);
   }
-
-  announcedAt(member: Member): Instant | undefined {
-    return this.#learnedAt.get(memberText(member));
-  }
-}
-
-/** Tracks absent nodes for one leader term. */
-export class AbsenceTracker {
-  readonly #announcements: RestartNotices;
-  /** When each process stopped being live or began shutting down. */
-  readonly #since = new Map<string, Instant>();
-
-  constructor(announcements: RestartNotices) {
-    this.#announcements = announcements;
-  }
-
-  at({ state, roster, time }: LeaderView): AbsentNodes {
-    const { restoreAfterMs, returnWaitMs } = state.settings;
-    const [lost, awaited, away] = [new Set<NodeId>(), new Set<NodeId>(), new Set<NodeId>()];
-    const mayReturn = new Set<NodeId>();
-    const seen = new Set<string>();
-    for (const { record, member, live, heartbeat, missing } of roster.all) {
-      if (record.state === "GONE") lost.add(record.id);
-      const isLeaving = live && heartbeat?.leaving === true;
-      if (record.state === "GONE" || (live && !isLeaving)) continue;
-      // A new leader has received no heartbeats yet, so their absence proves nothing.
-      const isAbsent = isLeaving || missing || record.state === "FENCED";
-      if (isLeaving && !isExpectedBack(record)) {
-        away.add(record.id);
-        continue;
-      }
-      const name = memberText(member);
-      seen.add(name);
-      // ⚑ wait-outlives-its-leader
-      const since = this.#since.get(name) ?? this.#announcements.announcedAt(member) ?? time.now;
-      this.#since.set(name, since);
-      // ⚑ return-is-awaited-briefly
-      const isRecent = !time.hasPassed(after(since, returnWaitMs));
-      if (isRecent && isAbsent) away.add(record.id);
-      if (isRecent && isExpectedBack(record)) awaited.add(record.id);
-      else if (!live && time.hasPassed(after(since, restoreAfterMs))) lost.add(record.id);
-      if (isRecent && lost.has(record.id) && !record.drained) mayReturn.add(record.id);
-    }
-    for (const name of this.#since.keys()) if (!seen.has(name)) this.#since.delete(name);
-    return { lost, mayReturn, awaited, away };
-  }
+  return { lost, mayReturn, awaited, away };
 }
 
 /** Whether the node announced its return, and has not been drained since. */
-function isExpectedBack({ leftAt, drained }: NodeRecord): boolean {
+export function isExpectedBack({ leftAt, drained }: NodeRecord): boolean {
   // ⚑ drain-ends-the-wait
   return leftAt !== undefined && !drained;
 }

@@ -5,11 +5,10 @@ import { after, type Instant } from "../../../base/time.js";
 import type { Epoch, ShardId } from "../../../model/ids.js";
 import { type Member, type Shard, sameMember } from "../../../model/shard-map.js";
 import type { CandidatePosition } from "./positions.js";
-import type { LeaderView } from "./roster.js";
+import { type LeaderView, wasRunning } from "./roster.js";
 
 type Wait = {
   readonly epoch: Epoch;
-  readonly since: Instant;
   /** When the candidates are queried again. */
   readonly retryAt: Instant;
   readonly deadline: Instant;
@@ -17,6 +16,8 @@ type Wait = {
 
 /** Whether a graceful stop may have left records that this candidate lacks. */
 function mayLackTail({ sealedAt }: Shard, candidate: CandidatePosition): boolean {
+  // ⚑ proof-ends-the-wait
+  if (candidate.isFinal === true) return false;
   return sealedAt === undefined ? candidate.isRestored === true : candidate.position < sealedAt;
 }
 
@@ -53,26 +54,25 @@ export class AwaitedTails {
 
   /** Starts or continues a wait, unless one of these candidates should be promoted now. */
   tryWait(shard: Shard, positions: readonly CandidatePosition[], cluster: LeaderView): boolean {
-    const { state, time } = cluster;
+    const { state, time, returns } = cluster;
     if (!positions.every((one) => mayLackTail(shard, one))) return false;
     const isAwaited = (member: Member): boolean =>
       !positions.some((one) => sameMember(one.member, member)) &&
       mayHaveCheckpoint(member, cluster);
-    if (!shard.inSync.some(isAwaited)) return false;
-    const since = this.#waits.get(shard.id)?.since ?? time.now;
-    const deadline = after(since, state.settings.returnWaitMs);
+    const awaited = shard.inSync.filter(isAwaited);
+    if (awaited.length === 0) return false;
+    const deadline = returns.latestOf(awaited, time.now);
     // ⚑ tail-is-awaited-briefly
     if (time.hasPassed(deadline)) return false;
     const retryAt = after(time.now, state.settings.heartbeatMs);
-    this.#waits.set(shard.id, { epoch: shard.epoch, since, retryAt, deadline });
+    this.#waits.set(shard.id, { epoch: shard.epoch, retryAt, deadline });
     return true;
   }
 }
 
-/** A process that this leader last saw running normally has crashed, or is still running. */
 function mayHaveCheckpoint(member: Member, { roster, state }: LeaderView): boolean {
   const entry = roster.current(member);
   const { givenUp } = state.settings;
   if (entry === undefined || (givenUp !== "" && entry.record.region === givenUp)) return false;
-  return entry.record.checkpoint !== undefined || entry.heartbeat?.leaving !== false;
+  return entry.record.checkpoint !== undefined || !wasRunning(entry);
 }

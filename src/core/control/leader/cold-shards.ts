@@ -11,7 +11,7 @@ import {
 } from "../../../model/shard-map.js";
 import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
-import { awaitsCheckpoint } from "../state/planned-stops.js";
+import { awaitedReplicas } from "../state/planned-stops.js";
 import { isEligible } from "../state/registry.js";
 import { mayHoldDirtyItems } from "../state/standby-rules.js";
 import { unevictableWaitMs } from "../state/unevictable-wait.js";
@@ -56,8 +56,6 @@ export class ColdStarts {
   /** When each shard became due for promotion of a read replica. */
   readonly #promotableSince = new Map<ShardId, Instant>();
   readonly #standbys = new StandbyRequests();
-  /** Since when some node could take an empty shard; undefined while none can. */
-  #hasTargetSince: Instant | undefined;
 
   constructor(expectedNodes: number, electedAt: Instant) {
     this.#expectedNodes = expectedNodes;
@@ -83,8 +81,6 @@ export class ColdStarts {
   ): { readonly promotable: readonly Shard[]; readonly requests: readonly OutgoingTakeover[] } {
     const orphaned = orphanedShards(cluster, proposals);
     this.#trackOrphans(orphaned, cluster, evidence.isNewLeader);
-    const hasTarget = targetNodes(cluster).length > 0;
-    this.#hasTargetSince = hasTarget ? (this.#hasTargetSince ?? cluster.time.now) : undefined;
     this.deadlines.clear();
     const lost = orphaned.length === 0 || this.#isSettling(cluster) ? [] : orphaned;
     const { due, requests } = this.#standbys.plan(
@@ -182,7 +178,7 @@ export class ColdStarts {
     const timeoutMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;
     const startsEmpty = !isRegionLost || state.settings.onHomeLost === "cold";
     const unevictableMs = unevictableWaitMs(state, shard);
-    const returnDeadline = this.#returnDeadline(shard, since, cluster);
+    const returnDeadline = cluster.returns.latestOf(awaitedReplicas(state.nodes, shard), time.now);
     const deadline = later(returnDeadline, after(since, Math.max(timeoutMs, unevictableMs)));
     if (startsEmpty) this.deadlines.set(shard.id, deadline);
     // ⚑ stopped-replica-is-awaited
@@ -193,14 +189,6 @@ export class ColdStarts {
     if (startsEmpty && !time.hasPassed(after(since, unevictableMs))) return false;
     // ⚑ reachable-replica-is-awaited
     return probe.areUnreachable(absent, cluster);
-  }
-
-  /** When the wait for stopped nodes ends. It costs nothing while no node could serve the shard. */
-  #returnDeadline(shard: Shard, orphanedSince: Instant, { state, time }: LeaderView): Instant {
-    if (!awaitsCheckpoint(state.nodes, shard)) return orphanedSince;
-    // ⚑ wait-starts-with-a-target
-    const since = later(orphanedSince, this.#hasTargetSince ?? time.now);
-    return after(since, state.settings.returnWaitMs);
   }
 
   /** Whether a read replica may be promoted, and the wait for it has not timed out. */

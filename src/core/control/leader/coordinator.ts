@@ -5,11 +5,10 @@ import { type Duration, distantFuture, distantPast, type Instant } from "../../.
 import type { LogIndex, NodeId, ShardId, Term } from "../../../model/ids.js";
 import { maxLeaseDuration } from "../../../model/settings.js";
 import type { Member } from "../../../model/shard-map.js";
-import type { CommandResult } from "../commands/command.js";
+import type { CommandResult, Register } from "../commands/command.js";
 import type { Heartbeat, LeaseMessage } from "../lease/message.js";
 import { type ControlState, initialControlState } from "../state/control-state.js";
 import { stateHash } from "../state/state-hash.js";
-import { RestartNotices } from "./absences.js";
 import type { CongestionCheck } from "./detector.js";
 import { type Divergence, StateHashes } from "./divergence.js";
 import { isReportAwaited } from "./effective.js";
@@ -17,6 +16,7 @@ import type { Voters } from "./leader-choice.js";
 import { Leadership, type OutgoingMessage } from "./leadership.js";
 import { type CoordinatorProposal, ProposalTracker } from "./proposals.js";
 import { LeaseRounds } from "./read-rounds.js";
+import type { ReturnDeadlines } from "./return-deadlines.js";
 
 export type CoordinatorOptions = {
   /** How many nodes the first placement waits for, for a limited time. */
@@ -74,7 +74,6 @@ export class Coordinator {
   readonly #options: CoordinatorOptions;
   readonly #hashes = new StateHashes(stateHash);
   readonly #rounds = new LeaseRounds();
-  readonly #announcements = new RestartNotices();
   readonly #proposals = new ProposalTracker();
   #state: ControlState = initialControlState;
   #leadership: Leadership | undefined;
@@ -97,7 +96,6 @@ export class Coordinator {
     this.#leadership = new Leadership({
       term,
       electedAt: now,
-      announcements: this.#announcements,
       state: this.#state,
       expectedNodes: this.#options.expectedNodes,
       plansAlways: this.#options.plansAlways ?? false,
@@ -163,9 +161,20 @@ export class Coordinator {
     return this.#leadership?.coldStartDeadlines ?? new Map();
   }
 
+  /** Until when absent nodes are awaited. Only the leader knows. */
+  get returns(): Pick<ReturnDeadlines, "deadlineOf" | "deferralOf" | "isAbsent"> | undefined {
+    return this.#leadership?.returns;
+  }
+
+  /** The shards that need the node's previous store, so that this registration must wait ⚑. */
+  deferRegistration({ node, storeId }: Register, now: Instant): readonly ShardId[] {
+    const record = this.#state.nodes.get(node);
+    if (record === undefined || record.state === "GONE" || record.storeId === storeId) return [];
+    return this.#leadership?.deferNewStore(record, this.#state, now) ?? [];
+  }
+
   /** Handles a change of the control state. */
   onApplied(state: ControlState, now: Instant): void {
-    this.#announcements.onApplied(state, this.#state, now);
     const before = this.#state;
     this.#state = state;
     this.#hashes.onApplied(state);

@@ -133,6 +133,7 @@ export class Failovers {
         cold: false,
         // ⚑ loss-from-where
         keptThrough: chosen.position,
+        ...(chosen.isFinal && { isFinal: true }),
       });
       items.set(name, list);
     }

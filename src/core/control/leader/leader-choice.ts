@@ -8,7 +8,12 @@ import type { IndirectProbe } from "./indirect-probe.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
 /** The voters and their leader. */
-export type Voters = { readonly self: NodeId; readonly ids: readonly NodeId[] };
+export type Voters = {
+  readonly self: NodeId;
+  readonly ids: readonly NodeId[];
+  /** Those that have registered with another store, and so can neither vote nor lead. */
+  readonly lost?: readonly NodeId[];
+};
 
 /** How long the home region must have had a better leader before that one takes over. */
 const cooldownMs: Duration = 3000;
@@ -47,7 +52,7 @@ export class LeaderChoice {
   chooseSuccessor(
     cluster: LeaderView,
     probe: IndirectProbe,
-    { self, ids }: Voters,
+    { self, ids, lost = [] }: Voters,
   ): NodeId | undefined {
     const { roster, time } = cluster;
     const voters = roster.all.filter(({ record }) => ids.includes(record.id));
@@ -55,6 +60,7 @@ export class LeaderChoice {
     const leader = voters.find(({ record }) => record.id === self);
     const own = leader && scoreOf(leader);
     const [best] = voters
+      .filter(({ record }) => !lost.includes(record.id))
       .filter(({ live, record, heartbeat }) => {
         return live && record.state === "ACTIVE" && heartbeat?.leaving === false;
       })

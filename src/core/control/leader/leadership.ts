@@ -14,8 +14,9 @@ import type {
   PositionResponse,
 } from "../lease/message.js";
 import { PermitGrantor } from "../origin/permit-grantor.js";
-import type { ControlState } from "../state/control-state.js";
-import { AbsenceTracker, type RestartNotices } from "./absences.js";
+import type { ControlState, NodeRecord } from "../state/control-state.js";
+import { memberOf } from "../state/registry.js";
+import { absentNodes } from "./absences.js";
 import { ColdStarts } from "./cold-shards.js";
 import { planDefaultBudget } from "./default-budget.js";
 import { type CongestionCheck, type DetectorLimits, FailureDetector } from "./detector.js";
@@ -23,6 +24,7 @@ import { planEffective } from "./effective.js";
 import { Failovers, orphanedShards } from "./failover.js";
 import { IndirectProbe } from "./indirect-probe.js";
 import { LeaderChoice, type Voters } from "./leader-choice.js";
+import { shardsNeedingStore } from "./needed-stores.js";
 import { NodeStates } from "./node-states.js";
 import { HandOvers } from "./placement/hand-over.js";
 import { MergePlanner } from "./placement/merging.js";
@@ -39,6 +41,7 @@ import { FollowerPlan } from "./regions/follower-plan.js";
 import { planClearLostRegion } from "./regions/lost-region.js";
 import { Promotions } from "./regions/promotions.js";
 import { type PlanInputs, ReplanTrigger } from "./replanning.js";
+import { ReturnDeadlines } from "./return-deadlines.js";
 import { type LeaderView, Roster, type RosterEntry } from "./roster.js";
 import { ServeTimes } from "./serve-times.js";
 import { planUnrecordedStops } from "./unrecorded-stops.js";
@@ -48,7 +51,6 @@ export type OutgoingMessage = { readonly to: NodeId; readonly message: LeaseMess
 export type LeadershipOptions = {
   readonly term: Term;
   readonly electedAt: Instant;
-  readonly announcements: RestartNotices;
   readonly state: ControlState;
   readonly expectedNodes: number;
   /** Plans even when nothing has changed. */
@@ -59,6 +61,7 @@ export type LeadershipOptions = {
 export class Leadership {
   readonly #term: Term;
   readonly #electedAt: Instant;
+  readonly #electedAtIndex: number;
   readonly grantor = new LeaseGrantor();
   readonly detector: FailureDetector;
   readonly #serveTimes: ServeTimes;
@@ -70,7 +73,7 @@ export class Leadership {
   readonly #probe: IndirectProbe;
   readonly #leaderChoice = new LeaderChoice();
   readonly #nodes = new NodeStates();
-  readonly #absences: AbsenceTracker;
+  readonly returns: ReturnDeadlines;
   readonly #replicas = new ReplicaRepair();
   readonly #excludedRegions = new ExcludedRegions();
   readonly #followers: FollowerPlan;
@@ -87,11 +90,12 @@ export class Leadership {
   readonly #plansAlways: boolean;
 
   constructor(options: LeadershipOptions) {
-    const { term, electedAt, announcements, state, expectedNodes, plansAlways } = options;
+    const { term, electedAt, state, expectedNodes, plansAlways } = options;
     this.#term = term;
     this.#plansAlways = plansAlways;
     this.#electedAt = electedAt;
-    this.#absences = new AbsenceTracker(announcements);
+    this.#electedAtIndex = state.appliedIndex;
+    this.returns = new ReturnDeadlines(state.settings);
     const limits = detectorLimits(state.settings);
     this.detector = new FailureDetector(limits, electedAt, options.isCongested);
     this.#serveTimes = new ServeTimes(state, electedAt);
@@ -112,6 +116,16 @@ export class Leadership {
 
   get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
     return new Map([...this.#failovers.tails.deadlines, ...this.#coldStarts.deadlines]);
+  }
+
+  /** The shards that delay a registration with another store. Call this for each attempt. */
+  deferNewStore(record: NodeRecord, state: ControlState, now: Instant): ShardId[] {
+    const roster = new Roster(state, this.detector, this.grantor);
+    const entry = roster.current(memberOf(record));
+    if (entry === undefined) return [];
+    const view = { state, roster, electedAtIndex: this.#electedAtIndex };
+    const shards = shardsNeedingStore(entry, view);
+    return shards.length > 0 && this.returns.defer(record.id, shards, now) ? shards : [];
   }
 
   /** Sets the current voters, which are the candidates for a leadership transfer. */
@@ -171,6 +185,9 @@ export class Leadership {
     }
     if (before.nodes === state.nodes) return;
     this.#recordFences(before, state);
+    for (const { id, incarnation } of state.nodes.values()) {
+      if (before.nodes.get(id)?.incarnation !== incarnation) this.returns.reset(id);
+    }
     this.#nodes.onApplied(before, state);
     this.#coldStarts.onApplied(before, state, now);
     this.#primaryBalance.onApplied(before, state, now);
@@ -200,7 +217,8 @@ export class Leadership {
     const time = new PlanTime(now);
     const slow = this.#slowJoins.slowShards(state.shards, time);
     const voters = this.#voters.ids;
-    const messages = this.#planAll({ state, roster, voters, slow, time }, proposals);
+    const { returns } = this;
+    const messages = this.#planAll({ state, roster, voters, slow, time, returns }, proposals);
     this.#replanning.recordPass(basis, time);
     // Another pass is needed to schedule the retries of these requests.
     if (messages.length > 0) this.#replanning.invalidate();
@@ -222,11 +240,12 @@ export class Leadership {
     // Rebuild the roster: a node that has just become suspected must not be assigned anything.
     const roster = isNew ? new Roster(state, this.detector, this.grantor) : before.roster;
     const cluster: LeaderView = { ...before, roster };
+    this.returns.update(cluster);
     const messages: OutgoingMessage[] = [];
     if (!isNewLeader) messages.push(...this.#failovers.plan(cluster, proposals));
     const probe = this.#probe;
     messages.push(...this.#sendProbes(cluster, proposals));
-    const absent = this.#absences.at(cluster);
+    const absent = absentNodes(cluster);
     planUnrecordedStops(cluster, proposals);
     const lost = this.#coldStarts.plan(cluster, proposals, { isNewLeader, probe });
     messages.push(...lost.requests, ...this.#promotions.plan(lost.promotable, cluster, proposals));

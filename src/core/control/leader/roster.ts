@@ -1,5 +1,6 @@
 // The leader's snapshot of all nodes: last heartbeat, health, and whether any action is needed.
 
+import type { Instant } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import { type Member, type Shard, sameMember } from "../../../model/shard-map.js";
 import type { LeaseGrantor } from "../lease/grantor.js";
@@ -85,6 +86,20 @@ export class Roster {
   }
 }
 
+/** A process that this leader last saw running normally has crashed, or is still running. */
+export function wasRunning({ heartbeat }: RosterEntry): boolean {
+  return heartbeat?.leaving === false;
+}
+
+/** How long absent nodes are awaited; see return-deadlines.ts. */
+export type ReturnTimes = {
+  /** Returns `now` for a live node. */
+  absentSince(node: NodeId, now: Instant): Instant;
+  deadlineOf(node: NodeId, now: Instant): Instant;
+  /** The latest deadline of these nodes, or `now` if there are none. */
+  latestOf(nodes: readonly { readonly node: NodeId }[], now: Instant): Instant;
+};
+
 /** The input of every part of the coordinator. */
 export type LeaderView = {
   readonly state: ControlState;
@@ -93,6 +108,7 @@ export type LeaderView = {
   /** Shards whose joining replicas are too slow to wait for. */
   readonly slow: ReadonlySet<ShardId>;
   readonly time: PlanTime;
+  readonly returns: ReturnTimes;
 };
 
 function entryOf(

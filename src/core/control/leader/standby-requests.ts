@@ -9,7 +9,7 @@ import type { Shard } from "../../../model/shard-map.js";
 import type { TakeoverRequest } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 import { hasItemsIn } from "../state/durable-namespaces.js";
-import { awaitsCheckpoint } from "../state/planned-stops.js";
+import { awaitedReplicas } from "../state/planned-stops.js";
 import { isEligible } from "../state/registry.js";
 import { unevictableWaitMs } from "../state/unevictable-wait.js";
 import type { LeaderView } from "./roster.js";
@@ -90,7 +90,8 @@ function isAwaited(shard: Shard, { since, dueAt }: Orphan, { state, time }: Lead
 
 /** Whether the return of the primary would save more than cached values. */
 function awaitsPrimary(state: ControlState, shard: Shard): boolean {
-  if (awaitsCheckpoint(state.nodes, shard) || unevictableWaitMs(state, shard) > 0) return true;
+  const hasStopped = awaitedReplicas(state.nodes, shard).length > 0;
+  if (hasStopped || unevictableWaitMs(state, shard) > 0) return true;
   return [...state.namespaces.values()].some(
     (namespace) => namespace.lockTtlMs !== undefined && hasItemsIn(namespace, shard.slots),
   );

@@ -3,7 +3,7 @@
 // them running.
 
 import type { ProposalTracker } from "./proposals.js";
-import type { LeaderView } from "./roster.js";
+import { type LeaderView, wasRunning } from "./roster.js";
 
 const topic = "returns";
 
@@ -11,10 +11,11 @@ const topic = "returns";
 export function planUnrecordedStops({ roster }: LeaderView, proposals: ProposalTracker): void {
   const returned = roster.all.flatMap(({ record, member }) => (record.hasReturned ? member : []));
   if (returned.length === 0 || proposals.isTopicBusy(topic)) return;
-  const unseen = roster.all.filter(({ record, heartbeat }) => {
+  const unseen = roster.all.filter((entry) => {
+    const { record } = entry;
     // ⚑ crash-is-not-awaited
-    const wasRunning = heartbeat?.leaving === false;
-    return !wasRunning && record.state !== "GONE" && record.isAwaited !== true;
+    const isSeen = wasRunning(entry);
+    return !isSeen && record.state !== "GONE" && record.isAwaited !== true;
   });
   if (unseen.some(({ record }) => record.state !== "FENCED")) return;
   const missing = unseen.map(({ member }) => member);

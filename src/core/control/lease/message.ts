@@ -69,6 +69,8 @@ const positionReport = struct({
   staged: flag,
   /** The replica comes from a checkpoint, and has received no record since. */
   isRestored: omittable(since(9, optional(flag), undefined), undefined),
+  /** Set if its checkpoint has proof that the primary acknowledged no later write. */
+  isFinal: omittable(since(10, optional(flag), undefined), undefined),
 });
 
 /** Permits whose loads may still run, and whose completion will not be reported (PROTOCOL §C5). */

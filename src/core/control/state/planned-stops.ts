@@ -1,15 +1,15 @@
 // What the control state says about nodes that were stopped on purpose (PROTOCOL §12).
 
 import type { NodeId } from "../../../model/ids.js";
-import type { Shard } from "../../../model/shard-map.js";
+import type { Member, Shard } from "../../../model/shard-map.js";
 import type { ControlState, NodeRecord } from "./control-state.js";
 import { currentRecord } from "./registry.js";
 
 type Nodes = ControlState["nodes"];
 
-/** Whether an in-sync replica of the shard is expected to return from a checkpoint. */
-export function awaitsCheckpoint(nodes: Nodes, { inSync }: Shard): boolean {
-  return inSync.some((member) => {
+/** The shard's in-sync replicas that are expected to return from a checkpoint. */
+export function awaitedReplicas(nodes: Nodes, { inSync }: Shard): Member[] {
+  return inSync.filter((member) => {
     const record = currentRecord(nodes, member);
     return record !== undefined && (record.checkpoint !== undefined || isStopped(record));
   });

@@ -62,7 +62,7 @@ describe("the replicas of a gracefully stopped node", () => {
     const before = replicasOn(world, "n2");
     const checkpoint = world.shutDown("n2");
     world.catchesUp = false;
-    world.run(121_000);
+    world.run(122_000);
     expect(rebuiltShards(world).sort((a, b) => a - b)).toEqual(before);
     expect(replicasOn(world, "n2")).toEqual(before);
     world.start("n2", "store-n2", checkpoint);
@@ -72,7 +72,7 @@ describe("the replicas of a gracefully stopped node", () => {
     for (const shard of world.state.shards) expect(replicasOf(shard)).toHaveLength(2);
   });
 
-  it("keep their timeout across a leader change", () => {
+  it("get a whole timeout from each new leader", () => {
     const world = servingCluster();
     const from = world.now;
     world.shutDown("n2");
@@ -80,8 +80,9 @@ describe("the replicas of a gracefully stopped node", () => {
       world.run(from + at - world.now);
       world.electLeader({ hasFollowed: true });
     }
+    world.run(119_000);
     expect(rebuiltShards(world)).toEqual([]);
-    world.run(from + 125_000 - world.now);
+    world.run(3000);
     expect(rebuiltShards(world)).not.toEqual([]);
   });
 

@@ -9,7 +9,7 @@ import type { LeaderView } from "../roster.js";
 import type { ReplicaPlan } from "./replica-plans.js";
 
 /** Memory reports change with every heartbeat, so they start no planning pass themselves. */
-const recheckMs: Duration = 1000;
+export const recheckMs: Duration = 1000;
 
 /**
  * The plans to start now: all if they fit into free memory, otherwise those that cannot wait.
@@ -51,7 +51,7 @@ export function fitWithoutEviction(plans: readonly ReplicaPlan[], cluster: Leade
 }
 
 /** Nodes report nothing before cluster version 5. */
-function memoryReports({ roster, state }: LeaderView): {
+export function memoryReports({ roster, state }: LeaderView): {
   readonly free: Map<NodeId, number>;
   readonly sizes: ReadonlyMap<ShardId, MemoryReport["shards"][number]>;
 } {

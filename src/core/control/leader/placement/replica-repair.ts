@@ -26,6 +26,7 @@ import { canWaitForRestart, writeRequirementsOf } from "../awaited-replicas.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { isBlockedByDisk, needsJournal } from "./bad-disks.js";
+import { planAroundFullNodes } from "./blocked-joins.js";
 import { type CutBackups, cutBackupsOf } from "./cut-backups.js";
 import { departureBatchSize } from "./departures.js";
 import { affordablePlans, fitWithoutEviction } from "./rebuild-cost.js";
@@ -95,6 +96,7 @@ export class ReplicaRepair {
     const badDisks = roster.badDisks();
     const unusable = new Set([...lost, ...badDisks]);
     const blocked: Shard[] = [];
+    const joining: Shard[] = [];
     const cut = new Map<Shard, CutBackups>();
     for (const shard of state.shards) {
       if (proposals.isShardBusy(shard.id) || !roster.isServed(shard)) continue;
@@ -113,14 +115,11 @@ export class ReplicaRepair {
       const excluded = isUrgent ? all : lost;
       const sites = this.#sitesLacking(shard, excluded, state);
       const isShort = sites.length > 0;
-      if (!isShort && !lacksSuccessor(shard, cluster)) continue;
-      const holders = replicasOf(shard);
-      const hasTarget = roster.active.some(
-        ({ member, record }) =>
-          holders.every((one) => one.node !== member.node) &&
-          (!isShort || sites.some((site) => isAtSite(site, record))),
-      );
-      if (!hasTarget) continue;
+      if (!isShort && !lacksSuccessor(shard, cluster)) {
+        if (shard.joining.length === 1 && !this.#moves.has(shard.id)) joining.push(shard);
+        continue;
+      }
+      if (!hasTarget(shard, sites, cluster)) continue;
       lacking[isShort ? (isUrgent ? "urgent" : "short") : "stranded"].push(shard);
     }
     const plan = (shards: readonly Shard[], excluded: ReadonlySet<NodeId>) =>
@@ -131,10 +130,13 @@ export class ReplicaRepair {
     const canWait = (shard: Shard): boolean =>
       hasEnough(shard) && this.#sitesLacking(shard, gone, state).length === 0;
     const areMoreDue = areMoreRebuildsDue(mayReturn, state, proposals);
+    // ⚑ full-node-is-bypassed
+    const redirected = planAroundFullNodes(joining, lost, cluster);
     const plans = [
       ...affordablePlans(plan(lacking.short, lost), canWait, areMoreDue, cluster),
       ...plan(lacking.urgent, all),
       ...plan(blocked, unusable),
+      ...redirected,
       ...this.#planAroundCuts(cut, absent, cluster),
       ...plan(lacking.stranded, new Set([...all, ...draining.map(({ id }) => id)])),
     ];
@@ -362,6 +364,16 @@ export class ReplicaRepair {
     const { copies } = this.#cachedCounts;
     return members.toSorted((a, b) => (copies.get(b.node) ?? 0) - (copies.get(a.node) ?? 0))[0];
   }
+}
+
+/** Whether an active node could take a new replica: at one of these sites, if there are any. */
+function hasTarget(shard: Shard, sites: readonly Site[], { roster }: LeaderView): boolean {
+  const holders = replicasOf(shard);
+  return roster.active.some(
+    ({ member, record }) =>
+      holders.every((one) => one.node !== member.node) &&
+      (sites.length === 0 || sites.some((site) => isAtSite(site, record))),
+  );
 }
 
 /** The shards of a node that is yet to be fenced, and those that are changing, come later. */
