@@ -26,6 +26,7 @@ import type { LauncherNotice, NodeNotice } from "./local/notices.js";
 import { acceptStopRequests, isInLocalCluster } from "./local/stop-request.js";
 import { recoverStore } from "./node/recover-store.js";
 import { discardIfRemoved, markRemoved } from "./node/rejoin.js";
+import { dependsOnCheckpoints } from "./node/set-aside/verdict.js";
 import { type RunningNode, startNode } from "./node/start-node.js";
 
 /** How often to check which nodes a new cluster is waiting for. */
@@ -99,15 +100,11 @@ async function run(args: readonly string[]): Promise<void> {
     print(`${configured.id} was removed from its cluster, and joins as a new node`);
   }
   const config = { ...configured, preallocates: true, print };
-  const onFatal = (reason: string, removal?: Removal): void => {
-    // Like a node with a damaged store, a removed node must start again with a new one.
-    const isRemoved = removal !== undefined;
-    if (isRemoved && config.rejoins) markRemoved(config.data, removal);
-    fail(`${config.id}: ${reason}`, 1, isRemoved);
-  };
+  let running: RunningNode | undefined;
+  const onFatal = fatalErrorHandler(config, () => running);
   requireAddressable(config.memoryBytes);
   guardAgainstGarbage(config.memoryBytes);
-  const running = await startNode(config, onFatal, () => readNodeFields(flags, process.cwd()));
+  running = await startNode(config, onFatal, () => readNodeFields(flags, process.cwd()));
   printStartup({ ...config, id: running.node.self });
   if (running.node.lostVotes.includes(config.id)) {
     const why = "its store ID in --voters is wrong, or the data directory was replaced";
@@ -115,6 +112,33 @@ async function run(args: readonly string[]): Promise<void> {
   }
   shutDownOnSignals(running, config);
   reportAwaitedNodes(running, print);
+}
+
+function fatalErrorHandler(
+  config: NodeConfig,
+  started: () => RunningNode | undefined,
+): (reason: string, removal?: Removal) => void {
+  let isSaving = false;
+  return (reason, removal) => {
+    // Like a node with a damaged store, a removed node must start again with a new one.
+    const isRemoved = removal !== undefined;
+    if (isSaving && isRemoved) return;
+    const exit = (): void => {
+      if (isRemoved && config.rejoins) markRemoved(config.data, removal);
+      fail(`${config.id}: ${reason}`, 1, isRemoved);
+    };
+    const running = started();
+    // The cluster has given up its replicas, but an operator may still want to export them.
+    if (isRemoved && running !== undefined && holdsIrreplaceableData(running.node)) {
+      isSaving = true;
+      running.shutDown({ timeoutMs: config.stopMsMax, handsOver: false }).then(exit, exit);
+    } else exit();
+  };
+}
+
+function holdsIrreplaceableData(node: RunningNode["node"]): boolean {
+  const hasReplicas = [...node.copies()].some(({ replica }) => replica.role() !== "none");
+  return hasReplicas && dependsOnCheckpoints(node.state);
 }
 
 /** Prints which nodes a new cluster waits for. */

@@ -138,6 +138,24 @@ it("warns before it removes the last replicas, whose data stays exportable", asy
   expect(await cluster.valuesOf("orders")).toEqual({ new: keys.length });
 });
 
+it("saves the items of a survivor whose cluster a recovery has replaced", async () => {
+  await cluster.bootstrap("n1", "n2", "n3");
+  await cluster.run("cluster set copies=3");
+  await cluster.untilHealthy();
+  await cluster.stop("SIGTERM", "n3");
+  const survivor = cluster.start("--id n3 --data n3");
+  await cluster.untilHealthy();
+  await cluster.write("new", ["sessions"]);
+  await cluster.stop("SIGKILL", "n1", "n2");
+  await cluster.run("raft recover --from-snapshot n1 --data again --id n1");
+  cluster.start("--id n1 --data again");
+  expect(await exitStatusOf(survivor)).toBe(1);
+  await cluster.untilHealthy();
+  await cluster.run("export rdb saved.rdb --from-data n3 --namespace sessions");
+  await cluster.run("import saved.rdb --namespace sessions");
+  expect(await cluster.valuesOf("sessions")).toEqual({ new: keys.length });
+});
+
 it("sets a checkpoint aside after a cold start, but not after an ordinary restart", async () => {
   await cluster.bootstrap("n1", "n2", "n3");
   await cluster.run("cluster set copies=3");

@@ -135,6 +135,7 @@ export async function refreshAddresses(
     if (node.stopped || own === undefined || found.clusterId === "") return;
     if (found.clusterId === own) {
       // Without a leader, no registry has learned of a move, not even of the responding node's.
+      // ⚑ reached-address-is-believed
       if (isNodeId(found.answeredBy)) node.directory.learnAddress(found.answeredBy, address);
       for (const one of found.voters)
         if (one.address !== "") node.directory.addListedAddress(one.id, one.address);

@@ -61,9 +61,10 @@ import { openNodeStore } from "./open-store.js";
 import { prepareStart } from "./prepare-start.js";
 import { notReadyReason, servesStale, unhealthyReason } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
-import { CheckpointRetention, makeRoomForStart } from "./set-aside/checkpoint-retention.js";
+import { CheckpointRetention } from "./set-aside/checkpoint-retention.js";
 import { CurrentCheckpoint } from "./set-aside/current-checkpoint.js";
 import { OldCheckpoints } from "./set-aside/old-checkpoints.js";
+import { makeRoomForStart } from "./set-aside/room.js";
 import { StartUp } from "./start-up.js";
 import { warnOfIgnoredFlags } from "./start-warnings.js";
 
@@ -107,7 +108,7 @@ export async function startNode(
   onFatal: NodeOptions["onFatal"],
   fields: () => ReadonlyMap<string, string> = () => new Map(),
 ): Promise<RunningNode> {
-  const deletions = await makeRoomForStart(given.data);
+  const deletions = await makeRoomForStart(given.data, (line) => given.print?.(line));
   for (const line of deletions) given.print?.(line);
   const opened = await openNodeStore(given.data, (line) => given.print?.(line));
   try {

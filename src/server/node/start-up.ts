@@ -47,6 +47,7 @@ export class StartUp {
     if (!this.#node.holdsLease()) return "joining";
     const phases = this.#node.state.shards.map((shard) => this.#phaseOf(shard));
     if (phases.includes("restoring")) return "restoring";
+    // ⚑ loading-node-is-not-ready
     if (this.#loadsUnservedShard()) return "loading";
     this.#isDone = !phases.includes("stuck");
     return this.#isDone ? "done" : "stuck";

@@ -83,3 +83,26 @@ it("sets aside only irreplaceable data from before a cold start", () => {
   expect(isLost(inventory(false, orders, epoch))).toBe(false);
   expect(isLost(inventory(true, sessions, world.shard(0).epoch))).toBe(false);
 });
+
+it("keeps the file of a primary whose last writes are lost, or whose journal may be", () => {
+  const { state } = World.serving({ regions: ["eu", "eu", "eu"], shards: 1 });
+  const [shard = expect.unreachable()] = state.shards;
+  const config = { ...defaultNamespaceConfig, eviction: "none" };
+  const namespaces = new Map([
+    ["sessions", { id: 7, config }],
+    ["orders", { id: 8, config: { ...config, durable: true } }],
+  ]);
+  const sealed = { incarnation: 5, copies: [{ shard: 0, ...shard.slots, last: 100 }] } as never;
+  const isLost = (id: number, loss: object) => {
+    const losses = [{ shard: 0, toEpoch: shard.epoch + 1, keptThrough: 99, ...loss }];
+    const found = inventory(false, [namespaceId(id)], shard.epoch);
+    return hasLostData(sealed, found, { ...state, namespaces, losses } as never);
+  };
+  expect(isLost(7, { from: { incarnation: 5 } })).toBe(true);
+  expect(isLost(7, { from: { incarnation: 5 }, keptThrough: 100 })).toBe(false);
+  expect(isLost(7, { from: { incarnation: 6 } })).toBe(false);
+  const outcomes = ["exact", "lossy", "lost"];
+  expect(outcomes.map((durable) => isLost(8, { durable }))).toEqual([false, true, true]);
+  const closed = { ...state, shards: [{ ...shard, recovery: {} }] } as never;
+  expect(holderOf(sealed, closed, shard.inSync[0] as Member)).toBe("unknown");
+});

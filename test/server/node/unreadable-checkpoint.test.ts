@@ -1,10 +1,11 @@
-// Real nodes whose checkpoint is intact, but cannot be read, or not yet.
+// Real nodes whose checkpoint cannot be read or written, or not yet.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import fs, { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import files from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { openCheckpoints } from "../../../src/platform/checkpoint-file.js";
 import { readNodeConfig } from "../../../src/server/config/node-config.js";
@@ -37,6 +38,12 @@ function failOpens(code: string): void {
   vi.spyOn(files, "open").mockImplementation((path, ...rest) =>
     path === checkpointPath() ? Promise.reject(error) : open(path, ...rest),
   );
+  syncBuiltinESMExports();
+}
+
+function fillDisk(): void {
+  const stats = fs.statfsSync(folder);
+  vi.spyOn(fs, "statfsSync").mockImplementation((() => ({ ...stats, bavail: 0 })) as never);
   syncBuiltinESMExports();
 }
 
@@ -173,4 +180,46 @@ it("a read error after the summary is not reported as damage", async () => {
   const { read } = await openCheckpoints(join(folder, "a"));
   failOpens("EIO");
   expect(await new Promise((done) => read(() => true, done))).toMatchObject({ isUnreadable: true });
+});
+
+it("a briefly full disk costs neither an old checkpoint nor the next one", async () => {
+  const old = join(folder, "a", "set-aside", "checkpoint-1");
+  const first = await start("a");
+  await stopWithItem(first, "10m");
+  mkdirSync(old, { recursive: true });
+  writeFileSync(join(old, "copies"), readFileSync(checkpointPath()));
+  const second = await start("a");
+  await awaitHealth();
+  fillDisk();
+  await delay(600);
+  const stopped = stop(second);
+  await delay(600);
+  repair();
+  await stopped;
+  expect(new OldCheckpoints(join(folder, "a")).folders()).toEqual([old]);
+  await start("a");
+  await awaitHealth();
+  expect(await run("get greeting")).toContain("hello");
+});
+
+it("a checkpoint that cannot be retired is not overwritten", async () => {
+  const first = await start("a");
+  await awaitHealth();
+  await run("namespace create sessions eviction=none max_bytes=1mb");
+  await run("set session:1 hello --namespace sessions");
+  await stop(first);
+  const checkpoint = readFileSync(checkpointPath());
+  const second = await start("a");
+  await awaitHealth();
+  await second.stop();
+  // The file is used up, and the crash has lost its items.
+  writeFileSync(checkpointPath(), checkpoint);
+  writeFileSync(join(folder, "a", "retired"), "");
+  const third = await start("a");
+  await awaitHealth();
+  await eventually(() =>
+    expect(readFileSync(join(folder, "log"), "utf8")).toContain("cannot retain"),
+  );
+  await stop(third);
+  await expectSetAside(checkpoint);
 });

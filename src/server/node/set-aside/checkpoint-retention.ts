@@ -6,12 +6,17 @@ import type { NodeDriver } from "../../../driver/node.js";
 import { checkpointSummary } from "../../../driver/restart.js";
 import type { Member } from "../../../model/shard-map.js";
 import { openCheckpoints } from "../../../platform/checkpoint-file.js";
-import { freeBytesIn } from "../../../platform/journal-directory.js";
-import { requireUnlocked } from "../../../platform/level-log-store.js";
-import type { Checkpoints } from "../../../ports/checkpoints.js";
+import type { CheckpointContents, Checkpoints } from "../../../ports/checkpoints.js";
 import type { CurrentCheckpoint } from "./current-checkpoint.js";
-import { OldCheckpoints } from "./old-checkpoints.js";
-import { dependsOnCheckpoints, hasLostData, holderOf, mayHaveLostData } from "./verdict.js";
+import type { OldCheckpoints } from "./old-checkpoints.js";
+import { awaitRoomForStop, reserveBytes, shortageMsMin } from "./room.js";
+import {
+  awaitsRecovery,
+  dependsOnCheckpoints,
+  hasLostData,
+  holderOf,
+  mayHaveLostData,
+} from "./verdict.js";
 
 type RetentionOptions = {
   readonly files: OldCheckpoints;
@@ -21,20 +26,9 @@ type RetentionOptions = {
   readonly onSetAside: () => void;
 };
 
-/** Twice what the journals leave to the Raft log, so that neither notices a shortage. */
-const reserveBytes = 16 * 1024 * 1024;
 const pollMs = 250;
 /** A primary that had crashed before this node started is fenced well within this many leases. */
 const proofLeases = 16;
-
-/** Frees the space that opening the Raft log needs, and returns a report for each deleted file. */
-export async function makeRoomForStart(data: string): Promise<string[]> {
-  if (freeBytesIn(data) >= reserveBytes) return [];
-  await requireUnlocked(data);
-  const files = new OldCheckpoints(data);
-  for (const folder of files.folders()) await files.inventoryOf(folder);
-  return files.makeRoom({ essential: reserveBytes, wanted: reserveBytes });
-}
 
 export class CheckpointRetention {
   readonly #files: OldCheckpoints;
@@ -46,6 +40,7 @@ export class CheckpointRetention {
   /** Whether the previous process's checkpoint has been moved or deleted. */
   #isRetired = false;
   readonly #warned = new Set<string>();
+  #shortSince: number | undefined;
   #reads = 0;
   #isReviewing = false;
   #lastError: string | undefined;
@@ -86,16 +81,32 @@ export class CheckpointRetention {
       },
       discard: () => this.#retire(),
       write: (contents, done) => {
-        this.#retire();
-        if (this.#isInPlace()) {
-          done({ message: `cannot move the unread checkpoint away: ${this.#lastError}` });
-          return;
-        }
-        void this.#makeRoom(contents.essentialBytes, this.#node().options.engine.bytesUsed()).then(
+        this.#replace(contents).then(
           () => current.file.write(contents, done),
+          (error: unknown) => done({ message: `cannot move the unread checkpoint away: ${error}` }),
         );
       },
     };
+  }
+
+  /** Clears the way for a new checkpoint. */
+  async #replace(contents: CheckpointContents): Promise<void> {
+    const { state, options } = this.#node();
+    // The activation may not have committed, and the new file may fail.
+    this.#retire(dependsOnCheckpoints(state));
+    if (this.#isInPlace()) this.#setAsideInstead();
+    await awaitRoomForStop(this.#files, contents);
+    await this.#makeRoom(contents.essentialBytes, options.engine.bytesUsed());
+  }
+
+  /** The last resort for a file that could not be retired. One that was read may be overwritten. */
+  #setAsideInstead(): void {
+    try {
+      this.#reportSetAside(this.#files.setAsideUnread());
+    } catch (error) {
+      if (this.#current.file.refusal !== undefined) throw error;
+    }
+    this.#isRetired = true;
   }
 
   /** @param reports from {@link makeRoomForStart} */
@@ -114,7 +125,12 @@ export class CheckpointRetention {
     if (!this.#isInPlace() && this.#files.folders().length === 0) clearInterval(timer);
     // A review may take long to read a file, which a full disk cannot wait for.
     if (!this.#isReviewing) await this.#reviewAll().catch(this.#onError);
-    await this.#makeRoom();
+    const { options, journalReserveBytes } = this.#node();
+    const now = options.ports.clock.now();
+    const isShort = this.#files.freeBytes() < reserveBytes + journalReserveBytes;
+    this.#shortSince = isShort ? (this.#shortSince ?? now) : undefined;
+    // ⚑ brief-shortage-deletes-nothing
+    if (now - (this.#shortSince ?? now) >= shortageMsMin) await this.#makeRoom();
   }
 
   async #reviewAll(): Promise<void> {
@@ -160,17 +176,16 @@ export class CheckpointRetention {
     }
   }
 
-  #retire(): void {
+  /** After a failure, the next poll tries again. */
+  #retire(isNeeded = false): void {
     if (!this.#isInPlace()) return;
     const { file } = this.#current;
     try {
       if (file.refusal !== undefined) this.#reportSetAside(this.#files.setAsideUnread());
-      else if (this.#mayBeNeeded()) this.#files.retire();
+      else if (isNeeded || this.#mayBeNeeded()) this.#files.retire();
       else file.discard?.();
       this.#isRetired = true;
     } catch (error) {
-      // A file that was read may be overwritten.
-      this.#isRetired = file.refusal === undefined;
       this.#onError(error);
     }
   }
@@ -188,7 +203,7 @@ export class CheckpointRetention {
       this.#current.file.summary as Uint8Array,
     );
     if (clusterId !== state.clusterId || member === undefined) return true;
-    if (!dependsOnCheckpoints(state)) return false;
+    if (!dependsOnCheckpoints(state) && !awaitsRecovery(copies, state)) return false;
     return mayHaveLostData(copies, state) || holderOf(copies, state, member) !== "self";
   }
 

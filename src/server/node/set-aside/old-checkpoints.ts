@@ -37,6 +37,10 @@ export class OldCheckpoints {
     this.#disk = disk;
   }
 
+  freeBytes(): number {
+    return this.#disk.freeBytes(this.#data);
+  }
+
   /** Includes the folders of `--rejoin`. */
   folders(stage?: Stage): string[] {
     if (stage === undefined) return stages.flatMap((one) => this.folders(one));
@@ -121,7 +125,7 @@ export class OldCheckpoints {
     // The cluster is not known to lack the data of a retired file.
     for (const folder of stages.flatMap((one) => this.#leastValuableFirst(this.folders(one)))) {
       const needed = this.#rankOf(folder) === ranks.unflushed ? essential : wanted;
-      if (this.#disk.freeBytes(this.#data) >= needed) continue;
+      if (this.freeBytes() >= needed) continue;
       reports.push(await this.#sacrifice(folder, "the node needs its disk space"));
     }
     return reports;
@@ -143,9 +147,7 @@ export class OldCheckpoints {
 
   #rankOf(folder: string): number {
     const inventory = this.#inventories.get(basename(folder));
-    if (inventory === undefined) {
-      return basename(dirname(folder)) === "retired" ? ranks.unevictable : ranks.unflushed;
-    }
+    if (inventory === undefined) return ranks.unflushed;
     const replicas = [...inventory.values()];
     if (replicas.some(({ hasUnflushed }) => hasUnflushed)) return ranks.unflushed;
     const hasItems = replicas.some(({ namespaces }) => namespaces.size > 0);

@@ -26,25 +26,42 @@ export function hasLostData(
   inventory: Inventory | undefined,
   state: ControlState,
 ): boolean {
-  const unjournaled = [...state.namespaces.values()].filter((one) => isUnjournaled(one, state));
+  const namespaces = [...state.namespaces.values()];
+  const unjournaled = namespaces.filter((one) => isUnjournaled(one, state));
+  const durable = namespaces.filter(({ config }) => config.durable);
   return copies.some((copy) => {
     const replica = inventory?.get(copy.shard);
-    const isValuable =
-      replica === undefined ||
-      replica.hasUnflushed ||
-      unjournaled.some(({ id }) => replica.namespaces.has(id));
+    const has = (some: readonly NamespaceRecord[]): boolean =>
+      replica === undefined || some.some(({ id }) => replica.namespaces.has(id));
     const epoch = replica?.epoch ?? incarnation;
-    return isValuable && shardsOf(copy, state).some((shard) => wasReset(shard, epoch, state));
+    const shards = shardsOf(copy, state);
+    const losses = state.losses.filter(
+      ({ shard, toEpoch }) => toEpoch > epoch && shards.some(({ id }) => id === shard),
+    );
+    if (has(durable) && losses.some((one) => one.durable === "lossy" || one.durable === "lost"))
+      return true;
+    // A backup took over without the last writes of the primary that wrote this file.
+    const isAhead = losses.some(
+      ({ from, keptThrough }) => from?.incarnation === incarnation && keptThrough < copy.last,
+    );
+    const isValuable = replica?.hasUnflushed === true || has(unjournaled);
+    return isValuable && (isAhead || shards.some((shard) => wasReset(shard, epoch, state)));
   });
+}
+
+/** Whether durable items of these replicas depend on a journal that may turn out damaged. */
+export function awaitsRecovery({ copies }: SealedReplicas, state: ControlState): boolean {
+  return copies.some((copy) => shardsOf(copy, state).some(({ recovery }) => recovery));
 }
 
 /** Who has the current data of all these replicas. */
 export function holderOf(
-  { copies }: SealedReplicas,
+  replicas: SealedReplicas,
   state: ControlState,
   self: Member,
 ): "self" | "primaries" | "unknown" {
-  const others = copies
+  if (awaitsRecovery(replicas, state)) return "unknown";
+  const others = replicas.copies
     .flatMap((copy) => shardsOf(copy, state))
     .filter(({ inSync }) => !hasMember(inSync, self));
   if (others.length === 0) return "self";
