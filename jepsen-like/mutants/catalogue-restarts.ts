@@ -152,14 +152,6 @@ export const restartMutants: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
-    name: "wait-begins-anew",
-    rule: "§12 the wait for a stopped node expires, even across leader changes",
-    at: "wait-outlives-its-leader",
-    change: without(2, { of: 3 }),
-    scenarios: ["return-is-awaited-briefly"],
-    seedsMax: 5,
-  },
-  {
     name: "drained-is-awaited",
     rule: "§12 a node that is drained is not awaited",
     at: "drain-ends-the-wait",
@@ -357,7 +349,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "wait-is-spent-in-maintenance",
     rule: "§12 return_wait counts only while a cold start is possible",
     at: "wait-starts-with-a-target",
-    change: valued("orphanedSince"),
+    change: valued("this.absentSince(node, now)"),
     scenarios: ["restart-beside-witnesses"],
     seedsMax: 5,
   },

@@ -18,6 +18,7 @@ import { linkMutants } from "./catalogue-links.js";
 import { loadMutants } from "./catalogue-loads.js";
 import { memoryMutants } from "./catalogue-memory.js";
 import { mergeMutants } from "./catalogue-merges.js";
+import { mishapMutants } from "./catalogue-mishaps.js";
 import { moveMutants } from "./catalogue-moves.js";
 import { nearMutants } from "./catalogue-near.js";
 import { nearFleetMutants } from "./catalogue-near-fleets.js";
@@ -78,6 +79,7 @@ export const catalogue: readonly Mutant[] = [
   ...identityMutants,
   ...upgradeMutants,
   ...restartMutants,
+  ...mishapMutants,
   ...outageMutants,
   ...durableMutants,
   ...verificationMutants,

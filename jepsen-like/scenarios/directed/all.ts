@@ -15,6 +15,7 @@ import { duplicateIdScenarios } from "./duplicate-node-id.js";
 import { durableRecoveryScenarios } from "./durable-recoveries.js";
 import { failoverScenarios } from "./failover-takeover.js";
 import { fanOutScenarios } from "./fan-outs.js";
+import { finalSequenceScenarios } from "./final-sequences.js";
 import { handOverScenarios } from "./hand-over-release.js";
 import { homeMoveScenarios } from "./home-moves.js";
 import { hotKeyScenarios } from "./hot-keys.js";
@@ -35,6 +36,7 @@ import { moveScenarios } from "./moves.js";
 import { nearScenarios } from "./near-caches.js";
 import { nearFleetScenarios } from "./near-fleets.js";
 import { nestedLoadScenarios } from "./nested-loads.js";
+import { newStoreScenarios } from "./new-stores.js";
 import { newcomerScenarios } from "./newcomers.js";
 import { oneRegionScenarios } from "./one-region.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
@@ -122,6 +124,8 @@ export const directedScenarios: readonly Directed[] = [
   ...oneRegionScenarios,
   ...restartScenarios,
   ...plannedStopScenarios,
+  ...finalSequenceScenarios,
+  ...newStoreScenarios,
   ...journalScenarios,
   ...diskScenarios,
   ...lastingFaultScenarios,

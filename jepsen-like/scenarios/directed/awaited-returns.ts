@@ -83,7 +83,8 @@ const neverReturns: Directed = {
       return stage.others(leader).some((one) => one.running?.driver.raftStatus().role === "leader");
     });
     stage.resume(leader);
-    stage.eventually("two other replicas", () => inSyncWithout(stage, node) === 2, waitMs * 0.9);
+    // The new leader waits from its election on.
+    stage.eventually("two other replicas", () => inSyncWithout(stage, node) === 2, waitMs * 1.5);
   },
 };
 

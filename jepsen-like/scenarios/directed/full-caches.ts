@@ -425,6 +425,27 @@ const urgentRebuild: Directed = {
   },
 };
 
+const returnToFullSessions: Directed = {
+  name: "full-sessions-await-room",
+  rule: "§6.8 replicas that do not fit on the surviving nodes go to the node that returns",
+  knobs: { shards: 12, settings: twoReplicas, nodeBytes: mib },
+  script(stage) {
+    create(stage, "sessions", { max_bytes: "8mb", eviction: "none", write_concern: "insync" });
+    write(stage, { namespace: "sessions", count: 60 });
+    for (const node of [stage.node(3), stage.node(1)]) {
+      stage.kill(node);
+      stage.runFor(8000);
+      const { shards } = stage.cluster.control.newest;
+      stage.assume(
+        shards.some(({ joining }) => joining.length > 0),
+        "some replicas do not fit",
+      );
+      node.boot();
+      stage.eventually("all backups", () => stage.isHealthy(), 5000);
+    }
+  },
+};
+
 /** The summary that `cachectl health` would get from this node. */
 function healthAt(stage: Stage, node: SimNode): string {
   const { process, admin } = stage.running(node);
@@ -479,6 +500,7 @@ export const fullCacheScenarios: readonly Directed[] = [
   cutInFullCache,
   outdatedReturn,
   urgentRebuild,
+  returnToFullSessions,
   stalledSessions,
   idleNamespace,
   moveOffFullNode,

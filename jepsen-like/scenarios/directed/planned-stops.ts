@@ -10,11 +10,11 @@ import { call, getRequest, setRequest, statusText } from "./parts.js";
 import { stopAll } from "./restarts.js";
 import type { Stage } from "./stage.js";
 
-const withCopies = (copies: number) => ({ settings: { ...settingsForLease(1000), copies } });
+export const withCopies = (copies: number) => ({ settings: { ...settingsForLease(1000), copies } });
 const single = { nodes: 1, voters: 1, shards: 1, ...withCopies(1) };
 const returnWaitMs = 20_000;
 
-function stop(stage: Stage, node: SimNode): void {
+export function stop(stage: Stage, node: SimNode): void {
   node.terminate();
   stage.until(`the exit of ${node.id}`, () => node.running === undefined, 30_000);
 }
@@ -24,13 +24,13 @@ function startLoading(stage: Stage, node: SimNode): void {
   stage.until("its registration", () => node.running?.driver.member !== undefined);
 }
 
-function startAll(stage: Stage): void {
+export function startAll(stage: Stage): void {
   stage.cluster.bootAll();
   stage.eventually("a healthy cluster", () => stage.isHealthy());
 }
 
 /** Writes 300 kB of unevictable items. Returns a function that counts those that exist. */
-function writeSessions(stage: Stage): () => number {
+export function writeSessions(stage: Stage): () => number {
   const namespace = "sessions";
   const keys = Array.from({ length: 100 }, (_, at) => `session-${at}`);
   stage.admin(stage.leader(), "a namespace", (admin, options, done) => {
@@ -218,10 +218,11 @@ const lastNodeKilled: Directed = {
 
 const lastWrites: Directed = {
   name: "restart-awaits-async-writes",
-  rule: "§12 a backup that sealed before its primary is promoted only after return_wait",
+  rule: "§12 a backup that sealed without a proof is promoted only after return_wait",
   knobs: { nodes: 4, shards: 1, ...withCopies(3) },
   script(stage) {
     stage.changeSettings({ returnWaitMs });
+    stage.drop({ replication: ({ kind }) => kind === "sealing" }, "strip");
     for (const course of ["late", "interrupted", "drained", "absent"]) {
       const primary = stage.primary(0);
       const others = stage.others(primary);
@@ -254,7 +255,7 @@ const lastWrites: Directed = {
 };
 
 function requireWaitReport(stage: Stage, { id }: SimNode): void {
-  const { coldStartDeadlines } = stage.running(stage.leader()).driver;
+  const { coldStartDeadlines } = stage.running(stage.leader()).driver.asLeader;
   const waits = Array.from(coldStartDeadlines.keys(), (shard) => ({ shard, inMs: 1000 }));
   const [report = ""] = shardWaits(stage.cluster.control.newest, waits);
   stage.demand(report.includes(`1 s more for ${id}`), "I57", `the shard does not await ${id}`);

@@ -18,7 +18,7 @@ export function slowDisk(context: FaultContext, node: SimNode | undefined): Inje
   return { whom: `${node.id} by ${extraMs} ms`, undo: () => node.disk.setLatency(0) };
 }
 
-/** No write succeeds: the process must exit, and can restart only once there is free space. */
+/** Every write fails for good, as on a damaged store: the process must exit until the repair. */
 export function fillDisk(_context: FaultContext, node: SimNode | undefined): Injected {
   if (node?.running === undefined) return undefined;
   node.disk.setFull(true);

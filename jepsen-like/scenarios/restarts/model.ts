@@ -25,6 +25,9 @@ const keysPerKind = 12;
 const timeoutMs = 1500;
 /** After this time, no attempt of a request is still on its way. */
 const inFlightMsMax = 10_000;
+/** Far longer than any run, and than the error of any clock. */
+const ttlMs = 14 * 24 * 3_600_000;
+const expiringNamespaces: readonly NamespaceName[] = ["sessions", "jobs", "pages"];
 const ballastItemBytes = 3000;
 /** Pages are most of the data, so that a small disk cuts the checkpoint among them. */
 export const pageBytes = 3000;
@@ -148,7 +151,8 @@ export class RestartModel {
 
 function writeRequest({ namespace, key, kind }: Entry, value: string | undefined): DataRequest {
   if (kind === "list") return redisRequest(namespace, [`RPUSH ${key} ${value}`]);
-  if (value !== undefined) return setRequest(key, value, { namespace });
+  const ttl = kind === "constant" && expiringNamespaces.includes(namespace) ? ttlMs : "none";
+  if (value !== undefined) return setRequest(key, value, { namespace, ttl });
   return { kind: "delete", namespace, key: utf8(key) };
 }
 

@@ -16,6 +16,7 @@ export const namespaceConfigs = {
   pages: {},
   sessions: { eviction: "none" },
   jobs: { eviction: "none", durable: "true", on_loss: "empty" },
+  profiles: { eviction: "volatile-lru", trusted_outage: "auto" },
   carts: { origin: "read_through", write_policy: "write_behind" },
 } as const;
 
@@ -32,6 +33,8 @@ export type RestartPlan = {
   readonly partMs: { readonly write: number; readonly read: number };
   /** Whether disks and memory are sometimes too small for the evictable items. */
   readonly hasShortages: boolean;
+  /** Whether clocks, disks and data directories are sometimes wrong, until they are repaired. */
+  readonly hasMishaps: boolean;
   /** Whether the operator also kills nodes, restores old files, and lets nodes return late. */
   readonly isRough: boolean;
   readonly actions: number;
@@ -104,5 +107,8 @@ export function restartPlanOf(seed: number): RestartPlan {
     isRough: random.chance(0.2),
     actions: random.between(8, 16),
   };
-  return { ...plan, writeConcern: !plan.isRough && random.chance(0.6) ? "async" : "insync" };
+  const writeConcern = !plan.isRough && random.chance(0.6) ? "async" : "insync";
+  const hasMishaps = random.chance(0.5);
+  if (hasMishaps && !isFull && !hasShortages) namespaces.push("profiles");
+  return { ...plan, writeConcern, hasMishaps };
 }
