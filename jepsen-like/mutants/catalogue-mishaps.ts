@@ -64,7 +64,7 @@ export const mishapMutants: readonly Mutant[] = [
     name: "writes-follow-the-proof",
     rule: "§12 a primary acknowledges no write after it has sent its last sequence",
     at: "sealing-backup-pauses-writes",
-    change: without(2, { of: 3 }),
+    change: without(2, { of: 2 }),
     scenarios: ["proof-replaces-the-primary"],
     seedsMax: 6,
   },
