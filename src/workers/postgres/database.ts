@@ -33,6 +33,10 @@ const connectMsMax = 5000;
  */
 const statementMsMax = 25_000;
 const queryMsMax = 30_000;
+/** How long a transaction may wait for its worker. A working one pauses only for a round trip. */
+const idleMsMax = 5000;
+/** The greatest timeout that PostgreSQL accepts. */
+const timeoutMsMax = 2 ** 31 - 1;
 /** How long a connection is reused. Only a new one shows that the host name leads elsewhere. */
 const lifetimeMs = { primary: 300_000, standby: 5000 };
 
@@ -365,6 +369,20 @@ function timeoutSetting(signal?: AbortSignal): string {
   return `statement_timeout = ${Math.min(statementMsMax, statementMsFor(signal))}`;
 }
 
+/**
+ * Has the server end the transaction of a worker that has frozen or vanished, since its locks would
+ * block other workers and the application. A session that is in the middle of a message is not
+ * idle; only `transaction_timeout` (PostgreSQL 17) covers that.
+ */
+function abandonmentSql(signal: AbortSignal | undefined): string {
+  // ⚑ abandoned-transaction-ends
+  const idle = `SET LOCAL idle_in_transaction_session_timeout = ${idleMsMax}`;
+  const totalMs = statementMsFor(signal) + idleMsMax;
+  if (totalMs > timeoutMsMax) return idle;
+  return `${idle}; SELECT set_config('transaction_timeout', '${totalMs}', true)
+    WHERE current_setting('server_version_num')::int >= 170000`;
+}
+
 type Transaction<Result> = {
   readonly work: (client: PoolClient) => Promise<Result>;
   readonly commitError?: (error: unknown) => unknown;
@@ -379,7 +397,8 @@ async function transact<Result>(
 ): Promise<Result> {
   let result: Result;
   try {
-    await client.query(checkout.isPooled ? beginWithSettingsSql(timeoutSetting(signal)) : "BEGIN");
+    const begin = checkout.isPooled ? beginWithSettingsSql(timeoutSetting(signal)) : "BEGIN";
+    await client.query(`${begin}; ${abandonmentSql(signal)}`);
     // A pooler may have queued the statement.
     signal?.throwIfAborted();
     result = await work(client);

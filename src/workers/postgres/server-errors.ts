@@ -3,11 +3,12 @@
 
 /**
  * Error classes not caused by a row: connection failures, conflicts, server resources and state,
- * operator actions and I/O. Also matches a demoted server and a dropped table.
+ * operator actions and I/O. Also matches a demoted server and a dropped table. With 25P03 and
+ * 25P04, the server has ended a session whose transaction took too long.
  */
-const nonRowErrors = /^(?:08|28|40|53|55|57|58|25006|42P01)/;
+const nonRowErrors = /^(?:08|28|40|53|55|57|58|25006|25P0[34]|42P01)/;
 /** Errors that may also come after a commit: the connection is ended, or the server is failing. */
-const indeterminateErrors = /^(?:08|57|58|XX)/;
+const indeterminateErrors = /^(?:08|25P0[34]|57|58|XX)/;
 
 /** Returns an error's SQLSTATE, or undefined if it did not come from the server. */
 export function sqlStateOf(error: unknown): string | undefined {
@@ -37,6 +38,11 @@ export function isLockTimeout(error: unknown): boolean {
   return sqlStateOf(error) === "55P03";
 }
 
+/** Whether a statement timed out or was cancelled. */
+export function isCancelledStatement(error: unknown): boolean {
+  return sqlStateOf(error) === "57014";
+}
+
 /** Whether this error means that PostgreSQL definitely rejected the commit. */
 export function isRefusedCommit(error: unknown): boolean {
   const code = sqlStateOf(error);
@@ -56,5 +62,5 @@ export function isStatementPoolingError(error: unknown): boolean {
 /** Whether the connection is still usable after this error. */
 export function isUsableAfter(error: unknown): boolean {
   const code = sqlStateOf(error);
-  return code !== undefined && !/^(?:08|57P|58|XX)/.test(code);
+  return code !== undefined && !/^(?:08|25P0[34]|57P|58|XX)/.test(code);
 }

@@ -178,7 +178,7 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     await eventually(async () => expect(await rows.get("1")).toMatchObject({ at }));
     await using direct = new Database(await loadPg(), postgres.url, 1);
     await using pooled = new Database(await loadPg(), pooler.url, 1);
-    const expected = await direct.rows(show);
+    const expected = (await direct.transaction((client) => client.query(show), String)).rows;
     expect(expected).not.toEqual(before);
     expect(await pooled.rows(show)).toEqual(expected);
     const inTransaction = await pooled.transaction((client) => client.query(show), String);
