@@ -411,3 +411,20 @@ it("lists, topology and metrics name only the namespaces that a user may see", a
   for (const path of paths) expect((await send(path)).toString("latin1")).not.toContain("default");
   client.close();
 });
+
+it("losses and workers' errors name only the namespaces that a user may see", () => {
+  const filtered = (method: string, response: object): unknown =>
+    accessRuleOf(pathOf(method))?.filter?.(response as never, new Set(["own"]) as never);
+  const loss = (staleNamespaces: string[], unflushedNamespaces: string[]) => {
+    return { staleNamespaces, unflushedNamespaces };
+  };
+  const losses = [loss([], ["own", "secret"]), loss(["secret"], []), loss(["secret", "own"], [])];
+  expect(filtered("ListLosses", { losses })).toEqual({
+    losses: [loss([], ["own"]), loss(["own"], [])],
+  });
+  const worker = { loadsFor: ["own"], writesFor: [], flushesFor: [], relaysFor: {} };
+  const workers = ["", "public.secret is not published"].map((trouble) => ({ trouble, ...worker }));
+  expect(filtered("OriginService/ListWorkers", { workers })).toMatchObject({
+    workers: [{ trouble: "" }, { trouble: expect.stringMatching(/^an error that only/) }],
+  });
+});

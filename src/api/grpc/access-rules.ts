@@ -55,7 +55,22 @@ const perMessage = (action: Action): AccessRule => ({
 
 type Worker = Readonly<Record<"flushesFor" | "loadsFor" | "writesFor", readonly string[]>> & {
   readonly relaysFor: Readonly<Record<string, number>>;
+  readonly trouble: string;
 };
+
+const hiddenTrouble = "an error that only users who may see all namespaces can read";
+
+type Loss = Readonly<Record<"staleNamespaces" | "unflushedNamespaces", readonly string[]>>;
+
+/** A loss that made only other namespaces stale is omitted, or it would read as a total one. */
+function visibleLosses(losses: readonly Loss[], visible: AllowedNamespaces): readonly Loss[] {
+  return losses.flatMap((loss) => {
+    const staleNamespaces = loss.staleNamespaces.filter((name) => visible.has(name));
+    if (staleNamespaces.length === 0 && loss.staleNamespaces.length > 0) return [];
+    const unflushedNamespaces = loss.unflushedNamespaces.filter((name) => visible.has(name));
+    return { ...loss, staleNamespaces, unflushedNamespaces };
+  });
+}
 
 type Lists = {
   readonly namespaces?: readonly Named[];
@@ -144,7 +159,12 @@ const admin: Readonly<Record<string, AccessRule>> = {
   PlanMove: cluster("see"),
   PlanRebalance: cluster("see"),
   ListOperations: cluster("see"),
-  ListLosses: cluster("see"),
+  ListLosses: {
+    ...cluster("see"),
+    filter: (response: { readonly losses: readonly Loss[] }, visible) => {
+      return { ...response, losses: visibleLosses(response.losses, visible) };
+    },
+  },
   RaftStatus: cluster("see"),
   GetCluster: cluster("see"),
   GetNamespace: settingsRule("see"),
@@ -228,6 +248,8 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
       filter: ({ workers }: { readonly workers: readonly Worker[] }, visible) => ({
         workers: workers.map((worker) => ({
           ...worker,
+          // An error may name any table or namespace of the worker.
+          trouble: worker.trouble && hiddenTrouble,
           loadsFor: worker.loadsFor.filter((name) => visible.has(name)),
           writesFor: worker.writesFor.filter((name) => visible.has(name)),
           flushesFor: worker.flushesFor.filter((name) => visible.has(name)),
