@@ -2,7 +2,7 @@
 // checks against the database, and handling of rejected write-behind changes.
 
 import type { Command } from "commander";
-import type { FailedItemView, OriginWorkerView } from "../../src/sdk/index.js";
+import type { FailedItemView, OriginWorkerView, ReclaimedView } from "../../src/sdk/index.js";
 import { exitCodes, UsageError } from "../exit-code.js";
 import { countText, durationText, sizeText, table } from "../output/table.js";
 import { argument, integerOption, type RegisterVerb } from "../verb.js";
@@ -23,6 +23,7 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
     },
   );
   addFailedWrites(origin, register);
+  addReclaim(origin, register);
   const inspect = origin
     .command("inspect")
     .description("compare cached items with the database; exit code 1 on persistent mismatches")
@@ -79,6 +80,26 @@ function addFailedWrites(origin: Command, register: RegisterVerb): void {
       return context.emit(settled, () => `${countText(settled.length, "change")} ${done}`);
     });
   }
+}
+
+function addReclaim(origin: Command, register: RegisterVerb): void {
+  const reclaim = origin
+    .command("reclaim")
+    .description("take write-behind back from another cluster that has written to the database");
+  register(reclaim, async (context) => {
+    const { admin } = await context.connected();
+    const work = admin.reclaimOrigins({ timeoutMs: context.options.timeout });
+    const reclaimed = await context.withProgress("taking the origins back", work);
+    return context.emit(reclaimed, () => reclaimedText(reclaimed));
+  });
+}
+
+function reclaimedText(reclaimed: readonly ReclaimedView[]): string {
+  if (reclaimed.length === 0) return "no namespace uses write-behind";
+  const lines = reclaimed.map(({ namespace, slots }) => {
+    return `${namespace}: ${countText(slots, "slot")} taken back, and cached rows invalidated`;
+  });
+  return lines.join("\n");
 }
 
 function failedTable(failed: readonly FailedItemView[]): string {

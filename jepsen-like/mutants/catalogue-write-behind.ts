@@ -13,6 +13,8 @@ import type { Mutant } from "./mutant.js";
 
 const items = "test/core/cache/dirty-items.test.ts";
 const driver = "test/driver/shard/shard-flushes.test.ts";
+const fence = "test/workers/origin/sources/fence.test.ts";
+const batch = "test/workers/origin/sources/row-batch.test.ts";
 
 export const writeBehindMutants: readonly Mutant[] = [
   {
@@ -125,6 +127,63 @@ export const writeBehindMutants: readonly Mutant[] = [
     at: "newest-batch-only",
     change: alwaysFalse,
     test: "test/workers/origin/write-behind.test.ts",
+  },
+  {
+    name: "batch-without-registration",
+    rule: "PROTOCOL §14 a batch is written only under the registration that preceded it",
+    at: "batch-has-registration",
+    change: dropped,
+    scenarios: ["behind-recreated-fence"],
+    seedsMax: 3,
+  },
+  {
+    name: "any-registration-is-accepted",
+    rule: "PROTOCOL §14 a batch is written only under the registration that preceded it",
+    at: "current-registration-only",
+    change: alwaysFalse,
+    test: fence,
+  },
+  {
+    name: "idle-shard-takes-the-fence",
+    rule: "PROTOCOL §14 an idle shard takes no slot from another cluster",
+    at: "idle-shard-yields",
+    change: alwaysFalse,
+    test: driver,
+  },
+  {
+    name: "yielded-fence-counts",
+    rule: "PROTOCOL §14 a shard that has yielded slots is not fenced",
+    at: "yielded-is-not-fenced",
+    change: alwaysTrue,
+    test: driver,
+  },
+  {
+    name: "frozen-worker-keeps-its-locks",
+    rule: "PROTOCOL §14 the database ends a frozen worker's transaction",
+    at: "abandoned-transaction-ends",
+    change: valued('"SELECT"'),
+    test: fence,
+  },
+  {
+    name: "flush-outlasts-its-timeout",
+    rule: "PROTOCOL §14 a flush commits before its timeout",
+    at: "flush-commits-in-time",
+    change: alwaysFalse,
+    test: batch,
+  },
+  {
+    name: "split-rejects-dependent-rows",
+    rule: "PROTOCOL §14 a row is written after those that it depends on",
+    at: "dependencies-come-first",
+    change: valued("undefined"),
+    test: batch,
+  },
+  {
+    name: "rejection-ignores-postponed-rows",
+    rule: "PROTOCOL §14 no rejection is final while rows are postponed",
+    at: "rejection-awaits-postponed",
+    change: alwaysFalse,
+    test: "test/core/control/origin/flush-queue.test.ts",
   },
   {
     name: "dirty-on-one-copy",

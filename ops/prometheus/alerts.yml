@@ -163,6 +163,12 @@ groups:
         annotations:
           summary: "An unevictable namespace is full on {{ $labels.instance }}"
           runbook: Find its name with `cachectl health`. Delete items, raise its limits or add memory.
+      - alert: HoldfastOriginTaken
+        expr: max by (holdfast_cluster) (holdfast_health_warnings{kind="origin_taken"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Write-behind has stopped, because another cluster has taken over the database
+          runbook: If this cluster is the one to write, stop the other's origin workers, and run `cachectl origin reclaim`.
       - alert: HoldfastTokenExpiring
         expr: max by (holdfast_cluster) (holdfast_health_warnings{kind="token_expiring"}) > 0
         for: 5m

@@ -17590,6 +17590,9 @@ export namespace cache {
              */
             mappings: { [k: string]: cache.v1.TableMapping };
 
+            /** Whether it checks `FlushPart.registration`, and can run a `reclaim` task. */
+            canReclaim: boolean;
+
             /**
              * Creates a new OriginWorker instance using the specified properties.
              * @param [properties] Properties to set
@@ -17676,6 +17679,9 @@ export namespace cache {
                  */
                 mappings?: ({ [k: string]: cache.v1.TableMapping.$Properties }|null)|undefined;
 
+                /** Whether it checks `FlushPart.registration`, and can run a `reclaim` task. */
+                canReclaim?: (boolean|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -17711,6 +17717,9 @@ export namespace cache {
 
             /** The row's columns without those of the key; empty = not known yet. */
             columns: string[];
+
+            /** If the namespace has several tables: the first entry that matches a key applies instead. */
+            byKey: cache.v1.KeyMapping[];
 
             /**
              * Creates a new TableMapping instance using the specified properties.
@@ -17753,12 +17762,92 @@ export namespace cache {
                 /** The row's columns without those of the key; empty = not known yet. */
                 columns?: (string[]|null)|undefined;
 
+                /** If the namespace has several tables: the first entry that matches a key applies instead. */
+                byKey?: (cache.v1.KeyMapping.$Properties[]|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a TableMapping. */
             type $Shape = cache.v1.TableMapping.$Properties;
+        }
+
+        /**
+         * Properties of a KeyMapping.
+         * @deprecated Use cache.v1.KeyMapping.$Properties instead.
+         */
+        interface IKeyMapping extends cache.v1.KeyMapping.$Properties {
+        }
+
+        /** The mapping of one table, as in TableMapping. */
+        class KeyMapping {
+
+            /**
+             * Constructs a new KeyMapping.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.KeyMapping.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The template of its keys, such as "user:{id}". */
+            key: string;
+
+            /** KeyMapping isRow. */
+            isRow: boolean;
+
+            /** KeyMapping columns. */
+            columns: string[];
+
+            /**
+             * Creates a new KeyMapping instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns KeyMapping instance
+             */
+            static create(properties: cache.v1.KeyMapping.$Shape): cache.v1.KeyMapping & cache.v1.KeyMapping.$Shape;
+            static create(properties?: cache.v1.KeyMapping.$Properties): cache.v1.KeyMapping;
+
+            /**
+             * Encodes the specified KeyMapping message. Does not implicitly {@link cache.v1.KeyMapping.verify|verify} messages.
+             * @param message KeyMapping message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.KeyMapping.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a KeyMapping message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.KeyMapping & cache.v1.KeyMapping.$Shape} KeyMapping
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.KeyMapping & cache.v1.KeyMapping.$Shape;
+        }
+
+        namespace KeyMapping {
+
+            /** Properties of a KeyMapping. */
+            interface $Properties {
+
+                /** The template of its keys, such as "user:{id}". */
+                key?: (string|null)|undefined;
+
+                /** KeyMapping isRow */
+                isRow?: (boolean|null)|undefined;
+
+                /** KeyMapping columns */
+                columns?: (string[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a KeyMapping. */
+            type $Shape = cache.v1.KeyMapping.$Properties;
         }
 
         /**
@@ -17985,8 +18074,11 @@ export namespace cache {
              */
             relay?: (Uint8Array|null)|undefined;
 
+            /** Takes the namespace's slots back from other clusters, and invalidates the namespace. */
+            reclaim?: (boolean|null)|undefined;
+
             /** OriginTask task. */
-            task?: ("load"|"write"|"inspect"|"flush"|"relay")|undefined;
+            task?: ("load"|"write"|"inspect"|"flush"|"relay"|"reclaim")|undefined;
 
             /**
              * Creates a new OriginTask instance using the specified properties.
@@ -18047,8 +18139,11 @@ export namespace cache {
                  */
                 relay?: (Uint8Array|null)|undefined;
 
+                /** Takes the namespace's slots back from other clusters, and invalidates the namespace. */
+                reclaim?: (boolean|null)|undefined;
+
                 /** OriginTask task */
-                task?: ("load"|"write"|"inspect"|"flush"|"relay")|undefined;
+                task?: ("load"|"write"|"inspect"|"flush"|"relay"|"reclaim")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -18064,9 +18159,10 @@ export namespace cache {
               inspect?: number|null|undefined;
               flush?: cache.v1.FlushTask.$Shape|null|undefined;
               relay?: Uint8Array|null|undefined;
+              reclaim?: boolean|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
-              ({ task?: undefined; load?: null; write?: null; inspect?: null; flush?: null; relay?: null }|{ task?: "load"; load: Uint8Array; write?: null; inspect?: null; flush?: null; relay?: null }|{ task?: "write"; load?: null; write: cache.v1.WriteTask.$Shape; inspect?: null; flush?: null; relay?: null }|{ task?: "inspect"; load?: null; write?: null; inspect: number; flush?: null; relay?: null }|{ task?: "flush"; load?: null; write?: null; inspect?: null; flush: cache.v1.FlushTask.$Shape; relay?: null }|{ task?: "relay"; load?: null; write?: null; inspect?: null; flush?: null; relay: Uint8Array })
+              ({ task?: undefined; load?: null; write?: null; inspect?: null; flush?: null; relay?: null; reclaim?: null }|{ task?: "load"; load: Uint8Array; write?: null; inspect?: null; flush?: null; relay?: null; reclaim?: null }|{ task?: "write"; load?: null; write: cache.v1.WriteTask.$Shape; inspect?: null; flush?: null; relay?: null; reclaim?: null }|{ task?: "inspect"; load?: null; write?: null; inspect: number; flush?: null; relay?: null; reclaim?: null }|{ task?: "flush"; load?: null; write?: null; inspect?: null; flush: cache.v1.FlushTask.$Shape; relay?: null; reclaim?: null }|{ task?: "relay"; load?: null; write?: null; inspect?: null; flush?: null; relay: Uint8Array; reclaim?: null }|{ task?: "reclaim"; load?: null; write?: null; inspect?: null; flush?: null; relay?: null; reclaim: boolean })
             );
         }
 
@@ -18094,6 +18190,9 @@ export namespace cache {
 
             /** Whether the result may report delayed rows. Older nodes would treat them as written. */
             mayDelay: boolean;
+
+            /** Whether all nodes of the cluster honor `TableMapping.by_key`. */
+            mapsByKey: boolean;
 
             /**
              * Creates a new FlushTask instance using the specified properties.
@@ -18133,6 +18232,9 @@ export namespace cache {
                 /** Whether the result may report delayed rows. Older nodes would treat them as written. */
                 mayDelay?: (boolean|null)|undefined;
 
+                /** Whether all nodes of the cluster honor `TableMapping.by_key`. */
+                mapsByKey?: (boolean|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -18141,6 +18243,7 @@ export namespace cache {
             type $Shape = {
               parts?: cache.v1.FlushPart.$Shape[]|null|undefined;
               mayDelay?: boolean|null|undefined;
+              mapsByKey?: boolean|null|undefined;
               $unknowns?: Uint8Array[];
             };
         }
@@ -18175,6 +18278,15 @@ export namespace cache {
 
             /** Further slots to record the token for, even if they have no row in this batch. */
             fence?: (cache.v1.SlotSpan|null)|undefined;
+
+            /**
+             * The last `FlushResult.registration` that the node had before the batch began, or empty. The
+             * origin rejects the transaction unless it is current. Older nodes omit it.
+             */
+            registration?: (string|null)|undefined;
+
+            /** Whether `fence` must leave the slots of other clusters alone, since no write has arrived. */
+            yields: boolean;
 
             /**
              * Creates a new FlushPart instance using the specified properties.
@@ -18220,6 +18332,15 @@ export namespace cache {
                 /** Further slots to record the token for, even if they have no row in this batch. */
                 fence?: (cache.v1.SlotSpan.$Properties|null)|undefined;
 
+                /**
+                 * The last `FlushResult.registration` that the node had before the batch began, or empty. The
+                 * origin rejects the transaction unless it is current. Older nodes omit it.
+                 */
+                registration?: (string|null)|undefined;
+
+                /** Whether `fence` must leave the slots of other clusters alone, since no write has arrived. */
+                yields?: (boolean|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -18229,6 +18350,8 @@ export namespace cache {
               batch?: number|null|undefined;
               rows?: cache.v1.WriteTask.$Shape[]|null|undefined;
               fence?: cache.v1.SlotSpan.$Shape|null|undefined;
+              registration?: string|null|undefined;
+              yields?: boolean|null|undefined;
               $unknowns?: Uint8Array[];
             };
         }
@@ -18344,6 +18467,12 @@ export namespace cache {
             /** WriteTask ifValue. */
             ifValue?: (Uint8Array|null)|undefined;
 
+            /**
+             * In a flush: 0 = new, 1 = an earlier flush did not reach the row, 2 = it failed in one. Lower
+             * stages are written first.
+             */
+            stage: number;
+
             /** WriteTask change. */
             change?: ("value"|"delete")|undefined;
 
@@ -18400,6 +18529,12 @@ export namespace cache {
                 /** WriteTask ifValue */
                 ifValue?: (Uint8Array|null)|undefined;
 
+                /**
+                 * In a flush: 0 = new, 1 = an earlier flush did not reach the row, 2 = it failed in one. Lower
+                 * stages are written first.
+                 */
+                stage?: (number|null)|undefined;
+
                 /** WriteTask change */
                 change?: ("value"|"delete")|undefined;
 
@@ -18415,6 +18550,7 @@ export namespace cache {
               carried?: string[]|null|undefined;
               ifPresent?: boolean|null|undefined;
               ifValue?: Uint8Array|null|undefined;
+              stage?: number|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
               ({ change?: undefined; value?: null; "delete"?: null }|{ change?: "value"; value: Uint8Array; "delete"?: null }|{ change?: "delete"; value?: null; "delete": boolean })
@@ -18461,8 +18597,14 @@ export namespace cache {
             /** A conditional write changed nothing. */
             conditionNotMet?: (boolean|null)|undefined;
 
+            /** The number of slots that were taken back. */
+            reclaimed?: (number|null)|undefined;
+
+            /** With `not_found` for a delete: whether the origin had the item. */
+            existed: boolean;
+
             /** TaskResult result. */
-            result?: ("item"|"notFound"|"failure"|"inspection"|"flushed"|"conditionNotMet")|undefined;
+            result?: ("item"|"notFound"|"failure"|"inspection"|"flushed"|"conditionNotMet"|"reclaimed")|undefined;
 
             /**
              * Creates a new TaskResult instance using the specified properties.
@@ -18517,8 +18659,14 @@ export namespace cache {
                 /** A conditional write changed nothing. */
                 conditionNotMet?: (boolean|null)|undefined;
 
+                /** The number of slots that were taken back. */
+                reclaimed?: (number|null)|undefined;
+
+                /** With `not_found` for a delete: whether the origin had the item. */
+                existed?: (boolean|null)|undefined;
+
                 /** TaskResult result */
-                result?: ("item"|"notFound"|"failure"|"inspection"|"flushed"|"conditionNotMet")|undefined;
+                result?: ("item"|"notFound"|"failure"|"inspection"|"flushed"|"conditionNotMet"|"reclaimed")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -18533,9 +18681,11 @@ export namespace cache {
               inspection?: cache.v1.Inspection.$Shape|null|undefined;
               flushed?: cache.v1.FlushResult.$Shape|null|undefined;
               conditionNotMet?: boolean|null|undefined;
+              reclaimed?: number|null|undefined;
+              existed?: boolean|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
-              ({ result?: undefined; item?: null; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null }|{ result?: "item"; item: cache.v1.OriginItem.$Shape; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null }|{ result?: "notFound"; item?: null; notFound: boolean; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null }|{ result?: "failure"; item?: null; notFound?: null; failure: cache.v1.TaskFailure.$Shape; inspection?: null; flushed?: null; conditionNotMet?: null }|{ result?: "inspection"; item?: null; notFound?: null; failure?: null; inspection: cache.v1.Inspection.$Shape; flushed?: null; conditionNotMet?: null }|{ result?: "flushed"; item?: null; notFound?: null; failure?: null; inspection?: null; flushed: cache.v1.FlushResult.$Shape; conditionNotMet?: null }|{ result?: "conditionNotMet"; item?: null; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet: boolean })
+              ({ result?: undefined; item?: null; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null; reclaimed?: null }|{ result?: "item"; item: cache.v1.OriginItem.$Shape; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null; reclaimed?: null }|{ result?: "notFound"; item?: null; notFound: boolean; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null; reclaimed?: null }|{ result?: "failure"; item?: null; notFound?: null; failure: cache.v1.TaskFailure.$Shape; inspection?: null; flushed?: null; conditionNotMet?: null; reclaimed?: null }|{ result?: "inspection"; item?: null; notFound?: null; failure?: null; inspection: cache.v1.Inspection.$Shape; flushed?: null; conditionNotMet?: null; reclaimed?: null }|{ result?: "flushed"; item?: null; notFound?: null; failure?: null; inspection?: null; flushed: cache.v1.FlushResult.$Shape; conditionNotMet?: null; reclaimed?: null }|{ result?: "conditionNotMet"; item?: null; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet: boolean; reclaimed?: null }|{ result?: "reclaimed"; item?: null; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null; reclaimed: number })
             );
         }
 
@@ -18567,7 +18717,10 @@ export namespace cache {
             /** Rows that the origin rejected permanently. All others, except `delayed`, were written. */
             refused: cache.v1.RefusedRow[];
 
-            /** Rows that were not written because other transactions lock them. The node retries them. */
+            /**
+             * Rows that were not written because other transactions lock them, or for lack of time. The node
+             * retries them.
+             */
             delayed: cache.v1.RefusedRow[];
 
             /**
@@ -18575,6 +18728,18 @@ export namespace cache {
              * column. The node invalidates their items.
              */
             altered: cache.v1.RowPosition[];
+
+            /**
+             * Set if a part had another registration than this current one. All parts are then outdated. It
+             * changes whenever the origin may have forgotten or reassigned the cluster's fencing tokens.
+             */
+            registration: string;
+
+            /** Whether parts are outdated because another cluster has taken their slots. */
+            isTaken: boolean;
+
+            /** Zero-based indexes of the parts whose fence has yielded some slots. */
+            yielded: number[];
 
             /**
              * Creates a new FlushResult instance using the specified properties.
@@ -18617,7 +18782,10 @@ export namespace cache {
                 /** Rows that the origin rejected permanently. All others, except `delayed`, were written. */
                 refused?: (cache.v1.RefusedRow.$Properties[]|null)|undefined;
 
-                /** Rows that were not written because other transactions lock them. The node retries them. */
+                /**
+                 * Rows that were not written because other transactions lock them, or for lack of time. The node
+                 * retries them.
+                 */
                 delayed?: (cache.v1.RefusedRow.$Properties[]|null)|undefined;
 
                 /**
@@ -18625,6 +18793,18 @@ export namespace cache {
                  * column. The node invalidates their items.
                  */
                 altered?: (cache.v1.RowPosition.$Properties[]|null)|undefined;
+
+                /**
+                 * Set if a part had another registration than this current one. All parts are then outdated. It
+                 * changes whenever the origin may have forgotten or reassigned the cluster's fencing tokens.
+                 */
+                registration?: (string|null)|undefined;
+
+                /** Whether parts are outdated because another cluster has taken their slots. */
+                isTaken?: (boolean|null)|undefined;
+
+                /** Zero-based indexes of the parts whose fence has yielded some slots. */
+                yielded?: (number[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -18733,6 +18913,9 @@ export namespace cache {
             /** RefusedRow message. */
             message: string;
 
+            /** For a delayed row: its next `WriteTask.stage`, or 0 to retry it after a pause. */
+            stage: number;
+
             /**
              * Creates a new RefusedRow instance using the specified properties.
              * @param [properties] Properties to set
@@ -18773,6 +18956,9 @@ export namespace cache {
 
                 /** RefusedRow message */
                 message?: (string|null)|undefined;
+
+                /** For a delayed row: its next `WriteTask.stage`, or 0 to retry it after a pause. */
+                stage?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -19218,6 +19404,201 @@ export namespace cache {
 
             /** Shape of a FailedItem. */
             type $Shape = cache.v1.FailedItem.$Properties;
+        }
+
+        /**
+         * Properties of a ReclaimRequest.
+         * @deprecated Use cache.v1.ReclaimRequest.$Properties instead.
+         */
+        interface IReclaimRequest extends cache.v1.ReclaimRequest.$Properties {
+        }
+
+        /** Represents a ReclaimRequest. */
+        class ReclaimRequest {
+
+            /**
+             * Constructs a new ReclaimRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ReclaimRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new ReclaimRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ReclaimRequest instance
+             */
+            static create(properties: cache.v1.ReclaimRequest.$Shape): cache.v1.ReclaimRequest & cache.v1.ReclaimRequest.$Shape;
+            static create(properties?: cache.v1.ReclaimRequest.$Properties): cache.v1.ReclaimRequest;
+
+            /**
+             * Encodes the specified ReclaimRequest message. Does not implicitly {@link cache.v1.ReclaimRequest.verify|verify} messages.
+             * @param message ReclaimRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ReclaimRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReclaimRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ReclaimRequest & cache.v1.ReclaimRequest.$Shape} ReclaimRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ReclaimRequest & cache.v1.ReclaimRequest.$Shape;
+        }
+
+        namespace ReclaimRequest {
+
+            /** Properties of a ReclaimRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ReclaimRequest. */
+            type $Shape = cache.v1.ReclaimRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ReclaimResponse.
+         * @deprecated Use cache.v1.ReclaimResponse.$Properties instead.
+         */
+        interface IReclaimResponse extends cache.v1.ReclaimResponse.$Properties {
+        }
+
+        /** Represents a ReclaimResponse. */
+        class ReclaimResponse {
+
+            /**
+             * Constructs a new ReclaimResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ReclaimResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ReclaimResponse namespaces. */
+            namespaces: cache.v1.ReclaimedNamespace[];
+
+            /**
+             * Creates a new ReclaimResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ReclaimResponse instance
+             */
+            static create(properties: cache.v1.ReclaimResponse.$Shape): cache.v1.ReclaimResponse & cache.v1.ReclaimResponse.$Shape;
+            static create(properties?: cache.v1.ReclaimResponse.$Properties): cache.v1.ReclaimResponse;
+
+            /**
+             * Encodes the specified ReclaimResponse message. Does not implicitly {@link cache.v1.ReclaimResponse.verify|verify} messages.
+             * @param message ReclaimResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ReclaimResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReclaimResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ReclaimResponse & cache.v1.ReclaimResponse.$Shape} ReclaimResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ReclaimResponse & cache.v1.ReclaimResponse.$Shape;
+        }
+
+        namespace ReclaimResponse {
+
+            /** Properties of a ReclaimResponse. */
+            interface $Properties {
+
+                /** ReclaimResponse namespaces */
+                namespaces?: (cache.v1.ReclaimedNamespace.$Properties[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ReclaimResponse. */
+            type $Shape = cache.v1.ReclaimResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ReclaimedNamespace.
+         * @deprecated Use cache.v1.ReclaimedNamespace.$Properties instead.
+         */
+        interface IReclaimedNamespace extends cache.v1.ReclaimedNamespace.$Properties {
+        }
+
+        /** Represents a ReclaimedNamespace. */
+        class ReclaimedNamespace {
+
+            /**
+             * Constructs a new ReclaimedNamespace.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ReclaimedNamespace.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ReclaimedNamespace namespace. */
+            namespace: string;
+
+            /** The number of its slots that another cluster had. */
+            slots: number;
+
+            /**
+             * Creates a new ReclaimedNamespace instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ReclaimedNamespace instance
+             */
+            static create(properties: cache.v1.ReclaimedNamespace.$Shape): cache.v1.ReclaimedNamespace & cache.v1.ReclaimedNamespace.$Shape;
+            static create(properties?: cache.v1.ReclaimedNamespace.$Properties): cache.v1.ReclaimedNamespace;
+
+            /**
+             * Encodes the specified ReclaimedNamespace message. Does not implicitly {@link cache.v1.ReclaimedNamespace.verify|verify} messages.
+             * @param message ReclaimedNamespace message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ReclaimedNamespace.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ReclaimedNamespace message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ReclaimedNamespace & cache.v1.ReclaimedNamespace.$Shape} ReclaimedNamespace
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ReclaimedNamespace & cache.v1.ReclaimedNamespace.$Shape;
+        }
+
+        namespace ReclaimedNamespace {
+
+            /** Properties of a ReclaimedNamespace. */
+            interface $Properties {
+
+                /** ReclaimedNamespace namespace */
+                namespace?: (string|null)|undefined;
+
+                /** The number of its slots that another cluster had. */
+                slots?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ReclaimedNamespace. */
+            type $Shape = cache.v1.ReclaimedNamespace.$Properties;
         }
 
         /**

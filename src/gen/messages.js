@@ -25714,6 +25714,7 @@ export const cache = $root.cache = (() => {
             OriginWorker.prototype.flushesFor = $util.emptyArray;
             OriginWorker.prototype.relaysFor = $util.emptyObject;
             OriginWorker.prototype.mappings = $util.emptyObject;
+            OriginWorker.prototype.canReclaim = false;
 
             OriginWorker.create = function(properties) {
                 return new OriginWorker(properties);
@@ -25765,6 +25766,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(130).fork().uint32(10).string(keys[i]);
                         $root.cache.v1.TableMapping.encode(message.mappings[keys[i]], writer.uint32(18).fork(), _depth + 1).ldelim().ldelim();
                     }
+                if (message.canReclaim != null && $Object.hasOwnProperty.call(message, "canReclaim") && message.canReclaim !== false)
+                    writer.uint32(136).bool(message.canReclaim);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -25993,6 +25996,15 @@ export const cache = $root.cache = (() => {
                             message.mappings[key] = value || new $root.cache.v1.TableMapping();
                             continue;
                         }
+                    case 17: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.canReclaim = value;
+                            else
+                                delete message.canReclaim;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -26017,6 +26029,7 @@ export const cache = $root.cache = (() => {
 
             const TableMapping = function (properties) {
                 this.columns = [];
+                this.byKey = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -26025,6 +26038,7 @@ export const cache = $root.cache = (() => {
 
             TableMapping.prototype.isRow = false;
             TableMapping.prototype.columns = $util.emptyArray;
+            TableMapping.prototype.byKey = $util.emptyArray;
 
             TableMapping.create = function(properties) {
                 return new TableMapping(properties);
@@ -26042,6 +26056,9 @@ export const cache = $root.cache = (() => {
                 if (message.columns != null && message.columns.length)
                     for (let i = 0; i < message.columns.length; ++i)
                         writer.uint32(18).string(message.columns[i]);
+                if (message.byKey != null && message.byKey.length)
+                    for (let i = 0; i < message.byKey.length; ++i)
+                        $root.cache.v1.KeyMapping.encode(message.byKey[i], writer.uint32(26).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -26092,6 +26109,14 @@ export const cache = $root.cache = (() => {
                             message.columns.push(reader.stringVerify());
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.byKey && message.byKey.length))
+                                message.byKey = [];
+                            message.byKey.push($root.cache.v1.KeyMapping.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -26110,6 +26135,117 @@ export const cache = $root.cache = (() => {
             };
 
             return TableMapping;
+        })();
+
+        v1.KeyMapping = (function() {
+
+            const KeyMapping = function (properties) {
+                this.columns = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            KeyMapping.prototype.key = "";
+            KeyMapping.prototype.isRow = false;
+            KeyMapping.prototype.columns = $util.emptyArray;
+
+            KeyMapping.create = function(properties) {
+                return new KeyMapping(properties);
+            };
+
+            KeyMapping.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(10).string(message.key);
+                if (message.isRow != null && $Object.hasOwnProperty.call(message, "isRow") && message.isRow !== false)
+                    writer.uint32(16).bool(message.isRow);
+                if (message.columns != null && message.columns.length)
+                    for (let i = 0; i < message.columns.length; ++i)
+                        writer.uint32(26).string(message.columns[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            KeyMapping.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.KeyMapping();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isRow = value;
+                            else
+                                delete message.isRow;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.columns && message.columns.length))
+                                message.columns = [];
+                            message.columns.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return KeyMapping;
         })();
 
         v1.ImportChunk = (function() {
@@ -26352,11 +26488,12 @@ export const cache = $root.cache = (() => {
             OriginTask.prototype.inspect = null;
             OriginTask.prototype.flush = null;
             OriginTask.prototype.relay = null;
+            OriginTask.prototype.reclaim = null;
 
             let $oneOfFields;
 
             $Object.defineProperty(OriginTask.prototype, "task", {
-                get: $util.oneOfGetter($oneOfFields = ["load", "write", "inspect", "flush", "relay"]),
+                get: $util.oneOfGetter($oneOfFields = ["load", "write", "inspect", "flush", "relay", "reclaim"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -26387,6 +26524,8 @@ export const cache = $root.cache = (() => {
                     $root.cache.v1.FlushTask.encode(message.flush, writer.uint32(58).fork(), _depth + 1).ldelim();
                 if (message.relay != null && $Object.hasOwnProperty.call(message, "relay"))
                     writer.uint32(66).bytes(message.relay);
+                if (message.reclaim != null && $Object.hasOwnProperty.call(message, "reclaim"))
+                    writer.uint32(72).bool(message.reclaim);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -26482,6 +26621,13 @@ export const cache = $root.cache = (() => {
                             message.task = "relay";
                             continue;
                         }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            message.reclaim = reader.bool();
+                            message.task = "reclaim";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -26514,6 +26660,7 @@ export const cache = $root.cache = (() => {
 
             FlushTask.prototype.parts = $util.emptyArray;
             FlushTask.prototype.mayDelay = false;
+            FlushTask.prototype.mapsByKey = false;
 
             FlushTask.create = function(properties) {
                 return new FlushTask(properties);
@@ -26531,6 +26678,8 @@ export const cache = $root.cache = (() => {
                         $root.cache.v1.FlushPart.encode(message.parts[i], writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.mayDelay != null && $Object.hasOwnProperty.call(message, "mayDelay") && message.mayDelay !== false)
                     writer.uint32(16).bool(message.mayDelay);
+                if (message.mapsByKey != null && $Object.hasOwnProperty.call(message, "mapsByKey") && message.mapsByKey !== false)
+                    writer.uint32(24).bool(message.mapsByKey);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -26581,6 +26730,15 @@ export const cache = $root.cache = (() => {
                                 delete message.mayDelay;
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.mapsByKey = value;
+                            else
+                                delete message.mapsByKey;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -26614,12 +26772,20 @@ export const cache = $root.cache = (() => {
             FlushPart.prototype.batch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             FlushPart.prototype.rows = $util.emptyArray;
             FlushPart.prototype.fence = null;
+            FlushPart.prototype.registration = null;
+            FlushPart.prototype.yields = false;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(FlushPart.prototype, "_fence", {
                 get: $util.oneOfGetter($oneOfFields = ["fence"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(FlushPart.prototype, "_registration", {
+                get: $util.oneOfGetter($oneOfFields = ["registration"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -26641,6 +26807,10 @@ export const cache = $root.cache = (() => {
                         $root.cache.v1.WriteTask.encode(message.rows[i], writer.uint32(18).fork(), _depth + 1).ldelim();
                 if (message.fence != null && $Object.hasOwnProperty.call(message, "fence"))
                     $root.cache.v1.SlotSpan.encode(message.fence, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.registration != null && $Object.hasOwnProperty.call(message, "registration"))
+                    writer.uint32(34).string(message.registration);
+                if (message.yields != null && $Object.hasOwnProperty.call(message, "yields") && message.yields !== false)
+                    writer.uint32(40).bool(message.yields);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -26696,6 +26866,22 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.fence = $root.cache.v1.SlotSpan.decode(reader, reader.size(), $undefined, _depth + 1, message.fence);
                             message._fence = "fence";
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.registration = reader.stringVerify();
+                            message._registration = "registration";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.yields = value;
+                            else
+                                delete message.yields;
                             continue;
                         }
                     }
@@ -26832,6 +27018,7 @@ export const cache = $root.cache = (() => {
             WriteTask.prototype.carried = $util.emptyArray;
             WriteTask.prototype.ifPresent = false;
             WriteTask.prototype.ifValue = null;
+            WriteTask.prototype.stage = 0;
 
             let $oneOfFields;
 
@@ -26870,6 +27057,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(40).bool(message.ifPresent);
                 if (message.ifValue != null && $Object.hasOwnProperty.call(message, "ifValue"))
                     writer.uint32(50).bytes(message.ifValue);
+                if (message.stage != null && $Object.hasOwnProperty.call(message, "stage") && message.stage !== 0)
+                    writer.uint32(56).uint32(message.stage);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -26950,6 +27139,15 @@ export const cache = $root.cache = (() => {
                             message._ifValue = "ifValue";
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.stage = value;
+                            else
+                                delete message.stage;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -26986,11 +27184,13 @@ export const cache = $root.cache = (() => {
             TaskResult.prototype.inspection = null;
             TaskResult.prototype.flushed = null;
             TaskResult.prototype.conditionNotMet = null;
+            TaskResult.prototype.reclaimed = null;
+            TaskResult.prototype.existed = false;
 
             let $oneOfFields;
 
             $Object.defineProperty(TaskResult.prototype, "result", {
-                get: $util.oneOfGetter($oneOfFields = ["item", "notFound", "failure", "inspection", "flushed", "conditionNotMet"]),
+                get: $util.oneOfGetter($oneOfFields = ["item", "notFound", "failure", "inspection", "flushed", "conditionNotMet", "reclaimed"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -27019,6 +27219,10 @@ export const cache = $root.cache = (() => {
                     $root.cache.v1.FlushResult.encode(message.flushed, writer.uint32(50).fork(), _depth + 1).ldelim();
                 if (message.conditionNotMet != null && $Object.hasOwnProperty.call(message, "conditionNotMet"))
                     writer.uint32(56).bool(message.conditionNotMet);
+                if (message.reclaimed != null && $Object.hasOwnProperty.call(message, "reclaimed"))
+                    writer.uint32(64).uint32(message.reclaimed);
+                if (message.existed != null && $Object.hasOwnProperty.call(message, "existed") && message.existed !== false)
+                    writer.uint32(72).bool(message.existed);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -27103,6 +27307,22 @@ export const cache = $root.cache = (() => {
                             message.result = "conditionNotMet";
                             continue;
                         }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            message.reclaimed = reader.uint32();
+                            message.result = "reclaimed";
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.existed = value;
+                            else
+                                delete message.existed;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -27130,6 +27350,7 @@ export const cache = $root.cache = (() => {
                 this.refused = [];
                 this.delayed = [];
                 this.altered = [];
+                this.yielded = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -27140,6 +27361,9 @@ export const cache = $root.cache = (() => {
             FlushResult.prototype.refused = $util.emptyArray;
             FlushResult.prototype.delayed = $util.emptyArray;
             FlushResult.prototype.altered = $util.emptyArray;
+            FlushResult.prototype.registration = "";
+            FlushResult.prototype.isTaken = false;
+            FlushResult.prototype.yielded = $util.emptyArray;
 
             FlushResult.create = function(properties) {
                 return new FlushResult(properties);
@@ -27163,6 +27387,12 @@ export const cache = $root.cache = (() => {
                 if (message.altered != null && message.altered.length)
                     for (let i = 0; i < message.altered.length; ++i)
                         $root.cache.v1.RowPosition.encode(message.altered[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.registration != null && $Object.hasOwnProperty.call(message, "registration") && message.registration !== "")
+                    writer.uint32(42).string(message.registration);
+                if (message.isTaken != null && $Object.hasOwnProperty.call(message, "isTaken") && message.isTaken !== false)
+                    writer.uint32(48).bool(message.isTaken);
+                if (message.yielded != null && message.yielded.length)
+                    writer.uint32(58).uint32s(message.yielded);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -27176,7 +27406,7 @@ export const cache = $root.cache = (() => {
                     _depth = 0;
                 if (_depth > $Reader.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message;
+                let end, message, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -27232,6 +27462,38 @@ export const cache = $root.cache = (() => {
                             if (!(message.altered && message.altered.length))
                                 message.altered = [];
                             message.altered.push($root.cache.v1.RowPosition.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.registration = value;
+                            else
+                                delete message.registration;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isTaken = value;
+                            else
+                                delete message.isTaken;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType === 2) {
+                                if (!(message.yielded && message.yielded.length))
+                                    message.yielded = [];
+                                reader.uint32s(message.yielded);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.yielded && message.yielded.length))
+                                message.yielded = [];
+                            message.yielded.push(reader.uint32());
                             continue;
                         }
                     }
@@ -27364,6 +27626,7 @@ export const cache = $root.cache = (() => {
             RefusedRow.prototype.part = 0;
             RefusedRow.prototype.row = 0;
             RefusedRow.prototype.message = "";
+            RefusedRow.prototype.stage = 0;
 
             RefusedRow.create = function(properties) {
                 return new RefusedRow(properties);
@@ -27382,6 +27645,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(16).uint32(message.row);
                 if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
                     writer.uint32(26).string(message.message);
+                if (message.stage != null && $Object.hasOwnProperty.call(message, "stage") && message.stage !== 0)
+                    writer.uint32(32).uint32(message.stage);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -27440,6 +27705,15 @@ export const cache = $root.cache = (() => {
                                 message.message = value;
                             else
                                 delete message.message;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.stage = value;
+                            else
+                                delete message.stage;
                             continue;
                         }
                     }
@@ -28069,6 +28343,261 @@ export const cache = $root.cache = (() => {
             };
 
             return FailedItem;
+        })();
+
+        v1.ReclaimRequest = (function() {
+
+            const ReclaimRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReclaimRequest.create = function(properties) {
+                return new ReclaimRequest(properties);
+            };
+
+            ReclaimRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ReclaimRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.ReclaimRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    reader.skipType(tag & 7, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReclaimRequest;
+        })();
+
+        v1.ReclaimResponse = (function() {
+
+            const ReclaimResponse = function (properties) {
+                this.namespaces = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReclaimResponse.prototype.namespaces = $util.emptyArray;
+
+            ReclaimResponse.create = function(properties) {
+                return new ReclaimResponse(properties);
+            };
+
+            ReclaimResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.namespaces != null && message.namespaces.length)
+                    for (let i = 0; i < message.namespaces.length; ++i)
+                        $root.cache.v1.ReclaimedNamespace.encode(message.namespaces[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ReclaimResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.ReclaimResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.namespaces && message.namespaces.length))
+                                message.namespaces = [];
+                            message.namespaces.push($root.cache.v1.ReclaimedNamespace.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReclaimResponse;
+        })();
+
+        v1.ReclaimedNamespace = (function() {
+
+            const ReclaimedNamespace = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ReclaimedNamespace.prototype.namespace = "";
+            ReclaimedNamespace.prototype.slots = 0;
+
+            ReclaimedNamespace.create = function(properties) {
+                return new ReclaimedNamespace(properties);
+            };
+
+            ReclaimedNamespace.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.namespace != null && $Object.hasOwnProperty.call(message, "namespace") && message.namespace !== "")
+                    writer.uint32(10).string(message.namespace);
+                if (message.slots != null && $Object.hasOwnProperty.call(message, "slots") && message.slots !== 0)
+                    writer.uint32(16).uint32(message.slots);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ReclaimedNamespace.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.ReclaimedNamespace();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.namespace = value;
+                            else
+                                delete message.namespace;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.slots = value;
+                            else
+                                delete message.slots;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReclaimedNamespace;
         })();
 
         v1.SampleKeysRequest = (function() {

@@ -125,6 +125,7 @@ export declare const originServiceDefinition: {
   readonly inspect: MethodDefinition<typeof cache.v1.InspectRequest, typeof cache.v1.Inspection, false, false>;
   readonly listFailed: MethodDefinition<typeof cache.v1.ListFailedRequest, typeof cache.v1.FailedItems, false, false>;
   readonly settleFailed: MethodDefinition<typeof cache.v1.SettleFailedRequest, typeof cache.v1.FailedItems, false, false>;
+  readonly reclaim: MethodDefinition<typeof cache.v1.ReclaimRequest, typeof cache.v1.ReclaimResponse, false, false>;
 };
 
 /** cache.v1.PeerService */

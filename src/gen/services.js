@@ -716,6 +716,15 @@ export const originServiceDefinition = {
     responseSerialize: (message) => cache.v1.FailedItems.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.FailedItems.decode(bytes),
   },
+  reclaim: {
+    path: "/cache.v1.OriginService/Reclaim",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.ReclaimRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.ReclaimRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.ReclaimResponse.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.ReclaimResponse.decode(bytes),
+  },
 };
 
 export const peerServiceDefinition = {

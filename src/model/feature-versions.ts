@@ -192,4 +192,8 @@ export const introducedIn = {
   finalSequences: 10,
   /** The leader reports the deadline of each absent node. */
   returnReports: 10,
+  /** Write-behind batches carry the cluster's registration, so that its fence can be reclaimed. */
+  registrations: 10,
+  /** Nodes choose by the key among the mappings of a namespace's tables. */
+  keyMappings: 10,
 } as const;

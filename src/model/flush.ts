@@ -3,6 +3,18 @@
 
 import type { SlotRange } from "./shard-map.js";
 
+/**
+ * A flush that runs out of time leaves rows for later ones. These write the stages in order, so
+ * that no backlog holds up new changes.
+ */
+export const flushStages = {
+  fresh: 0,
+  /** An earlier flush did not reach the row. */
+  postponed: 1,
+  /** The row timed out, or was rejected while rows that it may depend on were postponed. */
+  failed: 2,
+} as const;
+
 /** A row to write to the origin, or to delete if it has no value. */
 export type FlushRow = {
   readonly key: Uint8Array;
@@ -13,6 +25,8 @@ export type FlushRow = {
   readonly merged?: { readonly value: Uint8Array; readonly carried: readonly string[] };
   /** On a node: whether a set waits for this delete. */
   readonly precedesSet?: boolean;
+  /** One of {@link flushStages}. Default: fresh */
+  readonly stage?: number;
 };
 
 /** The most that a row adds to a message. */
@@ -21,7 +35,13 @@ export function flushBytesOf({ key, value, merged }: FlushRow): number {
 }
 
 /** See TableMapping in origin.proto. */
-export type TableMapping = { readonly isRow: boolean; readonly columns: readonly string[] };
+export type TableMapping = {
+  readonly isRow: boolean;
+  readonly columns: readonly string[];
+  readonly byKey?: readonly KeyMapping[];
+};
+
+export type KeyMapping = Omit<TableMapping, "byKey"> & { readonly key: string };
 
 /** Restricts a write-through to an existing item, and to one with this value if there is one. */
 export type WriteCondition = { readonly value: Uint8Array | undefined };
@@ -33,6 +53,10 @@ export type FlushPart = {
   readonly rows: readonly FlushRow[];
   /** Additional slots whose fence is raised to this batch, beyond the rows' own slots. */
   readonly fence: SlotRange | undefined;
+  /** Whether `fence` leaves the slots of other clusters alone. */
+  readonly yields?: boolean;
+  /** The cluster's registration in the origin, as known before the batch began. */
+  readonly registration?: string | undefined;
 };
 
 /** The outcome of a flush transaction. */
@@ -41,10 +65,16 @@ export type Flushed = {
   readonly outdated: readonly number[];
   /** Rows that the origin rejected permanently. */
   readonly refused: readonly RefusedRow[];
-  /** Rows deferred because they are locked. Rows in neither list were written. */
-  readonly delayed: readonly RefusedRow[];
+  /** Rows deferred because of a lock or for lack of time. Rows in neither list were written. */
+  readonly delayed: readonly DelayedRow[];
   /** Rows that the origin stored with other values than it was given. */
   readonly altered?: readonly RowPosition[];
+  /** The current registration, if the parts are outdated because they had another one. */
+  readonly registration?: string;
+  /** Whether parts are outdated because another cluster has taken their slots. */
+  readonly isTaken?: boolean;
+  /** Parts whose fence has left some slots to another cluster. */
+  readonly yielded?: readonly number[];
 };
 
 /** Both indexes are zero-based. */
@@ -53,4 +83,9 @@ export type RowPosition = { readonly part: number; readonly row: number };
 export type RefusedRow = RowPosition & {
   /** The origin's response. */
   readonly message: string;
+};
+
+export type DelayedRow = RefusedRow & {
+  /** Its next stage. Default: it is retried after a pause. */
+  readonly stage?: number;
 };

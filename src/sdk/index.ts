@@ -49,7 +49,12 @@ export type {
   ProgressView,
   RebalanceView,
 } from "./admin/operation-view.js";
-export type { FailedItemView, InspectionView, OriginWorkerView } from "./admin/origin-view.js";
+export type {
+  FailedItemView,
+  InspectionView,
+  OriginWorkerView,
+  ReclaimedView,
+} from "./admin/origin-view.js";
 export type { PolicyAdmin, PolicyOptions } from "./admin/policy-admin.js";
 export type { RegionsView, RegionView } from "./admin/region-view.js";
 export type { ReplicaAdmin, VerifyOptions } from "./admin/replica-admin.js";

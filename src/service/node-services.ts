@@ -131,6 +131,7 @@ function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache
   const flushes = new Flushes({
     workers,
     clock,
+    warnings: node.warnings,
     copies: () => node.copies(),
     areReplicasIdle: () => node.areReplicasIdle,
     namespaces: () => node.state.namespaces,
@@ -143,7 +144,8 @@ function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache
   // Inverted, because the driver's generator uses the same seed.
   const random = new Random(~node.options.seed);
   const clusterVersion = () => node.state.clusterVersion;
-  return { workers, flushes, cache, random, clusterVersion, map: () => node.map() };
+  const namespaces = () => node.state.namespaces;
+  return { workers, flushes, cache, random, clusterVersion, namespaces, map: () => node.map() };
 }
 
 function createAdminServices(node: NodeDriver, admin: AdminService, above: number | undefined) {

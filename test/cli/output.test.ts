@@ -45,7 +45,8 @@ const nodeCommands = linesOf(`namespace create users max-bytes=8mb write_policy=
   ~cluster backup DIR/backup; user create ana reader *; user grant ana writer pages;
   user revoke ana reader pages; user revoke ana writer pages; user list; user token ana;
   user delete ana; origin status; origin failed default; origin retry default --all;
-  origin drop default --all; origin inspect default; link status; link remove us;
+  origin drop default --all; origin reclaim;
+  origin inspect default; link status; link remove us;
   link dismiss default; profile list; profile add local; profile remove local;
   ~bench --seconds 1 --keys 10; ~replay DIR/trace; size --items 10m --value-bytes 1kb;
   ~raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1;

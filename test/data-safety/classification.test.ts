@@ -40,7 +40,8 @@ const exemptions: Record<string, Record<string, string>> = {
   "moves replicas or authority, which the fault suite and the importer's tests check": {
     cachectl: `node add, node drain, node remove, region home, region survive, shard move,
       shard split, shard merge, shard failover, rebalance apply, operation cancel,
-      shard repair, namespace recover, import switch, import back, import finish`,
+      shard repair, namespace recover, import switch, import back, import finish,
+      origin reclaim`,
   },
   "changes or deletes the namespace on request, with safeguards that have their own tests": {
     cachectl: "namespace set, namespace delete, apply, memory move",

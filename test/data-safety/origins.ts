@@ -47,11 +47,13 @@ export function memoryOrigin(cache: CacheClient, tables: readonly string[]): Ori
     const writeIf: Source["write"] = async (key, value, _signal, condition) => {
       const expected = condition?.value ? fromUtf8(condition.value) : rows.get(key);
       if (condition && (!rows.has(key) || rows.get(key) !== expected)) throw new ConditionNotMet();
-      return write(key, value);
+      const existed = rows.has(key);
+      return { item: await write(key, value), existed };
     };
     return { load, write: writeIf, flush, mapping: { isRow: false, columns: [] } };
   };
-  const tasks = new OriginTasks(cache, new Map(tables.map((name) => [name, sourceOf(name)])));
+  const sources = new Map(tables.map((name) => [name, sourceOf(name)]));
+  const tasks = new OriginTasks(cache, sources, () => Promise.reject(new Error("no fence")));
   const names = [...tables];
   const links = new NodeLinks({
     cache,

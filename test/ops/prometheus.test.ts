@@ -69,6 +69,7 @@ it.skipIf(isPrometheusMissing)("has an alert for each kind of health warning", (
     state_diverged: "HoldfastStateDiverged",
     replica_diverged: "HoldfastReplicaDiverged",
     namespace_full: "HoldfastNamespaceRejectsWrites",
+    origin_taken: "HoldfastOriginTaken",
     checkpoint_deleted: "HoldfastCheckpointDeleted",
     token_expiring: "HoldfastTokenExpiring",
   };

@@ -98,6 +98,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
     ...["CancelOperation", "SetCluster", "UpgradeCluster", "ListHistory", "BackUpCluster"],
     "ReloadNode",
     "MoveMemory",
+    "OriginService/Reclaim",
     "RemoveLink",
     ...["ExportPolicy", "DiffPolicy", "ApplyPolicy"],
   ],

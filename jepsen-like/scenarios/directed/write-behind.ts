@@ -60,6 +60,30 @@ const lateTransaction: Directed = {
   },
 };
 
+const recreatedFence: Directed = {
+  name: "behind-recreated-fence",
+  rule: "PROTOCOL §14 a batch is written only under the registration that preceded it",
+  script(stage) {
+    const db = new OriginFixture(stage);
+    const { shard, primary } = pickRoles(stage);
+    const key = stage.keyIn(shard);
+    awaitOldLeases(stage);
+    db.table.lateMs = 15_000;
+    db.write(key, "first");
+    stage.until("a transaction", () => db.table.running > 0);
+    db.table.lateMs = 1;
+    stage.kill(primary);
+    stage.eventually("a successor", () => stage.cluster.primaryOf(shard) !== primary);
+    db.write(key, "second", stage.others(primary)[0]);
+    stage.until("the second write", () => db.row(key) === "second" && !db.hasUnflushed());
+    stage.assume(db.table.running > 0, "the first transaction is still delayed");
+    db.table.recreateFence();
+    db.check(key, (row) => row === "second");
+    db.write(key, "third", stage.others(primary)[0]);
+    db.check(key, (row) => row === "third");
+  },
+};
+
 const coldStart: Directed = {
   name: "behind-cold-start",
   rule: "PROTOCOL §14 a value loaded before the fence was set may be outdated",
@@ -243,6 +267,7 @@ export const writeBehindScenarios: readonly Directed[] = [
   lostWrite,
   changedMeanwhile,
   lateTransaction,
+  recreatedFence,
   coldStart,
   awaitedReplicas("behind-awaits-copies"),
   awaitedReplicas("behind-awaits-backlog", "write_through"),

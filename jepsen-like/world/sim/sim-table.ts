@@ -18,6 +18,8 @@ export class SimTable {
   deleted = 0;
   /** By key, the rows that a trigger stores instead of the flushed ones. */
   readonly computed = new Map<string, string>();
+  /** The cluster's registration. It is empty until the fence is first created again. */
+  #registration = "";
   readonly #scheduler: Scheduler;
   readonly #rows = new Map<string, string>();
   readonly #fence = new Map<number, number>();
@@ -41,6 +43,12 @@ export class SimTable {
     }
   }
 
+  /** As after a restore without the fence tables. */
+  recreateFence(): void {
+    this.#fence.clear();
+    this.#registration += "+";
+  }
+
   /** Commits later, whatever happens to the caller. */
   flush(parts: readonly FlushPart[], done: (flushed: Flushed) => void): void {
     this.running++;
@@ -51,6 +59,10 @@ export class SimTable {
   }
 
   #commit(parts: readonly FlushPart[]): Flushed {
+    const registration = this.#registration;
+    if (parts.some((part) => (part.registration ?? registration) !== registration)) {
+      return { outdated: [...parts.keys()], refused: [], delayed: [], registration };
+    }
     const raised = parts.map((part) => ({ part, slots: slotsOf(part) }));
     const isOutdated = ({ part: { batch }, slots }: (typeof raised)[0]): boolean =>
       slots.some((slot) => (this.#fence.get(slot) ?? 0) >= batch);

@@ -243,6 +243,8 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
     Inspect: itemRule("read"),
     ListFailed: itemRule("read"),
     SettleFailed: itemRule("write"),
+    // The origin ranks whole clusters, so this concerns the namespaces of all tenants.
+    Reclaim: cluster("operate"),
     ListWorkers: {
       ...cluster("see"),
       filter: ({ workers }: { readonly workers: readonly Worker[] }, visible) => ({

@@ -5,7 +5,8 @@ import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grp
 import type { Random } from "../../base/random.js";
 import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { FlushRow } from "../../model/flush.js";
+import { introducedIn } from "../../model/feature-versions.js";
+import type { FlushPart, FlushRow } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { CacheService } from "../../service/cache-service.js";
@@ -14,6 +15,7 @@ import type {
   OriginWorkers,
   TaskOutcome,
 } from "../../service/origin/origin-workers.js";
+import { type ReclaimParts, reclaimOrigins } from "../../service/origin/reclaim.js";
 import { type RefusedItems, settleRefused } from "../../service/origin/refused-items.js";
 import { sampleKeys } from "../../service/origin/sample-keys.js";
 import { errorStatus } from "./error-status.js";
@@ -29,6 +31,7 @@ export type OriginBackend = {
   readonly map: () => ShardMap;
   readonly random: Random;
   readonly clusterVersion: () => number;
+  readonly namespaces: ReclaimParts["namespaces"];
 };
 
 const path = "/cache.v1.OriginService/Work";
@@ -86,6 +89,15 @@ export class OriginStreams {
           settleRefused(this.#backend, query, respondWith(reply));
         },
       ),
+      reclaim: unary<unknown, cache.v1.ReclaimResponse.$Properties>(
+        this.#context,
+        (_request, deadline, reply) => {
+          reclaimOrigins(this.#backend, deadline, (reclaimed) => {
+            if (reclaimed instanceof CacheError) reply.fail(reclaimed);
+            else reply.ok({ namespaces: [...reclaimed] });
+          });
+        },
+      ),
       inspect: unary<cache.v1.InspectRequest, cache.v1.Inspection.$Properties>(
         this.#context,
         ({ namespace, sample }, deadline, reply) => {
@@ -125,7 +137,8 @@ export class OriginStreams {
   }
 
   #accept(call: Call): void {
-    const link = this.#backend.workers.join((task) => void call.write(taskMessage(task)));
+    const { workers, clusterVersion } = this.#backend;
+    const link = workers.join((task) => void call.write(taskMessage(task, clusterVersion())));
     const onClose = (): void => {
       this.#calls.delete(call);
       link.close(this.#closeReason);
@@ -173,12 +186,10 @@ function respondWith(
   };
 }
 
-function taskMessage({
-  id,
-  namespace,
-  task,
-  waitMs,
-}: AssignedTask): cache.v1.OriginTask.$Properties {
+function taskMessage(
+  { id, namespace, task, waitMs }: AssignedTask,
+  clusterVersion: number,
+): cache.v1.OriginTask.$Properties {
   const header = { id, namespace, deadlineMs: waitMs };
   switch (task.kind) {
     case "load":
@@ -187,6 +198,8 @@ function taskMessage({
       return { ...header, inspect: task.sample };
     case "relay":
       return { ...header, relay: task.payload };
+    case "reclaim":
+      return { ...header, reclaim: true };
     case "write": {
       const condition = task.condition && {
         ifPresent: true,
@@ -198,32 +211,32 @@ function taskMessage({
       return {
         ...header,
         flush: {
-          parts: task.parts.map(({ batch, rows, fence }) => {
-            return { batch, rows: rows.map(rowMessage), fence: fence ?? null };
-          }),
+          parts: task.parts.map(partMessage),
           mayDelay: true,
+          mapsByKey: clusterVersion >= introducedIn.keyMappings,
         },
       };
   }
 }
 
-function rowMessage({ key, value, carried = [] }: FlushRow): cache.v1.WriteTask.$Shape {
-  return value === undefined ? { key, delete: true } : { key, value, carried: [...carried] };
+function partMessage(part: FlushPart): cache.v1.FlushPart.$Properties {
+  const { batch, rows, fence = null, registration = null, yields = false } = part;
+  return { batch, rows: rows.map(rowMessage), fence, registration, yields };
 }
 
-function outcomeOf({
-  item,
-  notFound,
-  failure,
-  inspection,
-  flushed,
-  conditionNotMet,
-}: cache.v1.TaskResult): TaskOutcome {
+function rowMessage({ key, value, carried = [], stage = 0 }: FlushRow): cache.v1.WriteTask.$Shape {
+  if (value === undefined) return { key, delete: true, stage };
+  return { key, value, carried: [...carried], stage };
+}
+
+function outcomeOf(result: cache.v1.TaskResult): TaskOutcome {
+  const { item, notFound, existed, failure, inspection, flushed, conditionNotMet } = result;
+  if (typeof result.reclaimed === "number") return { kind: "reclaimed", slots: result.reclaimed };
   if (item) {
     const { value, tags, ttlMs } = item;
     return { kind: "item", value, tags, ttlMs: ttlMs ?? undefined };
   }
-  if (notFound) return { kind: "not-found" };
+  if (notFound) return { kind: "not-found", existed };
   if (conditionNotMet) return { kind: "condition-not-met" };
   if (inspection) return { ...inspection, kind: "inspection" };
   if (flushed) return { ...flushed, kind: "flushed" };

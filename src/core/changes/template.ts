@@ -10,11 +10,13 @@ const parsesMax = 8;
 const stepsMax = 1000;
 
 export class Template {
+  readonly text: string;
   readonly columns: readonly string[];
   readonly #parts: readonly Part[];
 
   /** @throws {RangeError} when a brace is unmatched or a key would be ambiguous */
   constructor(text: string) {
+    this.text = text;
     this.#parts = parseTemplate(text);
     this.columns = this.#parts.flatMap((part) => ("column" in part ? [part.column] : []));
   }
@@ -59,6 +61,28 @@ export class Template {
     read(0, 0, []);
     return parses;
   }
+
+  matches(text: string): boolean {
+    return this.readings(text).length > 0;
+  }
+
+  /** Whether it matches every text of the other template. */
+  covers(other: Template): boolean {
+    // No literal has a brace, so only a column can match one.
+    return this.matches(other.#parts.map((part) => ("text" in part ? part.text : "{")).join(""));
+  }
+
+  /** Whether some text matches both. Columns can absorb everything but the outer literals. */
+  overlaps(other: Template): boolean {
+    const [start, otherStart] = [literalOf(this.#parts[0]), literalOf(other.#parts[0])];
+    const [end, otherEnd] = [literalOf(this.#parts.at(-1)), literalOf(other.#parts.at(-1))];
+    const sharesStart = start.startsWith(otherStart) || otherStart.startsWith(start);
+    return sharesStart && (end.endsWith(otherEnd) || otherEnd.endsWith(end));
+  }
+}
+
+function literalOf(part: Part | undefined): string {
+  return part !== undefined && "text" in part ? part.text : "";
 }
 
 function parseTemplate(template: string): readonly Part[] {

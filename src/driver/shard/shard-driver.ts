@@ -37,7 +37,12 @@ import { outageRecords, staleReport } from "./outage.js";
 import { unknownNamespace } from "./refusals.js";
 import { ReplicaRequirements } from "./replica-requirements.js";
 import { refuse, type ShardCall } from "./shard-call.js";
-import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
+import {
+  type FlushStats,
+  type ReadyFlush,
+  type Registrations,
+  ShardFlushes,
+} from "./shard-flushes.js";
 import { ShardLoads } from "./shard-loads.js";
 import type { ShardOptions } from "./shard-options.js";
 import { ShardReads } from "./shard-reads.js";
@@ -198,6 +203,7 @@ export class ShardDriver {
       requirements: this.#requirements,
       loads: this.#loads,
       waits: this.#waits,
+      flushes: this.#flushes,
       markDirty: () => options.markDirty(this),
       append: (records, now, cause) => this.#append(records, now, cause),
       onAppended: (records, now) => this.#onAppended(records, now),
@@ -514,8 +520,12 @@ export class ShardDriver {
    * Primary only. Takes the batches that are ready to flush to origins.
    * @param writeBehind the write-behind namespaces
    */
-  takeFlushes(writeBehind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
-    return this.#flushes.takeReady(writeBehind, now);
+  takeFlushes(
+    writeBehind: ReadonlySet<NamespaceId>,
+    now: Instant,
+    registrations?: Registrations,
+  ): readonly ReadyFlush[] {
+    return this.#flushes.takeReady(writeBehind, now, registrations);
   }
 
   /** Primary only. Reports the writes not yet flushed to origins. */

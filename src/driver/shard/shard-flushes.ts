@@ -11,7 +11,7 @@ import {
 import type { Replica } from "../../core/replication/replica.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { RejectedWritesReply, RejectedWritesRequest } from "../../model/data-request.js";
-import { type FlushPart, type FlushRow, flushBytesOf } from "../../model/flush.js";
+import { type FlushPart, type FlushRow, flushBytesOf, flushStages } from "../../model/flush.js";
 import type { NamespaceId, Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { flushRowOf } from "../../model/pending-changes.js";
@@ -38,9 +38,14 @@ export type FlushStats = {
   readonly waiting: number;
   /** The number of these that the origin has permanently rejected. */
   readonly refused: number;
+  /** The number of these that a flush has had no time for yet. */
+  readonly postponed: number;
   /** The age of the oldest unflushed write, in milliseconds. */
   readonly oldestMs: number;
 };
+
+/** By namespace: the cluster's registration in the origin, as far as this node knows it. */
+export type Registrations = ReadonlyMap<string, { readonly registration: string }>;
 
 export type ShardFlushesOptions = {
   readonly store: StoreNamespaces & StoreDirtyItems & StoreExport;
@@ -75,13 +80,17 @@ export class ShardFlushes {
    * Begins batches, and returns those that may be sent.
    * @param writeBehind the write-behind namespaces
    */
-  takeReady(writeBehind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
+  takeReady(
+    writeBehind: ReadonlySet<NamespaceId>,
+    now: Instant,
+    registrations?: Registrations,
+  ): readonly ReadyFlush[] {
     const { store, mayServe, replica } = this.#options;
     if ((writeBehind.size === 0 && !store.hasDirty()) || !mayServe()) return noFlushes;
     const ready: ReadyFlush[] = [];
     for (const id of new Set([...store.dirtyNamespaces(), ...writeBehind])) {
       const queue = this.#queueOf(id);
-      if (queue.canBegin(now)) this.#begin(id, queue, writeBehind.has(id), now);
+      if (queue.canBegin(now)) this.#begin(id, writeBehind.has(id), now, registrations);
       const batch = queue.takeDueBatch(replica.acked());
       const flush = this.#ready.get(queue);
       if (batch === undefined || flush === undefined) continue;
@@ -93,6 +102,13 @@ export class ShardFlushes {
       ready.push({ ...flush, batch, onComplete });
     }
     return ready;
+  }
+
+  /** Call this when a write has to wait for the origin's current value. */
+  onBaseNeeded(namespace: string): void {
+    const { store } = this.#options;
+    const id = store.resolve(namespace)?.id;
+    if (id !== undefined && !store.isFenced(id)) this.#queueOf(id).isFenceNeeded = true;
   }
 
   /**
@@ -129,13 +145,15 @@ export class ShardFlushes {
     return store.dirtyNamespaces().flatMap((id) => {
       const namespace = store.configOf(id)?.name;
       if (namespace === undefined) return [];
-      let [waiting, refused, oldestMs] = [0, 0, 0];
+      const queue = this.#queues.get(id);
+      let [waiting, refused, postponed, oldestMs] = [0, 0, 0, 0];
       for (const item of store.dirtyItems(id)) {
         waiting++;
-        if (this.#queues.get(id)?.refusalOf(item) !== undefined) refused++;
+        if (queue?.refusalOf(item) !== undefined) refused++;
+        if (queue?.stageOf(item) === flushStages.postponed) postponed++;
         oldestMs = Math.max(oldestMs, time - item.since);
       }
-      return { namespace, waiting, refused, oldestMs };
+      return { namespace, waiting, refused, postponed, oldestMs };
     });
   }
 
@@ -148,8 +166,9 @@ export class ShardFlushes {
     return getOrCreate(this.#queues, id, () => new FlushQueue());
   }
 
-  #begin(id: NamespaceId, queue: FlushQueue, isWriteBehind: boolean, now: Instant): void {
+  #begin(id: NamespaceId, isWriteBehind: boolean, now: Instant, known?: Registrations): void {
     const { store, append, slots } = this.#options;
+    const queue = this.#queueOf(id);
     const namespace = store.configOf(id)?.name;
     if (namespace === undefined) return;
     const isFenced = store.isFenced(id) || !isWriteBehind;
@@ -162,15 +181,22 @@ export class ShardFlushes {
       bytes += flushBytesOf(row);
       if (rows.length > 0 && bytes > limits.flushBytesMax) break;
       items.push({ key: item.key, version: item.version, isDelete: row.value === undefined });
-      rows.push(row);
+      const stage = queue.stageOf(item);
+      rows.push(stage === flushStages.fresh ? row : { stage, ...row });
     }
-    if (rows.length === 0 && isFenced) return;
+    // ⚑ idle-shard-yields
+    const yields = rows.length === 0 && !queue.isFenceNeeded;
+    if (rows.length === 0 && (isFenced || (yields && queue.hasYielded))) return;
     queue.begin(append([{ kind: "flush" }], now), items);
     this.#ready.set(queue, {
       namespace,
       rows,
       slots: slots(),
       fence: isFenced ? undefined : slots(),
+      yields,
+      // Taken now, and not when it is sent: by then, another primary may have overtaken the batch.
+      // ⚑ batch-has-registration
+      registration: known?.get(namespace)?.registration ?? "",
     });
   }
 
@@ -222,7 +248,14 @@ export class ShardFlushes {
       records.push({ kind: "clean", namespace: id, items, isDropped: false });
     }
     // ⚑ fence-after-origin-ack
-    if (isFence && outcome.kind === "written") records.push({ kind: "fence", namespace: id });
+    if (isFence && outcome.kind === "written") {
+      queue.hasYielded = outcome.hasYielded === true;
+      // ⚑ yielded-is-not-fenced
+      if (!queue.hasYielded) {
+        queue.isFenceNeeded = false;
+        records.push({ kind: "fence", namespace: id });
+      }
+    }
     if (records.length > 0) this.#options.append(records, now);
   }
 }

@@ -42,6 +42,7 @@ import { hasLargeResult, type ReplyContext, replyTo } from "./replies.js";
 import type { RetainedResults } from "./retained-results.js";
 import type { RoomWaits } from "./room-waits.js";
 import { refuse, type ShardCall } from "./shard-call.js";
+import type { ShardFlushes } from "./shard-flushes.js";
 import type { ShardLoads } from "./shard-loads.js";
 import type { ShardResponses } from "./shard-responses.js";
 import type { ShardWaits } from "./shard-waits.js";
@@ -73,6 +74,7 @@ type ShardWritesDeps = {
   readonly requirements: ReplicaRequirements;
   readonly loads: ShardLoads;
   readonly waits: ShardWaits;
+  readonly flushes: Pick<ShardFlushes, "onBaseNeeded">;
   /** Reports that there are effects to carry out. */
   readonly markDirty: () => void;
   readonly append: (records: readonly DataRecord[], now: Instant, cause?: WriteCause) => Sequence;
@@ -136,6 +138,9 @@ export class ShardWrites {
         markDirty();
         return true;
       }
+    }
+    if (evaluation.kind === "answer" && evaluation.status === "UNREAD") {
+      this.#deps.flushes.onBaseNeeded(request.namespace);
     }
     return this.#accept(request, evaluation, call);
   }

@@ -61,6 +61,7 @@ import {
   inspectionViewOf,
   type OriginWorkerView,
   originWorkerViewOf,
+  type ReclaimedView,
 } from "./origin-view.js";
 import { PolicyAdmin } from "./policy-admin.js";
 import { type RegionsView, regionsOf } from "./region-view.js";
@@ -555,6 +556,24 @@ export class AdminClient {
     return failedItemViewsOf(
       await this.#calls.callWithRetry(origins.settleFailed, request, options),
     );
+  }
+
+  /**
+   * Takes the origins of all write-behind namespaces back from another cluster that has written to
+   * them, and invalidates those namespaces. This cluster's unflushed changes then overwrite the
+   * other's rows, and the other cluster can no longer flush.
+   */
+  async reclaimOrigins(options: AdminOptions = {}): Promise<readonly ReclaimedView[]> {
+    const { pool, settings } = this.#deps;
+    const timeoutMs = checkedTimeout({ timeoutMs: inspectionMs, ...options }, settings);
+    const { namespaces } = await this.#calls.withRetries(
+      { options: { ...options, timeoutMs }, tryMs: timeoutMs },
+      (address, ms) => {
+        const target = { pool, address, timeoutMs: ms, signal: options.signal };
+        return callUnary(origins.reclaim, {}, target);
+      },
+    );
+    return namespaces.map(({ namespace, slots }) => ({ namespace, slots }));
   }
 
   /** Returns up to `count` keys of live items, sampled at random from all shards. */

@@ -71,3 +71,11 @@ export function failedItemViewsOf({ items }: cache.v1.FailedItems): readonly Fai
   const decoder = new TextDecoder();
   return items.map(({ key, message, ageMs }) => ({ key: decoder.decode(key), message, ageMs }));
 }
+
+/** A write-behind namespace whose origin this cluster has taken back. */
+export type ReclaimedView = {
+  /** The namespace's name. */
+  readonly namespace: string;
+  /** The number of its slots that another cluster had. */
+  readonly slots: number;
+};

@@ -1,10 +1,12 @@
 // Flushes this node's write-behind items to their origins (PROTOCOL §14). The batches of all shards
 // share one transaction, to reduce the load on the database.
 
-import { after, distantPast, type Instant } from "../../base/time.js";
+import { getOrCreate } from "../../base/maps.js";
+import { after, distantPast, type Instant, later } from "../../base/time.js";
 import type { FlushOutcome } from "../../core/control/origin/flush-queue.js";
-import type { FlushStats, ReadyFlush } from "../../driver/shard/shard-flushes.js";
-import { flushBytesOf } from "../../model/flush.js";
+import type { NodeWarnings } from "../../driver/node-warnings.js";
+import type { FlushStats, ReadyFlush, Registrations } from "../../driver/shard/shard-flushes.js";
+import { type Flushed, flushBytesOf, flushStages } from "../../model/flush.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
@@ -18,13 +20,18 @@ type Namespaces = ReadonlyMap<
 
 /** A shard's replica on this node. */
 type Replica = {
-  takeFlushes(writeBehind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[];
+  takeFlushes(
+    writeBehind: ReadonlySet<NamespaceId>,
+    now: Instant,
+    registrations: Registrations,
+  ): readonly ReadyFlush[];
   flushStats(now: Instant): readonly FlushStats[];
 };
 
 export type FlushesDeps = {
   readonly workers: Pick<OriginWorkers, "submit">;
   readonly clock: Clock;
+  readonly warnings: Pick<NodeWarnings, "raise">;
   readonly copies: () => Iterable<Replica>;
   readonly areReplicasIdle: () => boolean;
   readonly namespaces: () => Namespaces; // The same object until a namespace changes.
@@ -43,14 +50,22 @@ type FlushQueue = {
   nextAt: Instant;
   /** The last transaction's error; undefined if it succeeded. */
   problem: string | undefined;
+  /** The cluster's registration in the origin; empty until a worker has reported it. */
+  registration: string;
 };
 
 /** The interval between transactions. A key's changes within it are coalesced. */
 const intervalMs = 1000;
 /** The pause after a transaction that deleted rows which the next one inserts again. */
 const reinsertMs = 100;
+/** The pause in which all shards begin their next batches, so that these share a transaction. */
+const gatherMs = 200;
 /** The timeout for an origin transaction. */
 const flushTimeoutMs = 30_000;
+
+const takenText =
+  "another cluster has taken over the origin's tables; " +
+  'stop its workers, and run "cachectl origin reclaim" on this cluster';
 
 export class Flushes {
   readonly #deps: FlushesDeps;
@@ -76,6 +91,7 @@ export class Flushes {
           namespace: one.namespace,
           waiting: one.waiting + (sum?.waiting ?? 0),
           refused: one.refused + (sum?.refused ?? 0),
+          postponed: one.postponed + (sum?.postponed ?? 0),
           oldestMs: Math.max(one.oldestMs, sum?.oldestMs ?? 0),
         });
       }
@@ -88,13 +104,12 @@ export class Flushes {
     // A replica with dirty items is never idle.
     if (writeBehind.size > 0 || !this.#deps.areReplicasIdle()) {
       for (const replica of this.#deps.copies()) {
-        for (const flush of replica.takeFlushes(writeBehind, now))
+        for (const flush of replica.takeFlushes(writeBehind, now, this.#queues))
           this.#queueOf(flush).waiting.push(flush);
       }
     }
     for (const [namespace, queue] of this.#queues) {
-      const isDue = !queue.isBusy && queue.waiting.length > 0 && now >= queue.nextAt;
-      if (isDue) this.#send(namespace, queue, now);
+      if (!queue.isBusy && isDue(queue, now)) this.#send(namespace, queue, now);
       const isEmpty = !queue.isBusy && queue.waiting.length === 0;
       if (isEmpty && !this.#deps.namespaces().has(namespace)) this.#queues.delete(namespace);
     }
@@ -113,10 +128,13 @@ export class Flushes {
   }
 
   #queueOf({ namespace }: ReadyFlush): FlushQueue {
-    const idle = { waiting: [], isBusy: false, nextAt: distantPast, problem: undefined };
-    const queue: FlushQueue = this.#queues.get(namespace) ?? idle;
-    this.#queues.set(namespace, queue);
-    return queue;
+    return getOrCreate(this.#queues, namespace, () => ({
+      waiting: [],
+      isBusy: false,
+      nextAt: distantPast,
+      problem: undefined,
+      registration: "",
+    }));
   }
 
   #send(namespace: string, queue: FlushQueue, now: Instant): void {
@@ -128,16 +146,61 @@ export class Flushes {
     const scope = { namespace, deadline: after(now, flushTimeoutMs) };
     workers.submit({ kind: "flush", parts }, scope, (outcome) => {
       queue.isBusy = false;
-      const problem = errorOf(outcome);
-      this.counts[problem === undefined ? "done" : "failed"]++;
-      if (problem !== queue.problem) this.#deps.onProblem?.(namespace, problem);
-      queue.problem = problem;
-      const awaitsInserts = parts.some(({ rows }) => rows.some((row) => row.precedesSet));
-      if (awaitsInserts && problem === undefined) queue.nextAt = after(clock.now(), reinsertMs);
-      for (const [at, part] of parts.entries())
-        part.onComplete(outcomeOf(outcome, at, awaitsInserts), clock.now());
+      if (outcome.kind === "flushed" && outcome.registration) {
+        queue.registration = outcome.registration;
+        queue.nextAt = after(clock.now(), gatherMs);
+        // These batches may have been overtaken. New ones get the new registration.
+        for (const part of parts) part.onComplete({ kind: "again" }, clock.now());
+      } else {
+        this.#report(namespace, queue, errorOf(outcome));
+        this.#complete(namespace, queue, parts, outcome);
+      }
     });
   }
+
+  #report(namespace: string, queue: FlushQueue, problem: string | undefined): void {
+    const { onProblem, warnings, clock } = this.#deps;
+    this.counts[problem === undefined ? "done" : "failed"]++;
+    if (problem !== queue.problem) onProblem?.(namespace, problem);
+    queue.problem = problem;
+    if (problem !== takenText) return;
+    const text = `write-behind of namespace ${namespace} has stopped: ${takenText}`;
+    const isResolved = (): boolean => queue.problem === undefined;
+    warnings.raise({ kind: "origin_taken", text, isResolved }, clock.now());
+  }
+
+  #complete(
+    namespace: string,
+    queue: FlushQueue,
+    parts: readonly ReadyFlush[],
+    outcome: TaskOutcome,
+  ): void {
+    const now = this.#deps.clock.now();
+    const flushed =
+      outcome.kind === "flushed" && outcome.outdated.length === 0 ? outcome : undefined;
+    const awaitsInserts = parts.some(({ rows }) => rows.some((row) => row.precedesSet));
+    const awaitsPostponed = flushed !== undefined && this.#awaitsPostponed(namespace, flushed);
+    if (flushed && awaitsInserts) queue.nextAt = after(now, reinsertMs);
+    // A long transaction has used up the interval.
+    if (awaitsPostponed || flushed?.delayed.some(({ stage }) => stage)) {
+      queue.nextAt = later(queue.nextAt, after(now, gatherMs));
+    }
+    for (const [at, part] of parts.entries())
+      part.onComplete(outcomeOf(outcome, at, { awaitsInserts, awaitsPostponed }), now);
+  }
+
+  /** Whether rejected rows may depend on rows of this node that no flush has tried yet. */
+  #awaitsPostponed(namespace: string, { refused, delayed }: Flushed): boolean {
+    if (refused.length === 0) return false;
+    if (delayed.some(({ stage }) => stage === flushStages.postponed)) return true;
+    return this.stats().some((one) => one.namespace === namespace && one.postponed > 0);
+  }
+}
+
+function isDue({ waiting, nextAt }: FlushQueue, now: Instant): boolean {
+  if (now >= nextAt) return waiting.length > 0;
+  // A client's write waits for such a fence.
+  return waiting.some(({ rows, yields }) => rows.length === 0 && !yields);
 }
 
 /**
@@ -167,11 +230,16 @@ function errorOf(outcome: TaskOutcome): string | undefined {
   if (outcome.kind === "failed") return outcome.error.message;
   if (outcome.kind !== "flushed") return "unexpected response from the origin worker";
   if (outcome.outdated.length === 0) return undefined;
+  if (outcome.isTaken) return takenText;
   return "the origin has a newer batch for these slots; check whether another cluster writes to it";
 }
 
 /** Derives one batch's outcome from the transaction's outcome. */
-function outcomeOf(outcome: TaskOutcome, part: number, awaitsInserts: boolean): FlushOutcome {
+function outcomeOf(
+  outcome: TaskOutcome,
+  part: number,
+  awaits: { readonly awaitsInserts: boolean; readonly awaitsPostponed: boolean },
+): FlushOutcome {
   if (outcome.kind !== "flushed" || outcome.outdated.includes(part)) return { kind: "failed" };
   // Another batch was outdated, so nothing was written.
   if (outcome.outdated.length > 0) return { kind: "again" };
@@ -179,9 +247,11 @@ function outcomeOf(outcome: TaskOutcome, part: number, awaitsInserts: boolean): 
   const delayed = outcome.delayed.filter((one) => one.part === part);
   return {
     kind: "written",
-    awaitsInserts,
     refused: new Map(refused.map(({ row, message }) => [row, message])),
-    delayed: new Set(delayed.map(({ row }) => row)),
+    delayed: new Set(delayed.flatMap(({ row, stage }) => (stage ? [] : row))),
+    postponed: new Map(delayed.flatMap(({ row, stage }) => (stage ? [[row, stage]] : []))),
     altered: (outcome.altered ?? []).filter((one) => one.part === part).map(({ row }) => row),
+    hasYielded: outcome.yielded?.includes(part) === true,
+    ...awaits,
   };
 }

@@ -4,9 +4,16 @@
 import { after, distantFuture, earlier, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import { failureFor } from "../../model/error-reason.js";
-import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../model/flush.js";
+import type {
+  Flushed,
+  FlushPart,
+  FlushRow,
+  TableMapping,
+  WriteCondition,
+} from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
+import { mappingOfKey } from "./key-mappings.js";
 
 /** A task that a worker runs for a node. */
 export type OriginTask =
@@ -20,6 +27,7 @@ export type OriginTask =
     }
   | { readonly kind: "inspect"; readonly sample: number }
   | { readonly kind: "flush"; readonly parts: readonly FlushPart[] }
+  | { readonly kind: "reclaim" }
   /** For the source Redis of an import; see model/relay. */
   | { readonly kind: "relay"; readonly payload: Uint8Array; readonly isRead: boolean };
 
@@ -44,8 +52,9 @@ export type Inspection = {
 /** The outcome of a task. */
 export type TaskOutcome =
   | ({ readonly kind: "item" } & OriginItem)
-  /** The origin has no such item. */
-  | { readonly kind: "not-found" }
+  /** The origin has no such item. After a delete, `existed` says whether it had one. */
+  | { readonly kind: "not-found"; readonly existed?: boolean }
+  | { readonly kind: "reclaimed"; readonly slots: number }
   | { readonly kind: "condition-not-met" }
   | ({ readonly kind: "inspection" } & Inspection)
   | ({ readonly kind: "flushed" } & Flushed)
@@ -64,6 +73,7 @@ export type WorkerView = {
   readonly flushesFor: readonly string[];
   /** By namespace. Workers up to release 0.5.0 declare none. */
   readonly mappings?: Readonly<Record<string, TableMapping>>;
+  readonly canReclaim?: boolean;
   /** Namespaces whose requests it relays to the source Redis, with its term. */
   readonly relaysFor?: Readonly<Record<string, number>>;
 };
@@ -150,12 +160,14 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 
   /** Returns undefined until a worker for the namespace has connected. */
-  mappingOf(namespace: string): TableMapping | undefined {
-    return this.#mappings.get(namespace) ?? (this.#workerFor("flush", namespace) && undeclared);
+  mappingOf(namespace: string, key: Uint8Array): TableMapping | undefined {
+    const mapping = this.#mappings.get(namespace);
+    if (mapping !== undefined) return mappingOfKey(mapping, key);
+    return this.#workerFor("flush", namespace) && undeclared;
   }
 
-  canLoadRows(namespace: string): boolean {
-    const isRow = this.#mappings.get(namespace)?.isRow === true;
+  canLoadRow(namespace: string, key: Uint8Array): boolean {
+    const isRow = this.mappingOf(namespace, key)?.isRow === true;
     return isRow && this.#workerFor("load", namespace) !== undefined;
   }
 
@@ -168,7 +180,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     for (const namespace of view.flushesFor) {
       const mapping = declaredMapping(view, namespace);
       // A worker may not have read the columns yet, so another may know more.
-      const isLessExact = mapping?.isRow && mapping.columns.length === 0;
+      const isLessExact = mapping?.isRow && mapping.columns.length === 0 && !mapping.byKey?.length;
       if (mapping === undefined || (isLessExact && this.#mappings.get(namespace)?.isRow)) continue;
       this.#mappings.set(namespace, mapping);
     }
@@ -261,7 +273,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     } else {
       worker.tasks.set(id, pending);
       const mapping = declaredMapping(worker.view, namespace) ?? this.#mappings.get(namespace);
-      const sent = mapping?.isRow ? withMergedRows(task) : task;
+      const sent = mapping === undefined ? task : withMergedRows(task, mapping);
       worker.send({ id, namespace, task: sent, waitMs: Math.max(1, Math.floor(deadline - now)) });
     }
   }
@@ -325,11 +337,11 @@ function declaredMapping(
   return Object.hasOwn(mappings, namespace) ? mappings[namespace] : undefined;
 }
 
-function withMergedRows(task: OriginTask): OriginTask {
+function withMergedRows(task: OriginTask, mapping: TableMapping): OriginTask {
   if (task.kind !== "flush") return task;
-  const parts = task.parts.map((part) => {
-    return { ...part, rows: part.rows.map((row) => ({ ...row, ...row.merged })) };
-  });
+  const merge = (row: FlushRow): FlushRow =>
+    row.merged && mappingOfKey(mapping, row.key).isRow ? { ...row, ...row.merged } : row;
+  const parts = task.parts.map((part) => ({ ...part, rows: part.rows.map(merge) }));
   return { kind: "flush", parts };
 }
 
@@ -350,11 +362,12 @@ function noWorkerError(kind: Ability, namespace: string): CacheError {
 
 function namespacesFor(kind: Ability, view: WorkerView): readonly string[] {
   if (kind === "write" || kind === "update") return view.writesFor;
-  return kind === "flush" ? view.flushesFor : view.loadsFor;
+  return kind === "flush" || kind === "reclaim" ? view.flushesFor : view.loadsFor;
 }
 
 function mayHaveWritten(task: OriginTask): boolean {
-  return task.kind === "relay" ? !task.isRead : task.kind === "write" || task.kind === "flush";
+  if (task.kind === "relay") return !task.isRead;
+  return task.kind === "write" || task.kind === "flush" || task.kind === "reclaim";
 }
 
 /** The outcome of a task that no worker received. */

@@ -98,7 +98,7 @@ export class PartialRows {
 
   /** The result if the origin's row is unavailable: an error, unless the value needs none. */
   #withoutBase({ request }: Read, reply: GetReply, problem: string): ShardResult {
-    const mapping = this.#deps.workers.mappingOf(request.namespace);
+    const mapping = this.#deps.workers.mappingOf(request.namespace, request.key);
     // Without a mapping of its own, this node relies on that of the node that accepted the set.
     const { isRow = reply.columnState === "merged", columns = [] } = mapping ?? {};
     const row = isRow ? parseRow(reply.value) : undefined;
@@ -114,7 +114,7 @@ export class PartialRows {
     const { workers, clock } = this.#deps;
     const { namespace, key } = read.request;
     if (clock.now() >= read.until) return "timed out waiting for the origin";
-    if (!workers.canLoadRows(namespace)) return "no origin worker is connected to this node";
+    if (!workers.canLoadRow(namespace, key)) return "no origin worker is connected to this node";
     const name = nameOf(read.request);
     const id = `${partialId} ${name}`;
     const running = this.#loads.get(id);

@@ -40,7 +40,8 @@ export class WriteBehind {
 
   /** Responds once two in-sync replicas have the change. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
-    const behind = writeBehindRequest(request, this.#deps.workers.mappingOf(request.namespace));
+    const mapping = this.#deps.workers.mappingOf(request.namespace, request.key);
+    const behind = writeBehindRequest(request, mapping);
     if (behind instanceof CacheError) respond({ ok: false, error: behind });
     else this.#attempt({ request: behind, options, respond }, true);
   }

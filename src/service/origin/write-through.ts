@@ -189,10 +189,13 @@ export class WriteThrough {
       respond(result);
     };
     this.#deps.workers.submit({ kind: "write", key, value, condition }, scope, (outcome) => {
+      // The claim knows only whether the item was cached.
+      const found = outcome.kind === "not-found" && outcome.existed;
+      const removed = found ? { ...claimed, existed: true } : claimed;
       if (outcome.kind === "failed") giveUp({ ok: false, error: outcome.error });
       else if (outcome.kind === "condition-not-met") giveUp(conditionNotMet(claimed, 0));
-      else if (lease === undefined) this.#invalidateAgain(write, claimed);
-      else this.#fill(write, claimed, lease, outcome);
+      else if (lease === undefined) this.#invalidateAgain(write, removed);
+      else this.#fill(write, removed, lease, outcome);
     });
   }
 

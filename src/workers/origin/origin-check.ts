@@ -9,6 +9,7 @@ import { generatedFindings, generatedVersionMin } from "./check/generated-findin
 import { fenceFindings, replicationFindings, rowFindings } from "./check/origin-trial.js";
 import { queryFindings } from "./check/query-findings.js";
 import { readServerSettings, serverFindings, versionMin } from "./check/server-findings.js";
+import { sourceFindings } from "./check/source-findings.js";
 import { tableFindings } from "./check/table-findings.js";
 import {
   followedTables,
@@ -59,6 +60,7 @@ export async function checkOrigin(
   if (!hasCdc) findings.push(...(policies?.writeThrough ?? []).map(neverWritesFinding));
   const written = isReadOnly ? undefined : policies;
   findings.push(...(await rowFindings(parts, settings, written?.all)));
+  findings.push(...(await sourceFindings(database, settings)));
   if (written?.hasWriteBehind) findings.push(...(await fenceFindings(parts)));
   const notice = written?.cacheError && skippedCheckText(settings, written.cacheError);
   if (notice) onNotice?.(notice);

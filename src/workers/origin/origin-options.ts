@@ -31,6 +31,16 @@ export type TableOptions = {
   /** The column whose text is the cached value. Default: the whole row as JSON */
   readonly value?: string | undefined;
   /**
+   * With `value`: whether deleting an item deletes its `row`, or only sets the column to NULL
+   * (`clear`). Default: row
+   */
+  readonly on_delete?: "row" | "clear" | undefined;
+  /**
+   * Whether items are loaded from this table and written to it, if several tables of the namespace
+   * match a key. With `false`, the table only invalidates. Default: the first such table is used
+   */
+  readonly source?: boolean | undefined;
+  /**
    * Whether changes of the table invalidate items. Use `false` for tables that only write-behind
    * changes, since each flush would otherwise invalidate the items that it wrote. Default: true
    */
@@ -83,10 +93,13 @@ export type MappedTable = QualifiedTable & {
 };
 
 /** How a table's rows map to cache items, and how a worker handles them. */
-type SourceMapping = TableMapping & {
+export type SourceMapping = TableMapping & {
   /** The column that holds the item's value; undefined means the whole row as JSON. */
   readonly value: string | undefined;
   readonly follows: boolean;
+  /** Both are undefined unless the configuration sets them. */
+  readonly onDelete?: "row" | "clear" | undefined;
+  readonly isSource?: boolean | undefined;
 };
 
 export type OriginSettings = {
@@ -149,11 +162,19 @@ const mappingSchema = z
     key: template.optional(),
     tags: z.array(template).default([]),
     value: z.string().optional(),
+    on_delete: z.enum(["row", "clear"], "must be row or clear").optional(),
+    source: booleanField.optional(),
     follow: booleanField.default(true),
   })
   .refine(({ key, tags }) => key !== undefined || tags.length > 0, "requires a key or tags")
-  .transform(({ namespace, key, tags, value, follow }): SourceMapping => {
-    return { namespace, key, tags, value, follows: follow };
+  .refine(({ key, source }) => key !== undefined || !source, "requires a key to be the source")
+  .refine(
+    ({ key, value, on_delete }) =>
+      on_delete !== "clear" || (value !== undefined && !key?.columns.includes(value)),
+    "requires a value column outside its key for on_delete: clear",
+  )
+  .transform(({ namespace, key, tags, value, follow, on_delete, source }): SourceMapping => {
+    return { namespace, key, tags, value, follows: follow, onDelete: on_delete, isSource: source };
   });
 
 const tablesSchema = z

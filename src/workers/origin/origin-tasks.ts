@@ -4,7 +4,7 @@
 import { isUtf8 } from "node:buffer";
 import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
 import type { cache } from "../../gen/messages.js";
-import type { FlushPart } from "../../model/flush.js";
+import type { Flushed, FlushPart } from "../../model/flush.js";
 import { slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
@@ -26,9 +26,15 @@ export class OriginTasks {
   readonly counts: TaskCounts = { loads: 0, writes: 0, failures: 0, inspected: 0, wrong: 0 };
   readonly #cache: CacheClient;
   readonly #sources: ReadonlyMap<string, Source>;
+  readonly #invalidateCopies: (namespace: string) => Promise<void>;
 
   /** @param sources by namespace */
-  constructor(cache: CacheClient, sources: ReadonlyMap<string, Source>) {
+  constructor(
+    cache: CacheClient,
+    sources: ReadonlyMap<string, Source>,
+    invalidateCopies: (namespace: string) => Promise<void>,
+  ) {
+    this.#invalidateCopies = invalidateCopies;
     this.#cache = cache;
     this.#sources = sources;
   }
@@ -95,7 +101,7 @@ export class OriginTasks {
   }
 
   async #execute(
-    { namespace, load, write, inspect: sample, flush }: cache.v1.OriginTask,
+    { namespace, load, write, inspect: sample, flush, reclaim }: cache.v1.OriginTask,
     signal: AbortSignal,
   ): Promise<cache.v1.TaskResult.$Properties> {
     if (sample) {
@@ -117,33 +123,48 @@ export class OriginTasks {
       this.counts.writes++;
       const key = decodeText(write.key);
       const condition = write.ifPresent ? { value: write.ifValue ?? undefined } : undefined;
-      const item = await source.write(key, write.value ?? undefined, signal, condition);
-      const isCacheable = item === undefined || item.value.length <= limits.valueBytesMax;
+      const value = write.value ?? undefined;
+      const { item, existed = false } = await source.write(key, value, signal, condition);
+      if (item === undefined) return { notFound: true, existed };
+      const isCacheable = item.value.length <= limits.valueBytesMax;
       return resultOf(isCacheable ? item : { value: emptyBytes, tags: [], ttlMs: 0 });
     }
     if (flush && source?.flush !== undefined) {
       const parts = flush.parts.map(flushPartOf);
       for (const { rows } of parts) this.counts.writes += rows.length;
-      const flushed = await source.flush(namespace, parts, signal, flush.mayDelay);
-      const { outdated, refused, delayed, altered = [] } = flushed;
-      return {
-        flushed: {
-          outdated: [...outdated],
-          refused: [...refused],
-          delayed: [...delayed],
-          altered: [...altered],
-        },
-      };
+      return { flushed: flushResultOf(await source.flush(namespace, parts, signal, flush)) };
+    }
+    if (reclaim && source?.reclaim !== undefined) {
+      const reclaimed = await source.reclaim(namespace, signal);
+      // Even without slots: an earlier attempt may have ended before this step.
+      await this.#invalidateCopies(namespace);
+      return { reclaimed };
     }
     throw new RangeError(`this worker is not configured for namespace ${namespace}`);
   }
 }
 
-function flushPartOf({ batch, rows, fence }: cache.v1.FlushPart): FlushPart {
+function flushPartOf({ batch, rows, fence, yields, registration }: cache.v1.FlushPart): FlushPart {
   return {
     batch,
-    rows: rows.map(({ key, value, carried }) => ({ key, value: value ?? undefined, carried })),
+    rows: rows.map(({ key, value, carried, stage }) => {
+      return { key, value: value ?? undefined, carried, stage };
+    }),
     fence: fence ? { lo: slot(fence.lo), hi: slot(fence.hi) } : undefined,
+    yields,
+    registration: registration ?? undefined,
+  };
+}
+
+function flushResultOf(flushed: Flushed): cache.v1.FlushResult.$Properties {
+  const { outdated, refused, delayed, altered = [], yielded = [], ...rest } = flushed;
+  return {
+    outdated: [...outdated],
+    refused: [...refused],
+    delayed: [...delayed],
+    altered: [...altered],
+    yielded: [...yielded],
+    ...rest,
   };
 }
 

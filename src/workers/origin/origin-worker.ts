@@ -30,6 +30,7 @@ import {
 } from "./origin-options.js";
 import { OriginTasks } from "./origin-tasks.js";
 import { Fence } from "./sources/fence.js";
+import type { Source } from "./sources/source.js";
 import { sourcesOf } from "./sources/sources.js";
 
 /** The state of a worker's change data capture (CDC). */
@@ -136,7 +137,7 @@ export class OriginWorker implements AsyncDisposable {
     parts: {
       readonly cache: CacheClient;
       readonly databases: Databases | undefined;
-      readonly tasks: OriginTasks;
+      readonly sources: ReadonlyMap<string, Source>;
       readonly close: () => Promise<unknown>;
       readonly dial: NodeLinksParts["dial"];
     },
@@ -146,7 +147,9 @@ export class OriginWorker implements AsyncDisposable {
     this.#cache = parts.cache;
     this.#invalidations = new Invalidations(parts.cache);
     this.#databases = parts.databases;
-    this.#tasks = parts.tasks;
+    this.#tasks = new OriginTasks(parts.cache, parts.sources, (name) =>
+      this.#invalidateCopies(name),
+    );
     this.#closeDatabases = parts.close;
     this.#links = new NodeLinks({
       cache: parts.cache,
@@ -194,10 +197,10 @@ export class OriginWorker implements AsyncDisposable {
           };
     const rows = pg && postgres ? { pg, database: openDatabase(postgres, connections) } : undefined;
     const fence = rows && new Fence(rows.database, () => cache.map.clusterId);
-    const tasks = new OriginTasks(cache, sourcesOf(settings, rows && fence && { ...rows, fence }));
+    const sources = sourcesOf(settings, rows && fence && { ...rows, fence });
     const close = () => Promise.all(open.map((one) => one[Symbol.asyncDispose]()));
     const { dial } = clusterOf(cache);
-    return new OriginWorker(settings, reports, { cache, databases, tasks, close, dial });
+    return new OriginWorker(settings, reports, { cache, databases, sources, close, dial });
   }
 
   /** Returns the current state and counters. */
@@ -258,6 +261,7 @@ export class OriginWorker implements AsyncDisposable {
       writesFor: isFollowed ? followed : [],
       flushesFor: [...this.#tasks.flushesFor],
       mappings: this.#tasks.mappings,
+      canReclaim: true,
     };
   }
 
@@ -390,16 +394,17 @@ export class OriginWorker implements AsyncDisposable {
   /** The server that this worker has left may have returned old rows. */
   async #invalidateLoaded(): Promise<void> {
     if (this.#tasks.counts.loads === 0) return;
+    await Promise.allSettled(this.#tasks.writesFor.map((name) => this.#invalidateCopies(name)));
+  }
+
+  /** Invalidates a namespace whose items are copies of rows. Retries until the worker closes. */
+  async #invalidateCopies(namespace: string): Promise<void> {
     const followed = followedTables(this.#settings).flatMap(({ mappings }) => mappings);
-    const invalidate = async (name: string): Promise<void> => {
-      const isFollowed = followed.some(({ namespace }) => namespace === name);
-      if (!isFollowed && (await this.#mayHaveOnlyCopies(name))) return;
-      const loaded = new Targets();
-      loaded.addNamespace(name);
-      await this.#invalidateMissed(loaded, this.#abort.signal);
-    };
-    // Each step is retried until the worker closes.
-    await Promise.allSettled(this.#tasks.writesFor.map(invalidate));
+    const isFollowed = followed.some((mapping) => mapping.namespace === namespace);
+    if (!isFollowed && (await this.#mayHaveOnlyCopies(namespace))) return;
+    const loaded = new Targets();
+    loaded.addNamespace(namespace);
+    await this.#invalidateMissed(loaded, this.#abort.signal);
   }
 
   /** Whether a namespace keeps unevictable items that are never written to the database. */

@@ -44,7 +44,11 @@ describe("the dirty items of a shard", () => {
     expect(driver.takeFlushes(writeBehindIds, instant(30))).toEqual([]);
     driver.configure(shard(6, [self]), state, instant(40));
     const [flush] = driver.takeFlushes(writeBehindIds, instant(50));
-    expect(flush).toMatchObject({ namespace: "loose", fence: { lo: 0, hi: 16_383 } });
+    expect(flush).toMatchObject({
+      namespace: "loose",
+      fence: { lo: 0, hi: 16_383 },
+      yields: false,
+    });
     expect(flush?.rows.map(({ value }) => value && fromUtf8(value))).toEqual(["v"]);
     expect(driver.takeFlushes(writeBehindIds, instant(60))).toEqual([]);
     flush?.onComplete({ kind: "failed" }, instant(60));
@@ -54,6 +58,34 @@ describe("the dirty items of a shard", () => {
     retry?.onComplete({ kind: "written", refused: new Map() }, instant(1010));
     expect([driver.store.isFenced(id), driver.store.hasDirty()]).toEqual([true, false]);
     expect(driver.takeFlushes(writeBehindIds, instant(2000))).toEqual([]);
+  });
+
+  it("leave the fence to another cluster until an increment arrives", () => {
+    const { driver, send } = primary();
+    driver.takeFlushes(writeBehindIds, instant(10));
+    driver.configure(shard(6, [self]), state, instant(20));
+    const [idle] = driver.takeFlushes(writeBehindIds, instant(20));
+    expect(idle).toMatchObject({ rows: [], yields: true });
+    idle?.onComplete({ kind: "written", refused: new Map(), hasYielded: true }, instant(30));
+    expect(driver.takeFlushes(writeBehindIds, instant(40))).toEqual([]);
+    expect(driver.store.isFenced(id)).toBe(false);
+
+    send({ ...write, change: { kind: "increment", delta: 1, initial: 0 } });
+    const [taking] = driver.takeFlushes(writeBehindIds, instant(60));
+    expect(taking).toMatchObject({ fence: { lo: 0, hi: 16_383 }, yields: false });
+    taking?.onComplete({ kind: "written", refused: new Map() }, instant(70));
+    expect(driver.store.isFenced(id)).toBe(true);
+  });
+
+  it("keep the registration under which their batch began", () => {
+    const { driver, send } = primary();
+    const known = (registration: string) => new Map([["loose", { registration }]]);
+    send(write);
+    driver.takeFlushes(writeBehindIds, instant(30), known("old"));
+    driver.configure(shard(6, [self]), state, instant(40));
+    expect(driver.takeFlushes(writeBehindIds, instant(50), known("new"))).toMatchObject([
+      { registration: "old" },
+    ]);
   });
 
   it("are resent by the next epoch's primary, which ignores earlier responses", () => {

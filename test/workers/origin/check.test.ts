@@ -106,7 +106,13 @@ describe.skipIf(isPostgresMissing)("origin check", () => {
       tables: {
         users: { namespace: "users", key: "{id}", tags: ["org:{org_id}"] },
         "shop.secrets": { namespace: "secrets", key: "{id}" },
-        "shop.carts": { namespace: "carts", key: "{owner}", value: "n", follow: false },
+        "shop.carts": {
+          namespace: "carts",
+          key: "{owner}",
+          value: "n",
+          on_delete: "row" as const,
+          follow: false,
+        },
       },
     };
     const findings = await check(config);

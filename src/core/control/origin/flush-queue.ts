@@ -3,6 +3,7 @@
 
 import { byteText } from "../../../base/bytes.js";
 import { after, distantPast, type Instant } from "../../../base/time.js";
+import { flushStages } from "../../../model/flush.js";
 import type { Sequence } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import type { DirtyItem } from "../../../model/shard-store.js";
@@ -20,10 +21,16 @@ export type FlushOutcome =
       readonly kind: "written";
       readonly refused: ReadonlyMap<number, string>;
       readonly delayed?: ReadonlySet<number>;
+      /** Items that the origin had no time for, with their next stage. */
+      readonly postponed?: ReadonlyMap<number, number>;
       /** Items that the origin stored with other values. */
       readonly altered?: readonly number[];
       /** Whether rows that the rejected items may reference are missing until the next batch. */
       readonly awaitsInserts?: boolean;
+      /** Whether rows that the rejected items may depend on are still postponed. */
+      readonly awaitsPostponed?: boolean;
+      /** Whether the batch's fence has left some slots to another cluster. */
+      readonly hasYielded?: boolean;
     }
   /** Nothing was written, for a reason unrelated to this batch. */
   | { readonly kind: "again" }
@@ -45,6 +52,10 @@ const backoffMs = { first: 100, max: 10_000 };
 const delayMs = 2000;
 
 export class FlushQueue {
+  /** Whether an idle fence has left slots to another cluster. It is not repeated. */
+  hasYielded = false;
+  /** Whether a write waits for the fence, which may then take another cluster's slots. */
+  isFenceNeeded = false;
   #batch: Batch | undefined;
   #backoffUntil: Instant = distantPast;
   #backoffMs = backoffMs.first;
@@ -54,6 +65,8 @@ export class FlushQueue {
   readonly #delayed = new Map<string, Instant>();
   /** The keys whose last rejection was not final, because of `awaitsInserts`. */
   readonly #retried = new Set<string>();
+  /** The items that are no longer fresh, by key. */
+  readonly #stages = new Map<string, { readonly stage: number; readonly version: Sequence }>();
 
   /**
    * Whether a batch may begin: one at a time, since a later one must see the earlier one's outcome.
@@ -62,14 +75,27 @@ export class FlushQueue {
     return this.#batch === undefined && now >= this.#backoffUntil;
   }
 
-  /** Chooses the items for the next batch, oldest changes first. */
+  /**
+   * Chooses the items for the next batch, oldest changes first. Fresh items alternate with those of
+   * the later stages, so that neither kind can fill the batch.
+   */
   choose<Dirty extends Item>(dirty: Iterable<Dirty>, now: Instant): readonly Dirty[] {
-    const chosen: Dirty[] = [];
+    const stages: Dirty[][] = [[], [], []];
+    const [fresh = [], postponed = [], failed = []] = stages;
     for (const item of dirty) {
-      if (chosen.length >= limits.flushItemsMax) break;
-      if (this.refusalOf(item) === undefined && !this.#isBackingOff(item, now)) chosen.push(item);
+      if (this.#stages.size === 0 && fresh.length >= limits.flushItemsMax) break;
+      const isDue = this.refusalOf(item) === undefined && !this.#isBackingOff(item, now);
+      if (isDue) stages[this.stageOf(item)]?.push(item);
     }
-    return chosen;
+    return alternate(fresh, [...postponed, ...failed]).slice(0, limits.flushItemsMax);
+  }
+
+  /** One of {@link flushStages}. A new change makes a failed item fresh again. */
+  stageOf({ key, version }: Item): number {
+    const entry = this.#stages.size === 0 ? undefined : this.#stages.get(byteText(key));
+    if (entry === undefined) return flushStages.fresh;
+    const isReplaced = entry.stage === flushStages.failed && entry.version !== version;
+    return isReplaced ? flushStages.fresh : entry.stage;
   }
 
   /** Records that a batch was logged with the current values of these items. */
@@ -103,11 +129,21 @@ export class FlushQueue {
     }
     this.#backoffMs = backoffMs.first;
     return batch.items.filter((item, at) => {
+      const wasFresh = this.stageOf(item) === flushStages.fresh;
+      if (this.#stages.size > 0) this.#stages.delete(byteText(item.key));
+      // ⚑ rejection-awaits-postponed
+      const isTentative = outcome.awaitsPostponed === true && outcome.refused.has(at);
+      const stage = isTentative ? flushStages.failed : outcome.postponed?.get(at);
+      if (stage !== undefined) {
+        this.#setStage(item, stage);
+        return false;
+      }
       const wasRetried = this.#retried.size > 0 && this.#retried.delete(byteText(item.key));
       const isRetried = outcome.awaitsInserts && outcome.refused.has(at) && !wasRetried;
       if (isRetried) this.#retried.add(byteText(item.key));
       if (isRetried || outcome.delayed?.has(at)) {
         this.#delayed.set(byteText(item.key), after(now, delayMs));
+        if (!wasFresh) this.#setStage(item, flushStages.failed);
         return false;
       }
       const message = outcome.refused.get(at);
@@ -128,6 +164,10 @@ export class FlushQueue {
     return undefined;
   }
 
+  #setStage({ key, version }: Item, stage: number): void {
+    this.#stages.set(byteText(key), { stage: Math.min(stage, flushStages.failed), version });
+  }
+
   #isBackingOff({ key }: Item, now: Instant): boolean {
     if (this.#delayed.size === 0) return false;
     const name = byteText(key);
@@ -141,4 +181,10 @@ export class FlushQueue {
   forget(key: Uint8Array): void {
     this.#refused.delete(byteText(key));
   }
+}
+
+function alternate<T>(first: readonly T[], second: readonly T[]): readonly T[] {
+  const pairs = Math.min(first.length, second.length);
+  const mixed = first.slice(0, pairs).flatMap((one, at) => [one, second[at] as T]);
+  return [...mixed, ...first.slice(pairs), ...second.slice(pairs)];
 }

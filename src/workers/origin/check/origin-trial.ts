@@ -9,7 +9,8 @@ import { isStatementPoolingError, sqlStateOf } from "../../postgres/server-error
 import { inspectSession } from "../../postgres/session-settings.js";
 import type { MappedTable, OriginSettings } from "../origin-options.js";
 import { mayHideRows } from "../row-security.js";
-import { fenceTablesSql } from "../sources/fence.js";
+import { fenceTablesSql } from "../sources/fence-tables.js";
+import { candidateTables, reachableTables, type SourceTable } from "../sources/source-tables.js";
 import { TableRows } from "../sources/table-rows.js";
 import { type OriginFinding, quoted, quoteTable, recommendation, requirement } from "./finding.js";
 
@@ -74,21 +75,21 @@ export async function replicationFindings(deps: DryRunDeps): Promise<OriginFindi
  */
 export async function rowFindings(
   deps: DryRunDeps,
-  { tables }: Pick<OriginSettings, "tables">,
+  settings: Pick<OriginSettings, "tables" | "services">,
   written: ReadonlySet<string> | undefined,
 ): Promise<OriginFinding[]> {
   const findings: OriginFinding[] = [];
-  for (const table of tables) {
-    const isWritten = table.mappings.some(({ namespace }) => written?.has(namespace));
+  const sources = [...candidateTables(settings).values()].flatMap(reachableTables);
+  for (const table of settings.tables) {
+    const writes = sources.filter((one) => one.mapped === table && written?.has(one.namespace));
     const granted = await privilegesOf(deps, table);
     // Missing tables are reported elsewhere.
     if (granted === undefined) continue;
-    const missing = privilegeFindings(deps, table, granted, isWritten);
-    findings.push(...missing);
-    if (isWritten) findings.push(...indexFindings(table, granted, written));
+    const missing = privilegeFindings(deps, table, granted, writes);
+    findings.push(...missing, ...indexFindings(table, granted, writes));
     if (await mayHideRows(deps.database, table))
-      findings.push(rowSecurityFix(deps, table, isWritten));
-    else if (missing.length === 0) findings.push(...(await tryRow(deps, table, written)));
+      findings.push(rowSecurityFix(deps, table, writes.length > 0));
+    else if (missing.length === 0) findings.push(...(await tryRow(deps, table, writes)));
   }
   return findings;
 }
@@ -127,7 +128,7 @@ function privilegeFindings(
   { role }: DryRunDeps,
   table: MappedTable,
   granted: Privileges,
-  isWritten: boolean,
+  writes: readonly SourceTable[],
 ): OriginFinding[] {
   const findings: OriginFinding[] = [];
   const name = quoteTable(table);
@@ -137,8 +138,10 @@ function privilegeFindings(
     const problem = `the worker's role lacks USAGE on schema ${schema}`;
     findings.push(requirement(problem, `GRANT USAGE ON SCHEMA ${schema} ${grantee}`));
   }
-  const changes = (["insert", "update", "delete"] as const).filter((one) => !granted[one]);
-  if (isWritten && changes.length > 0) {
+  const deletesRows = writes.some(({ onDelete }) => onDelete !== "clear");
+  const needed = ["insert", "update", ...(deletesRows ? (["delete"] as const) : [])] as const;
+  const changes = needed.filter((one) => !granted[one]);
+  if (writes.length > 0 && changes.length > 0) {
     const all = [...(granted.select ? [] : ["select"]), ...changes].join(", ");
     const problem = `the worker's role lacks ${all.toUpperCase()} on ${name}, which writes require`;
     findings.push(requirement(problem, `GRANT ${all.toUpperCase()} ON ${name} ${grantee}`));
@@ -152,13 +155,12 @@ function privilegeFindings(
 function indexFindings(
   table: MappedTable,
   { unique }: Privileges,
-  written: ReadonlySet<string> | undefined,
+  writes: readonly SourceTable[],
 ): OriginFinding[] {
   const name = quoteTable(table);
   const textOf = (columns: readonly string[]) => JSON.stringify([...new Set(columns)].sort());
   const uniqueTexts = new Set(unique.map(textOf));
-  const fixes = table.mappings.flatMap(({ namespace, key }) => {
-    if (key === undefined || written?.has(namespace) !== true) return [];
+  const fixes = writes.flatMap(({ key }) => {
     if (uniqueTexts.has(textOf(key.columns))) return [];
     return `CREATE UNIQUE INDEX ON ${name} (${[...new Set(key.columns)].map(quoted).join(", ")});`;
   });
@@ -205,7 +207,7 @@ function rowSecurityFix(
 async function tryRow(
   { pg, database }: DryRunDeps,
   table: MappedTable,
-  written: ReadonlySet<string> | undefined,
+  writes: readonly SourceTable[],
 ): Promise<OriginFinding[]> {
   const name = quoteTable(table);
   const readSql = `SELECT FROM ${name} LIMIT 1`;
@@ -218,9 +220,8 @@ async function tryRow(
     );
   }
   if (readError !== undefined) return [findingFor(`read ${name}`, readError)];
-  for (const { namespace, key, value } of table.mappings) {
-    if (key === undefined || written?.has(namespace) !== true) continue;
-    const rows = new TableRows(database, { pg, mapped: table, key, value });
+  for (const { namespace, ...source } of writes) {
+    const rows = new TableRows(database, { pg, ...source });
     await rows.prepare();
     const writeError = await errorOfDryRun(database, (client) => rows.dryRun(client));
     // A missing index has already been reported.

@@ -1,6 +1,7 @@
 // The worker's interface to the origin of a namespace: a PostgreSQL table or an HTTP service.
 
 import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../../model/flush.js";
+import { isRefusedCommit } from "../../postgres/server-errors.js";
 
 /** An item as stored in the origin. */
 export type SourceItem = {
@@ -10,6 +11,16 @@ export type SourceItem = {
   readonly ttlMs: number | undefined;
 };
 
+/** The result of a set has the item as stored. That of a delete says whether there was one. */
+export type Written = { readonly item?: SourceItem | undefined; readonly existed?: boolean };
+
+export type FlushOptions = {
+  /** Whether rows may be deferred. Default: false */
+  readonly mayDelay?: boolean;
+  /** Whether all nodes honor the `byKey` of the mapping. Default: false */
+  readonly mapsByKey?: boolean;
+};
+
 export type Source = {
   readonly mapping?: TableMapping;
   /** Reads the columns of `mapping`. Writes do this themselves. */
@@ -17,8 +28,8 @@ export type Source = {
   /** The current item; undefined means that there is none. */
   readonly load: (key: string, signal: AbortSignal) => Promise<SourceItem | undefined>;
   /**
-   * Writes an item, or with `value` undefined deletes it. Returns the item as stored. Nothing is
-   * written once the signal is aborted: the caller has given up, and may have written again.
+   * Writes an item, or with `value` undefined deletes it. Nothing is written once the signal is
+   * aborted: the caller has given up, and may have written again.
    * @throws {UnknownOutcome} when the write may have succeeded
    * @throws {ConditionNotMet}
    */
@@ -27,18 +38,19 @@ export type Source = {
     value: Uint8Array | undefined,
     signal: AbortSignal,
     condition?: WriteCondition,
-  ) => Promise<SourceItem | undefined>;
+  ) => Promise<Written>;
   /**
    * Writes many changes in one transaction.
-   * @param mayDelay whether locked rows may be deferred
    * @throws {UnknownOutcome} when the write may have succeeded
    */
   readonly flush?: (
     namespace: string,
     parts: readonly FlushPart[],
     signal: AbortSignal,
-    mayDelay?: boolean,
+    options?: FlushOptions,
   ) => Promise<Flushed>;
+  /** Takes the namespace's slots back from other clusters, and returns their number. */
+  readonly reclaim?: (namespace: string, signal: AbortSignal) => Promise<number>;
 };
 
 /** A write whose outcome is unknown. */
@@ -49,4 +61,12 @@ export class UnknownOutcome extends Error {
 /** A conditional write that changed nothing. */
 export class ConditionNotMet extends Error {
   override readonly name = "ConditionNotMet";
+}
+
+/** The error for a failed COMMIT, which may have succeeded unless PostgreSQL reports otherwise. */
+export function commitError(error: unknown): unknown {
+  if (isRefusedCommit(error)) return error;
+  return new UnknownOutcome("the connection was lost during COMMIT; the outcome is unknown", {
+    cause: error,
+  });
 }

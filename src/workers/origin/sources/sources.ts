@@ -7,20 +7,21 @@ import type { OriginSettings } from "../origin-options.js";
 import type { Fence } from "./fence.js";
 import { ServiceSource } from "./service-source.js";
 import type { Source } from "./source.js";
+import { candidateTables, reachableTables } from "./source-tables.js";
 import { TableSource } from "./table-source.js";
 
-/** Returns sources by namespace. If several tables map to one, the first with a key is used. */
+/** Returns sources by namespace. */
 export function sourcesOf(
-  { tables, services }: OriginSettings,
+  settings: OriginSettings,
   parts: { readonly database: Database; readonly fence: Fence; readonly pg: Pg } | undefined,
 ): ReadonlyMap<string, Source> {
   const sources = new Map<string, Source>();
-  for (const [namespace, service] of services) sources.set(namespace, new ServiceSource(service));
-  for (const table of parts === undefined ? [] : tables) {
-    for (const { namespace, key, value } of table.mappings) {
-      if (parts === undefined || key === undefined || sources.has(namespace)) continue;
-      sources.set(namespace, new TableSource({ ...parts, mapped: table, key, value }));
-    }
+  for (const [namespace, service] of settings.services)
+    sources.set(namespace, new ServiceSource(service));
+  if (parts === undefined) return sources;
+  for (const [namespace, candidates] of candidateTables(settings)) {
+    const [first, ...others] = reachableTables(candidates).map((one) => ({ ...parts, ...one }));
+    if (first !== undefined) sources.set(namespace, new TableSource(first, others));
   }
   return sources;
 }

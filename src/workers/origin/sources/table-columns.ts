@@ -9,6 +9,8 @@ export type Column = {
   readonly isComputed: boolean;
   /** Whether it is an identity column, whose value an INSERT can override. */
   readonly isNumbered: boolean;
+  /** Whether it is NOT NULL. */
+  readonly isRequired: boolean;
   /** Its type in SQL, without a length or scale. */
   readonly type: string;
   /** The category of its type, of a domain's base type, or of an array's elements. */
@@ -27,6 +29,7 @@ export async function columnsOf(
     `SELECT attname AS name,
        COALESCE(NULLIF(t.typbasetype, 0), t.oid) IN ('json'::regtype, 'jsonb'::regtype) AS "isJson",
        attgenerated <> '' OR attidentity = 'a' AS "isComputed", attidentity = 'a' AS "isNumbered",
+       attnotnull AS "isRequired",
        format_type(atttypid, -1) AS type, t.typtype = 'd' AS "isDomain",
        CASE WHEN e.typcategory = 'N' THEN 'number' WHEN e.typcategory = 'D' THEN 'time'
          WHEN e.typcategory = 'T' THEN 'duration'

@@ -8,6 +8,7 @@ import { fromUtf8, utf8 } from "../../../base/bytes.js";
 import { jsonParts } from "../../../base/json-parts.js";
 import type { Template } from "../../../core/changes/template.js";
 import type { TableMapping } from "../../../model/flush.js";
+import { limits } from "../../../model/limits.js";
 import type { Database } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
 import type { MappedTable } from "../origin-options.js";
@@ -35,7 +36,12 @@ export type RowsOptions = {
   readonly key: Template;
   /** The column that holds the item's value; undefined means the whole row as JSON. */
   readonly value: string | undefined;
+  /** What deleting an item does. Default: row */
+  readonly onDelete?: "row" | "clear" | undefined;
 };
+
+/** The columns of a foreign key from a table to itself. */
+export type SelfReference = { readonly from: readonly string[]; readonly to: readonly string[] };
 
 /** How long writes use cached column metadata. */
 const columnsValidMs = 1000;
@@ -59,6 +65,20 @@ export class TableRows {
     this.#options = options;
     const { schema, table } = options.mapped;
     this.#table = `${this.#quote(schema)}.${this.#quote(table)}`;
+  }
+
+  get key(): Template {
+    return this.#options.key;
+  }
+
+  get mapped(): MappedTable {
+    return this.#options.mapped;
+  }
+
+  /** The column that a delete sets to NULL; undefined if it deletes the row. */
+  #clearedColumn(): string | undefined {
+    const { onDelete, value } = this.#options;
+    return onDelete === "clear" && value !== undefined ? this.#quote(value) : undefined;
   }
 
   get mapping(): TableMapping {
@@ -214,14 +234,20 @@ export class TableRows {
 
   /** Runs a delete without rows, which fails if the table would reject every delete. */
   async probeDelete(client: PoolClient): Promise<void> {
-    await client.query(`DELETE FROM ${this.#table} WHERE false`);
+    const column = this.#clearedColumn();
+    const change = column
+      ? `UPDATE ${this.#table} SET ${column} = NULL`
+      : `DELETE FROM ${this.#table}`;
+    await client.query(`${change} WHERE false`);
   }
 
   /**
-   * Deletes the rows with these keys, and returns them.
+   * Deletes the items with these keys, and returns the rows that had one.
    * @throws {RowNotDeletedError} when a row was left unchanged
    */
   async delete(client: PoolClient, keys: readonly KeyValues[]): Promise<readonly LoadedRow[]> {
+    const cleared = this.#clearedColumn();
+    if (cleared !== undefined) return this.#clear(client, keys, cleared);
     const text = `
       DELETE FROM ${this.#table} AS t USING ${this.#inputRowsSql()}
       WHERE ${this.#isSame("given")} RETURNING ${this.#selectList()}`;
@@ -237,6 +263,51 @@ export class TableRows {
     return rows;
   }
 
+  async #clear(
+    client: PoolClient,
+    keys: readonly KeyValues[],
+    column: string,
+  ): Promise<readonly LoadedRow[]> {
+    const filled = `${this.#isSame("given")} AND num_nonnulls(t.${column}) > 0`;
+    const text = `
+      UPDATE ${this.#table} AS t SET ${column} = NULL FROM ${this.#inputRowsSql()}
+      WHERE ${filled} RETURNING ${this.#selectList()}`;
+    const { rows } = await client.query<LoadedRow>(text, [this.#keysJson(keys)]);
+    if (rows.length >= keys.length && rows.every(({ value }) => value === null)) return rows;
+    // A trigger may have skipped the update, or put a value back.
+    const retained = `SELECT FROM ${this.#table} AS t, ${this.#inputRowsSql()} WHERE ${filled}`;
+    const left = await client.query(retained, [this.#keysJson(keys)]);
+    if (left.rows.length > 0) throw new RowNotDeletedError();
+    return rows;
+  }
+
+  async selfReferences(client: PoolClient): Promise<readonly SelfReference[]> {
+    const namesSql = (numbers: string): string => `ARRAY(
+      SELECT attname::text FROM unnest(${numbers}) WITH ORDINALITY AS k (number, position)
+        JOIN pg_attribute ON attrelid = conrelid AND attnum = number ORDER BY position)`;
+    const text = `
+      SELECT ${namesSql("conkey")} AS "from", ${namesSql("confkey")} AS "to" FROM pg_constraint
+      WHERE contype = 'f' AND conrelid = $1::regclass AND confrelid = conrelid`;
+    return (await client.query<SelfReference>(text, [this.#table])).rows;
+  }
+
+  /** The keys of the rows that refer to a row. */
+  async referringKeys(
+    client: PoolClient,
+    key: KeyValues,
+    { from, to }: SelfReference,
+  ): Promise<readonly string[]> {
+    const columnsSql = (alias: string, names: readonly string[]): string =>
+      names.map((name) => `${alias}.${this.#quote(name)}`).join(", ");
+    const text = `
+      SELECT ${this.#selectList()}
+      FROM ${this.#table} AS t, ${this.#table} AS o, ${this.#inputRowsSql()}
+      WHERE ${this.#isSame("given", "o")} AND (${columnsSql("t", from)}) = (${columnsSql("o", to)})
+      LIMIT ${limits.flushItemsMax}`;
+    const { rows } = await client.query<LoadedRow>(text, [this.#keysJson([key])]);
+    return rows.flatMap((row) => this.keyOf(row) ?? []);
+  }
+
   /**
    * Returns the rows locked by other transactions, and locks the rest.
    * @param isDelete whether the rows will be deleted, which must also block references to them
@@ -249,7 +320,8 @@ export class TableRows {
     const select = `
       SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${this.#inputRowsSql()}
       WHERE ${this.#isSame("given")}`;
-    const free = `${select} FOR ${isDelete ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
+    const mode = isDelete && this.#clearedColumn() === undefined ? "UPDATE" : "NO KEY UPDATE";
+    const free = `${select} FOR ${mode} OF t SKIP LOCKED`;
     const own = (await client.query<LoadedRow>(free, [this.#keysJson(keys)])).rows;
     const all = (await client.query<LoadedRow>(select, [this.#keysJson(keys)])).rows;
     const lockedRows = new Set(all.map((row) => this.keyOf(row)));

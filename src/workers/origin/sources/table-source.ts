@@ -1,17 +1,24 @@
-// A PostgreSQL table as an origin: read-through loads, write-through of single rows, and
-// write-behind batches in one transaction.
+// PostgreSQL tables as the origin of a namespace: read-through loads, write-through of single rows,
+// and write-behind batches in one transaction.
 
 import type { PoolClient } from "pg";
 import { bytesEqual, utf8 } from "../../../base/bytes.js";
-import type { Template } from "../../../core/changes/template.js";
 import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../../model/flush.js";
 import type { Database } from "../../postgres/database.js";
-import { isRefusedCommit, sqlStateOf } from "../../postgres/server-errors.js";
-import type { MappedTable } from "../origin-options.js";
+import { sqlStateOf } from "../../postgres/server-errors.js";
 import { hiddenRowsMessage, mayHideRows } from "../row-security.js";
-import { type Fence, OutdatedParts } from "./fence.js";
-import { parseKeyValues, RowBatch, skippedRowMessage } from "./row-batch.js";
-import { ConditionNotMet, type Source, type SourceItem, UnknownOutcome } from "./source.js";
+import type { Fence } from "./fence.js";
+import { parseKeyValues, pendingRowsOf } from "./pending-rows.js";
+import { skippedRowMessage } from "./row-attempts.js";
+import { RowBatch } from "./row-batch.js";
+import {
+  ConditionNotMet,
+  commitError,
+  type FlushOptions,
+  type Source,
+  type SourceItem,
+  type Written,
+} from "./source.js";
 import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 
 /** SQLSTATE class 22: the key is not a valid value of its column, so no such row exists. */
@@ -27,54 +34,63 @@ export type TableSourceDeps = RowsOptions & {
 export class TableSource implements Source {
   readonly #database: Database;
   readonly #fence: Fence;
-  readonly #rows: TableRows;
-  readonly #key: Template;
-  readonly #table: MappedTable;
-  /** The cached result of the row visibility check. */
-  #visibilityCheck: { readonly result: Promise<boolean>; readonly until: number } | undefined;
+  readonly #tables: readonly [TableRows, ...TableRows[]];
+  /** The cached results of the row visibility check. */
+  readonly #visibility = new Map<TableRows, { result: Promise<boolean>; until: number }>();
 
-  constructor({ database, fence, ...options }: TableSourceDeps) {
+  /** @param others further tables, for the keys that do not match the earlier ones */
+  constructor({ database, fence, ...first }: TableSourceDeps, others: readonly RowsOptions[] = []) {
     this.#database = database;
     this.#fence = fence;
-    this.#rows = new TableRows(database, options);
-    this.#key = options.key;
-    this.#table = options.mapped;
+    const rowsOf = (options: RowsOptions): TableRows => new TableRows(database, options);
+    this.#tables = [rowsOf(first), ...others.map(rowsOf)];
   }
 
   get mapping(): TableMapping {
-    return this.#rows.mapping;
+    const [{ mapping }, second] = this.#tables;
+    if (second === undefined) return mapping;
+    const byKey = this.#tables.map((table) => ({ key: table.key.text, ...table.mapping }));
+    // Older nodes apply this to all keys, so they must take no set for a whole row.
+    return { isRow: mapping.isRow, columns: [], byKey };
   }
 
-  prepare(): Promise<void> {
-    return this.#rows.prepare();
+  async prepare(): Promise<void> {
+    for (const table of this.#tables) await table.prepare();
+  }
+
+  /** The first table also gets the keys that match none, and rejects them. */
+  #tableOf(key: string): TableRows {
+    const [first, second] = this.#tables;
+    return (second && this.#tables.find((table) => table.key.matches(key))) ?? first;
   }
 
   async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
+    const table = this.#tableOf(key);
     let isCertain = true;
-    for (const values of this.#key.readings(key)) {
+    for (const values of table.key.readings(key)) {
       try {
-        const [row] = await this.#database.rows<LoadedRow>(this.#rows.selectSql, values, signal);
-        const item = this.#itemOf(row, key);
+        const [row] = await this.#database.rows<LoadedRow>(table.selectSql, values, signal);
+        const item = itemOf(table, row, key);
         if (item !== undefined) return item;
         if (row === undefined) isCertain = false;
       } catch (error) {
         if (!dataException.test(sqlStateOf(error) ?? "")) throw error;
       }
     }
-    if (!isCertain) await this.#requireRowVisibility();
+    if (!isCertain) await this.#requireRowVisibility(table);
     return undefined;
   }
 
   /** @throws {Error} when a row that was not found may exist anyway */
-  async #requireRowVisibility(): Promise<void> {
+  async #requireRowVisibility(table: TableRows): Promise<void> {
     const now = performance.now();
-    if (this.#visibilityCheck === undefined || this.#visibilityCheck.until < now) {
-      const result = mayHideRows(this.#database, this.#table);
-      this.#visibilityCheck = { result, until: now + visibilityTtlMs };
+    let check = this.#visibility.get(table);
+    if (check === undefined || check.until < now) {
+      check = { result: mayHideRows(this.#database, table.mapped), until: now + visibilityTtlMs };
+      this.#visibility.set(table, check);
     }
-    const { result } = this.#visibilityCheck;
-    const hides = await result.catch((error: unknown) => {
-      this.#visibilityCheck = undefined;
+    const hides = await check.result.catch((error: unknown) => {
+      this.#visibility.delete(table);
       throw error;
     });
     if (hides) throw new Error(hiddenRowsMessage);
@@ -85,38 +101,39 @@ export class TableSource implements Source {
     value: Uint8Array | undefined,
     signal: AbortSignal,
     condition?: WriteCondition,
-  ): Promise<SourceItem | undefined> {
-    const values = parseKeyValues(key, this.#key);
-    await this.#rows.prepare();
-    const fields = value && (await this.#rows.fieldsOf(value, values));
+  ): Promise<Written> {
+    const table = this.#tableOf(key);
+    const values = parseKeyValues(key, table.key);
+    await table.prepare();
+    const fields = value && (await table.fieldsOf(value, values));
     const written = await this.#database.transaction(
       async (client) => {
         signal.throwIfAborted();
         if (condition !== undefined) await this.#lockMatching(client, key, values, condition);
         const [row] = fields
-          ? await this.#rows.upsert(client, [{ key, fields }])
-          : await this.#rows.delete(client, [values]);
+          ? await table.upsert(client, [{ key, fields }])
+          : await table.delete(client, [values]);
         signal.throwIfAborted();
         if (row === undefined && fields) throw new RangeError(skippedRowMessage);
         // A key such as 007 would write the row of key 7.
-        if (row !== undefined && this.#rows.keyOf(row) !== key) {
+        if (row !== undefined && table.keyOf(row) !== key) {
           throw new RangeError(
             "the key is not in canonical form; the row's key is " +
-              `${JSON.stringify(this.#rows.keyOf(row))}`,
+              `${JSON.stringify(table.keyOf(row))}`,
           );
         }
         if (row?.value === null && fields) {
           throw new RangeError("the value would be stored as NULL, which reads as a missing item");
         }
-        return { row, loaded: this.#itemOf(row, key) };
+        return { row, loaded: itemOf(table, row, key) };
       },
       commitError,
       signal,
     );
-    if (fields !== undefined) return written.loaded;
+    if (fields !== undefined) return { item: written.loaded };
     // A row that is invisible to this user still exists.
-    if (written.row === undefined) await this.#requireRowVisibility();
-    return undefined;
+    if (written.row === undefined) await this.#requireRowVisibility(table);
+    return { existed: written.row !== undefined };
   }
 
   /**
@@ -129,52 +146,49 @@ export class TableSource implements Source {
     values: readonly string[],
     { value }: WriteCondition,
   ): Promise<void> {
-    const select = `${this.#rows.selectSql} FOR NO KEY UPDATE`;
-    const item = this.#itemOf((await client.query<LoadedRow>(select, [...values])).rows[0], key);
+    const table = this.#tableOf(key);
+    const select = `${table.selectSql} FOR NO KEY UPDATE`;
+    const item = itemOf(table, (await client.query<LoadedRow>(select, [...values])).rows[0], key);
     if (item === undefined || (value !== undefined && !bytesEqual(value, item.value))) {
       throw new ConditionNotMet();
     }
   }
 
-  async flush(
+  flush(
     namespace: string,
     parts: readonly FlushPart[],
     signal: AbortSignal,
-    mayDelay = false,
+    { mayDelay = false, mapsByKey = false }: FlushOptions = {},
   ): Promise<Flushed> {
-    await this.#fence.prepare();
-    await this.#rows.prepare();
-    const batch = await RowBatch.of(this.#rows, parts, this.#key);
-    try {
-      return await this.#database.transaction(
-        async (client) => {
-          await this.#fence.raise(client, namespace, parts);
-          return { outdated: [], ...(await batch.write(client, { signal, mayDelay })) };
-        },
-        commitError,
-        signal,
+    const { isRow } = this.#tables[0].mapping;
+    const tableOf = (key: string): TableRows => {
+      const table = this.#tableOf(key);
+      // An older node would have merged its values, or failed to merge its rows.
+      if (mapsByKey || table.mapping.isRow === isRow) return table;
+      throw new RangeError(
+        "mixing rows and value mappings in a namespace needs cluster version 10",
       );
-    } catch (error) {
-      if (error instanceof OutdatedParts)
-        return { outdated: error.parts, refused: [], delayed: [] };
-      throw error;
-    }
+    };
+    return this.#fence.commit(namespace, parts, signal, async () => {
+      await this.prepare();
+      const { rows, refused } = await pendingRowsOf(parts, tableOf);
+      return async (client) => {
+        const flushed = await new RowBatch(client, rows, { signal, mayDelay }).write();
+        return { ...flushed, refused: [...refused, ...flushed.refused] };
+      };
+    });
   }
 
-  #itemOf(row: LoadedRow | undefined, key: string): SourceItem | undefined {
-    if (row === undefined || row.value === null) return undefined;
-    // Changes to the row invalidate only the key that the mapping produces ⚑.
-    // ⚑ row-has-one-key
-    if (this.#rows.keyOf(row) !== key) return undefined;
-    // With the mapping's tags, a change of one row would invalidate all items that share them.
-    return { value: utf8(row.value), tags: [], ttlMs: undefined };
+  reclaim(namespace: string, signal: AbortSignal): Promise<number> {
+    return this.#fence.reclaim(namespace, signal);
   }
 }
 
-/** The error for a failed COMMIT, which may have succeeded unless PostgreSQL reports otherwise. */
-function commitError(error: unknown): unknown {
-  if (isRefusedCommit(error)) return error;
-  return new UnknownOutcome("the connection was lost during COMMIT; the outcome is unknown", {
-    cause: error,
-  });
+function itemOf(table: TableRows, row: LoadedRow | undefined, key: string): SourceItem | undefined {
+  if (row === undefined || row.value === null) return undefined;
+  // Changes to the row invalidate only the key that the mapping produces ⚑.
+  // ⚑ row-has-one-key
+  if (table.keyOf(row) !== key) return undefined;
+  // With the mapping's tags, a change of one row would invalidate all items that share them.
+  return { value: utf8(row.value), tags: [], ttlMs: undefined };
 }

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { instant } from "../../../../src/base/time.js";
 import { FlushQueue } from "../../../../src/core/control/origin/flush-queue.js";
+import { flushStages } from "../../../../src/model/flush.js";
 import { sequence } from "../../../../src/model/ids.js";
 import { limits } from "../../../../src/model/limits.js";
 
@@ -33,6 +34,33 @@ describe("the flush queue", () => {
     expect([299, 300].map((at) => queue.canBegin(instant(at)))).toEqual([false, true]);
     const many = Array.from({ length: limits.flushItemsMax + 5 }, (_, i) => item(`${i}`, i));
     expect(queue.choose(many, instant(300))).toEqual(many.slice(0, limits.flushItemsMax));
+  });
+
+  it("shares a batch between new changes and a backlog", () => {
+    const queue = new FlushQueue();
+    const range = (name: string) =>
+      Array.from({ length: limits.flushItemsMax }, (_, at) => item(`${name}${at}`, 1));
+    const [old, fresh] = [range("old"), range("new")];
+    queue.begin(sequence(1), old);
+    const postponed = new Map(old.map((_, at) => [at, flushStages.postponed]));
+    expect(queue.end(sequence(1), { ...written, postponed }, instant(0))).toEqual([]);
+    const chosen = queue.choose([...old, ...fresh], instant(0));
+    expect(chosen).toHaveLength(limits.flushItemsMax);
+    expect(chosen.slice(0, 4)).toEqual([fresh[0], old[0], fresh[1], old[1]]);
+  });
+
+  it("tries an item again, last, if it was rejected while others were postponed", () => {
+    const queue = new FlushQueue();
+    const [child, parent] = [item("child", 1), item("parent", 2)];
+    const refused = new Map([[0, "no parent"]]);
+    const postponed = new Map([[1, flushStages.postponed]]);
+    queue.begin(sequence(3), [child, parent]);
+    queue.end(sequence(3), { ...written, refused, postponed, awaitsPostponed: true }, instant(0));
+    expect(queue.choose([child, parent], instant(0))).toEqual([parent, child]);
+    expect(queue.stageOf(item("child", 4))).toBe(flushStages.fresh);
+    queue.begin(sequence(5), [child, parent]);
+    expect(queue.end(sequence(5), { ...written, refused }, instant(0))).toEqual([parent]);
+    expect([queue.refusalOf(child), queue.stageOf(parent)]).toEqual(["no parent", 0]);
   });
 
   it("skips items that the origin rejected until they change or are retried", () => {

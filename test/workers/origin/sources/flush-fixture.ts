@@ -1,0 +1,24 @@
+// Builds table sources and write-behind batches for tests against a real database.
+import { utf8 } from "../../../../src/base/bytes.js";
+import { Template } from "../../../../src/core/changes/template.js";
+import type { FlushRow } from "../../../../src/model/flush.js";
+import { Fence } from "../../../../src/workers/origin/sources/fence.js";
+import { TableSource } from "../../../../src/workers/origin/sources/table-source.js";
+import type { Database } from "../../../../src/workers/postgres/database.js";
+import { loadPg } from "../../../../src/workers/postgres/packages.js";
+
+/** The source of a table of the schema `public`, whose key is `id`. */
+export async function tableSource(
+  database: Database,
+  table: string,
+  cluster = table,
+): Promise<TableSource> {
+  const mapped = { schema: "public", table, mappings: [] };
+  const parts = { database, fence: new Fence(database, () => cluster), pg: await loadPg(), mapped };
+  return new TableSource({ ...parts, key: new Template("{id}"), value: undefined });
+}
+
+/** A set, or without a row a delete. */
+export function change(id: string | number, row?: object, stage = 0): FlushRow {
+  return { key: utf8(`${id}`), value: row && utf8(JSON.stringify(row)), stage };
+}

@@ -1,0 +1,130 @@
+// Write-behind batches that must be split, because rows are rejected or the time runs out.
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { type Flushed, type FlushRow, flushStages } from "../../../../src/model/flush.js";
+import { Database } from "../../../../src/workers/postgres/database.js";
+import { loadPg } from "../../../../src/workers/postgres/packages.js";
+import { deadlineSignal } from "../../../../src/workers/postgres/pooled-cancel.js";
+import { postgresBinDir, TestPostgres } from "../own-postgres.js";
+import { change, tableSource } from "./flush-fixture.js";
+
+const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
+
+describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
+  let postgres: TestPostgres;
+  let database: Database;
+  let batch = 0;
+  beforeAll(async () => {
+    // The smallest lock table, which a few thousand unreleased savepoints overflow.
+    postgres = await TestPostgres.start({ max_connections: "10", max_locks_per_transaction: "10" });
+    database = new Database(await loadPg(), postgres.url, 1);
+    await postgres.sql(`CREATE FUNCTION public.slowly() RETURNS trigger LANGUAGE plpgsql AS $$
+      BEGIN PERFORM pg_sleep(NEW.seconds); RETURN NEW; END $$`);
+  });
+  afterAll(async () => {
+    await database?.[Symbol.asyncDispose]();
+    await postgres?.[Symbol.asyncDispose]();
+  });
+
+  /** Without a timeout, the transaction has no time limit. */
+  async function flush(table: string, rows: readonly FlushRow[], ms?: number): Promise<Flushed> {
+    const source = await tableSource(database, table);
+    const signal = ms === undefined ? new AbortController().signal : deadlineSignal(ms);
+    const parts = [{ batch: ++batch, rows, fence: undefined }];
+    return source.flush(table, parts, signal, { mayDelay: true });
+  }
+
+  const textOf = async (select: string): Promise<string | undefined> => {
+    const rows = await postgres.sql<{ text: string }>(
+      `SELECT string_agg(one, ' ' ORDER BY one) AS text FROM (${select}) AS s (one)`,
+    );
+    return rows[0]?.text;
+  };
+
+  const createSlowTable = (name: string) =>
+    postgres.sql(`CREATE TABLE public.${name} (id text PRIMARY KEY, seconds real);
+      CREATE TRIGGER slowly BEFORE INSERT ON public.${name}
+        FOR EACH ROW EXECUTE FUNCTION public.slowly()`);
+
+  it("holds no lock for each of its rejected rows", async () => {
+    await postgres.sql(`CREATE TABLE public.owners (id int PRIMARY KEY);
+      CREATE TABLE public.carts (id int PRIMARY KEY, owner int REFERENCES public.owners)`);
+    const rows = range(2500).map((id) => change(id, { owner: id === 0 ? null : 7 }));
+    expect((await flush("carts", rows)).refused).toHaveLength(2499);
+    expect(await textOf("SELECT id::text FROM public.carts")).toBe("0");
+  });
+
+  it("commits before its timeout, with new changes first, and postpones the rest", async () => {
+    await createSlowTable("backlog");
+    const old = range(2000).map((id) => change(id, { seconds: 0.02 }, flushStages.postponed));
+    const failed = change("failed", { seconds: 0 }, flushStages.failed);
+    const rows = [failed, ...old, change("new", { seconds: 0 })];
+    const { refused, delayed } = await flush("backlog", rows, 10_000);
+    const ids = (await textOf("SELECT id FROM public.backlog"))?.split(" ") ?? [];
+    expect(ids).toEqual(expect.arrayContaining(["0", "new"]));
+    expect([refused, ids.length + delayed.length]).toEqual([[], rows.length]);
+    expect(delayed[0]).toMatchObject({ row: 0, stage: flushStages.failed });
+    expect(delayed.at(-1)).toMatchObject({ row: 2000, stage: flushStages.postponed });
+  });
+
+  it("tries the newest rows before it has rejected a flood of older ones", async () => {
+    await postgres.sql(`CREATE TABLE public.flood (id text PRIMARY KEY, n int CHECK (n > 0));
+      CREATE SEQUENCE public.attempts;
+      ALTER TABLE public.flood ADD attempt int DEFAULT nextval('public.attempts')`);
+    const bad = range(500).map((id) => change(id, { n: 0 }));
+    await flush("flood", [...bad, change("valid", { n: 1 })]);
+    expect(await textOf("SELECT id FROM public.flood WHERE attempt < 50")).toBe("valid");
+  });
+
+  it("passes a row that takes too long, and does not reject it", async () => {
+    await createSlowTable("stuck");
+    const rows = [change("a", { seconds: 0 }), change("b", { seconds: 600 })];
+    const { refused, delayed } = await flush("stuck", rows, 6000);
+    expect(await textOf("SELECT id FROM public.stuck")).toBe("a");
+    expect([refused, delayed.map(({ row }) => row)]).toEqual([[], [1]]);
+  });
+
+  describe.each(Object.entries(flushStages))("of %s rows", (name, stage) => {
+    it("writes rows that reference each other, however it is split", async () => {
+      const table = `linked_${name}`;
+      await postgres.sql(`CREATE TABLE public.${table} (id int PRIMARY KEY,
+        prev int REFERENCES public.${table}, next int REFERENCES public.${table})`);
+      const link = (id: number, prev: number | null, next: number | null) =>
+        change(id, { prev, next }, stage);
+      const ring = range(10).map((id) => link(id, (id + 9) % 10, (id + 1) % 10));
+      const chain = range(10).map((at) => link(20 + at, null, at === 9 ? null : 21 + at));
+      const bad = [link(40, null, 41), link(41, 40, 999), link(42, null, 999)];
+      const rows = [...ring.slice(0, 5), ...bad, ...chain, ...ring.slice(5)];
+      const { refused, delayed } = await flush(table, rows);
+      expect([refused.map(({ row }) => row), delayed]).toEqual([[5, 6, 7], []]);
+      expect(await textOf(`SELECT count(*)::text FROM public.${table}`)).toBe("20");
+
+      // Row 28 still refers to row 29.
+      const deletes = [0, 1, 2, 29, 3, 4, 5, 6, 7, 8, 9].map((id) => change(id, undefined, stage));
+      expect((await flush(table, deletes)).refused).toMatchObject([{ row: 3 }]);
+      expect(await textOf(`SELECT count(*)::text FROM public.${table}`)).toBe("10");
+    });
+
+    it("writes rows that swap or hand over unique values, however it is split", async () => {
+      const table = `ranked_${name}`;
+      await postgres.sql(`CREATE TABLE public.${table} (id int PRIMARY KEY, place int UNIQUE);
+        INSERT INTO public.${table} SELECT i, i FROM generate_series(0, 12) i`);
+      const place = (id: number, at: number) => change(id, { place: at }, stage);
+      const shifted = range(9).map((at) => place(4 + at, 5 + at));
+      const rows = [place(0, 1), place(99, 3), ...shifted, place(1, 2), place(2, 0)];
+      expect(await flush(table, rows)).toMatchObject({ refused: [{ row: 1 }], delayed: [] });
+      const places = await postgres.sql<{ place: number }>(`TABLE public.${table} ORDER BY id`);
+      expect(places.map((row) => row.place)).toEqual([1, 2, 0, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
+    });
+  });
+
+  it("writes a postponed row before a new one that refers to it", async () => {
+    await postgres.sql(`CREATE TABLE public.staff (id text PRIMARY KEY, seconds real,
+        boss text REFERENCES public.staff);
+      CREATE TRIGGER slowly BEFORE INSERT ON public.staff
+        FOR EACH ROW EXECUTE FUNCTION public.slowly()`);
+    const old = range(2000).map((id) => change(id, { seconds: 0.02 }, flushStages.postponed));
+    const rows = [...old, change("new", { seconds: 0, boss: "1999" })];
+    expect((await flush("staff", rows, 10_000)).refused).toEqual([]);
+    expect(await textOf("SELECT boss FROM public.staff WHERE id = 'new'")).toBe("1999");
+  });
+});
