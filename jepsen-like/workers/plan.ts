@@ -8,9 +8,11 @@ export function faultNamesOf({ ownFaults = [] }: WorkerScenario): readonly strin
   return [...Object.keys(workerFaults), ...ownFaults];
 }
 
-/** A random fault, then one that consecutive seeds take in turn, so that they cover all. */
+/** Consecutive seeds take the faults in turn, so that they cover all. Some begin with another. */
 export function faultsOfSeed(scenario: WorkerScenario, seed: number): readonly string[] {
   const names = faultNamesOf(scenario);
   const turn = (seed >>> 0) % names.length;
-  return [new Random(seed).pick(names), ...names.slice(turn, turn + 1)];
+  const random = new Random(seed);
+  const earlier = random.chance(1 / 4) ? [random.pick(names)] : [];
+  return [...earlier, ...names.slice(turn, turn + 1)];
 }

@@ -12,7 +12,7 @@ it.each([1, -4, 2 ** 31])("covers every fault with the seeds from %i", (first) =
   const names = faultNamesOf(scenario);
   const seeds = Array.from({ length: 2 * names.length }, (_, at) => first + at);
   expect(names).toContain("own");
-  expect(new Set(seeds.map((seed) => faultsOfSeed(scenario, seed)[1]))).toEqual(new Set(names));
+  expect(new Set(seeds.map((seed) => faultsOfSeed(scenario, seed).at(-1)))).toEqual(new Set(names));
 });
 
 it("accepts a backlog that drains", async () => {

@@ -1,8 +1,10 @@
 // Faults that concern the fence tables of write-behind.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { connect } from "../../../src/sdk/index.js";
 import type { TestPostgres } from "../../../test/workers/origin/own-postgres.js";
-import { boot } from "../../scenarios/live/healing.js";
+import { demand } from "../../invariants/violation.js";
+import { boot, retryCachectl } from "../../scenarios/live/healing.js";
 import { HarnessFailure } from "../../scenarios/live/live-report.js";
 import { LiveCluster } from "../../world/live/live-cluster.js";
 import { LiveWorker } from "../../world/live/live-worker.js";
@@ -10,39 +12,66 @@ import { awaitProgress } from "../checks.js";
 import type { FaultContext, InjectedFault, WorkerFault } from "../model.js";
 import { createNamespaces, workerFileOf } from "./setup.js";
 
-const registrationMsMax = 60_000;
+const waitMsMax = 60_000;
 
 export function fenceFaults(postgres: TestPostgres): Record<string, WorkerFault> {
   return {
-    "spare-cluster": (context) => runSpareCluster(context, postgres),
+    "spare-cluster": async (context) => {
+      await withSecondCluster(context, postgres, () => delay(2500));
+      return { lastsMs: 1000, isTolerated: true };
+    },
+    "rival-cluster": async (context) => {
+      await withSecondCluster(context, postgres, (nodes) => takeFence(context, nodes));
+      const undo = () => retryCachectl(context.cluster, "origin", "reclaim");
+      return { lastsMs: 0, isTolerated: false, undo };
+    },
     "drop-fence": (context) => dropFence(context, postgres),
   };
 }
 
-/** Another cluster runs the same worker file for a while, without traffic. */
-async function runSpareCluster(
+async function holdsSoon(condition: () => Promise<boolean>): Promise<boolean> {
+  for (const deadline = performance.now() + waitMsMax; performance.now() < deadline; ) {
+    if (await condition()) return true;
+    await delay(200);
+  }
+  return false;
+}
+
+/** Another cluster runs the same worker file, for as long as `use` takes. */
+async function withSecondCluster(
   { cluster }: FaultContext,
   postgres: TestPostgres,
-): Promise<InjectedFault> {
+  use: (endpoints: readonly string[]) => Promise<void>,
+): Promise<void> {
   const registered = async () => (await postgres.sql("SELECT FROM holdfast.caches")).length;
   const before = await registered();
-  await using spare = await LiveCluster.start({ ...cluster.options, nodes: 1 });
-  await boot(spare);
-  await createNamespaces(spare, "write_behind");
-  const endpoints = [...spare.clientAddresses().values()];
+  await using second = await LiveCluster.start({ ...cluster.options, nodes: 1 });
+  await boot(second);
+  await createNamespaces(second, "write_behind");
+  const endpoints = [...second.clientAddresses().values()];
   await using _worker = await LiveWorker.start({
-    id: "spare",
-    directory: spare.directory,
+    id: "second",
+    directory: second.directory,
     serverPort: postgres.port,
-    fileOf: (serverPort) => workerFileOf("write_behind", { name: "spare", endpoints, serverPort }),
+    fileOf: (serverPort) => workerFileOf("write_behind", { name: "second", endpoints, serverPort }),
   });
-  const deadline = performance.now() + registrationMsMax;
-  while ((await registered()) === before) {
-    if (performance.now() > deadline) throw new HarnessFailure("the spare cluster did not start");
-    await delay(100);
+  if (!(await holdsSoon(async () => (await registered()) > before))) {
+    throw new HarnessFailure("the second cluster did not register");
   }
-  await delay(2500);
-  return { lastsMs: 1000, isTolerated: true };
+  await use(endpoints);
+}
+
+/** A set whose condition fails takes its shard's slots, but changes no row. */
+async function takeFence({ cluster }: FaultContext, endpoints: readonly string[]): Promise<void> {
+  await using rival = await connect({ endpoints: [...endpoints], shared: false });
+  const isReported = await holdsSoon(async () => {
+    await rival
+      .namespace("items")
+      .set("absent", "{}", { ifPresent: true })
+      .catch(() => undefined);
+    return (await cluster.operator.cachectl("health")).output.includes("origin reclaim");
+  });
+  demand(isReported, "health", () => "health does not name the command that takes the fence back");
 }
 
 /** The tables vanish while a frozen worker holds batches that its successor has overtaken. */
