@@ -3,10 +3,10 @@
 
 import { utf8Length } from "../../base/bytes.js";
 import { limits } from "../../model/limits.js";
+import type { Row } from "../../model/template.js";
 import type { ChangeFeed } from "./change-feed.js";
 import type { RowChange } from "./table-mapping.js";
 import type { Targets } from "./targets.js";
-import type { Row } from "./template.js";
 
 export type QueriedTable = {
   readonly namespace: string;

@@ -2,8 +2,8 @@
 
 import { utf8Length } from "../../base/bytes.js";
 import { limits } from "../../model/limits.js";
+import type { Row, Template } from "../../model/template.js";
 import type { Targets } from "./targets.js";
-import type { Row, Template } from "./template.js";
 
 /** The mapping of a table's rows to items. */
 export type TableMapping = {

@@ -1,8 +1,8 @@
 // Chooses the mapping for a key in a namespace that has several tables, as its worker does.
 
 import { fromUtf8 } from "../../base/bytes.js";
-import { Template } from "../../core/changes/template.js";
 import type { KeyMapping, TableMapping } from "../../model/flush.js";
+import { Template } from "../../model/template.js";
 
 const templates = new WeakMap<KeyMapping, Template | undefined>();
 

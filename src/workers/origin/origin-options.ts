@@ -4,9 +4,9 @@
 import * as z from "zod";
 import { unknownFieldName } from "../../base/redaction.js";
 import type { TableMapping } from "../../core/changes/table-mapping.js";
-import { Template } from "../../core/changes/template.js";
 import { namespaceNameProblem } from "../../model/namespace-schema.js";
 import { parseDuration } from "../../model/quantity.js";
+import { Template } from "../../model/template.js";
 import { encodingHint, httpTargetOf } from "../../sdk/http-target.js";
 import type { ConnectOptions } from "../../sdk/options.js";
 import {

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { addInvalidations, type RowChange } from "../../../src/core/changes/table-mapping.js";
 import { Targets } from "../../../src/core/changes/targets.js";
-import { Template } from "../../../src/core/changes/template.js";
+import { Template } from "../../../src/model/template.js";
 
 const users = {
   namespace: "users",

@@ -3,7 +3,7 @@
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect as dial } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Template } from "../../../src/core/changes/template.js";
+import { Template } from "../../../src/model/template.js";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { OriginTasks } from "../../../src/workers/origin/origin-tasks.js";

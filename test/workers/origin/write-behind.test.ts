@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
-import { Template } from "../../../src/core/changes/template.js";
+import { Template } from "../../../src/model/template.js";
 import { type CacheClient, connect, json, text } from "../../../src/sdk/index.js";
 import { readNodeConfig } from "../../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../../src/server/node/start-node.js";

@@ -7,7 +7,7 @@ import { parseLsn } from "../../../core/changes/log-position.js";
 import type { QueriedRows } from "../../../core/changes/queried-rows.js";
 import type { SchemaSnapshot } from "../../../core/changes/schema-snapshot.js";
 import { addInvalidations, type TableMapping } from "../../../core/changes/table-mapping.js";
-import type { Row } from "../../../core/changes/template.js";
+import type { Row } from "../../../model/template.js";
 import type { MappedTable } from "../origin-options.js";
 
 /** How changes to a replicated table map to invalidations. */

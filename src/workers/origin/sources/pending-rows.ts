@@ -1,6 +1,5 @@
 // Converts the items of a write-behind batch to the rows of their tables.
 
-import type { Template } from "../../../core/changes/template.js";
 import {
   type FlushPart,
   type FlushRow,
@@ -8,6 +7,7 @@ import {
   type RefusedRow,
   type RowPosition,
 } from "../../../model/flush.js";
+import type { Template } from "../../../model/template.js";
 import { decodeText, type RowFields, type TableRows } from "./table-rows.js";
 
 /** A row to write, or to delete if it has no fields. */

@@ -1,7 +1,7 @@
 // Decides which tables are the sources of a namespace's items, and in which order a key tries them.
 
 import { appendTo } from "../../../base/maps.js";
-import type { Template } from "../../../core/changes/template.js";
+import type { Template } from "../../../model/template.js";
 import type { MappedTable, OriginSettings, SourceMapping } from "../origin-options.js";
 
 export type SourceTable = SourceMapping & { readonly key: Template; readonly mapped: MappedTable };

@@ -1,7 +1,7 @@
 // Builds table sources and write-behind batches for tests against a real database.
 import { utf8 } from "../../../../src/base/bytes.js";
-import { Template } from "../../../../src/core/changes/template.js";
 import type { FlushRow } from "../../../../src/model/flush.js";
+import { Template } from "../../../../src/model/template.js";
 import { Fence } from "../../../../src/workers/origin/sources/fence.js";
 import { TableSource } from "../../../../src/workers/origin/sources/table-source.js";
 import type { Database } from "../../../../src/workers/postgres/database.js";

@@ -1,6 +1,6 @@
 // The keys that load a table's rows, and the outcomes of failed commits. No database is used.
 import { expect, it } from "vitest";
-import { Template } from "../../../../src/core/changes/template.js";
+import { Template } from "../../../../src/model/template.js";
 import { Fence } from "../../../../src/workers/origin/sources/fence.js";
 import { UnknownOutcome } from "../../../../src/workers/origin/sources/source.js";
 import { TableSource } from "../../../../src/workers/origin/sources/table-source.js";
