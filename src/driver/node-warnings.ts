@@ -10,7 +10,7 @@ const lifetimesMs = {
   state_diverged: 30_000,
   replica_diverged: Number.POSITIVE_INFINITY,
   namespace_full: 60_000,
-  origin_taken: 60_000,
+  origin_taken: 30_000,
   token_expiring: 3_600_000,
   checkpoint_deleted: 3_600_000,
 } as const satisfies Record<string, Duration>;

@@ -165,8 +165,8 @@ export class Flushes {
     queue.problem = problem;
     if (problem !== takenText) return;
     const text = `write-behind of namespace ${namespace} has stopped: ${takenText}`;
-    const isResolved = (): boolean => queue.problem === undefined;
-    warnings.raise({ kind: "origin_taken", text, isResolved }, clock.now());
+    // A successful flush does not end the warning, since it may be that of other shards.
+    warnings.raise({ kind: "origin_taken", text }, clock.now());
   }
 
   #complete(
