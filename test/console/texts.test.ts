@@ -87,13 +87,16 @@ it("puts the unknown losses of one failover into one row", () => {
     lossOf(5, "unknown"),
   ];
   const state = { ...initialControlState, losses: losses as never };
-  expect(lossViews(state).map(({ shards, lost }) => [shards, lost])).toEqual([
+  expect(lossViews(state, () => true).map(({ shards, lost }) => [shards, lost])).toEqual([
     ["2 shards (1–2)", null],
     ["Shard 3", 2],
     ["Shard 4", 2],
     ["Shard 5", null],
   ]);
-  expect(lossViews(state).at(-1)?.text).toContain("started empty");
+  expect(lossViews(state, () => true).at(-1)?.text).toContain("started empty");
+  const stale = [["own", "secret"], ["secret"]].map((staleIn) => ({ ...lossOf(6, 2), staleIn }));
+  const visible = lossViews({ ...state, losses: stale as never }, (name) => name === "own");
+  expect(visible.map(({ text }) => text)).toEqual([expect.stringMatching(/namespaces: own\.$/)]);
 });
 
 it("shows the previous interval's memory until a node reports the current one", () => {

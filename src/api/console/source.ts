@@ -99,7 +99,7 @@ export class NodeConsole implements ConsoleSource {
       namespaces: namespaceViews(state, viewer).filter(({ name }) => viewer.canSee(name)),
       operations: operationViews(watched, state),
       events: viewer.mayOperate ? this.#events([state.history], state.history) : null,
-      losses: lossViews(state),
+      losses: lossViews(state, viewer.canSee),
       hotKeys: hotKeys.filter(({ namespace }) => viewer.canRead(namespace)).map(hotKeyView),
     };
   }

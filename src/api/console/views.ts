@@ -170,10 +170,16 @@ export function eventViews(history: readonly HistoryRow[]): EventView[] {
   });
 }
 
-export function lossViews({ losses, history }: ControlState): LossView[] {
+export function lossViews(
+  { losses, history }: ControlState,
+  canSee: (namespace: string) => boolean,
+): LossView[] {
   const times = new Map<number, number>(history.map(({ index, time }) => [index, time]));
   const groups = new Map<string, LossRecord[]>();
-  for (const loss of losses) {
+  for (const record of losses) {
+    const staleIn = record.staleIn?.filter((name) => canSee(name));
+    if (staleIn?.length === 0) continue;
+    const loss = staleIn === undefined ? record : { ...record, staleIn };
     const key =
       loss.lostCount === "unknown" ? `${loss.toEpoch} ${lossText(loss)}` : `#${groups.size}`;
     groups.set(`${key}`, [...(groups.get(`${key}`) ?? []), loss]);
