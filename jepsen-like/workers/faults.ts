@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { HarnessFailure } from "../scenarios/live/live-report.js";
-import type { FaultContext, WorkerFault } from "./model.js";
+import type { FaultContext, WorkerFault, WorkerModel } from "./model.js";
 
 /** How long to look for a moment at which the worker is midway. */
 const midwayMsMax = 5000;
@@ -75,12 +75,14 @@ const restartServer: WorkerFault = async (context) => {
 };
 
 /** The server is as far away as another zone, so that each round trip counts. */
-const backlog: WorkerFault = async ({ worker, model }) => {
-  worker.serverLink.setShape({ kind: "delay", delayMs: 2, returnDelayMs: 0 });
-  await model.addBacklog();
-  const undo = (): void => worker.serverLink.setShape({ kind: "open" });
-  return { lastsMs: 1000, isTolerated: true, undo };
-};
+export function backlogOf(add: (model: WorkerModel) => Promise<void>): WorkerFault {
+  return async ({ worker, model }) => {
+    worker.serverLink.setShape({ kind: "delay", delayMs: 2, returnDelayMs: 0 });
+    await add(model);
+    const undo = (): void => worker.serverLink.setShape({ kind: "open" });
+    return { lastsMs: 1000, isTolerated: true, undo };
+  };
+}
 
 /** Kills all replicas of a shard. The worker is paused, so that it acts on what it read before. */
 const loseShard: WorkerFault = async (context) => {
@@ -108,6 +110,6 @@ export const workerFaults: Readonly<Record<string, WorkerFault>> = {
   duplicate,
   "slow-server": slowServer,
   "restart-server": restartServer,
-  backlog,
+  backlog: backlogOf((model) => model.addBacklog()),
   "lose-shard": loseShard,
 };

@@ -50,7 +50,10 @@ export async function runWorkerSeed(
   };
   const random = new Random(seed);
   await using cluster = await LiveCluster.start({ ...clusterOptions, basePort });
-  await boot(cluster);
+  await boot(cluster).catch((error: unknown) => {
+    for (const line of cluster.lastOutput(4)) log(line);
+    throw error;
+  });
   await cluster.operator.setCluster({ auto_split: "off" });
   await using model = await scenario.start({ cluster, random: random.fork(), log });
   await using workers = new WorkerPool(cluster, model);

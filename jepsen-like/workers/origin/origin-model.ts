@@ -11,6 +11,7 @@ import type { TestPostgres } from "../../../test/workers/origin/own-postgres.js"
 import { demand } from "../../invariants/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 import type { WorkerFile } from "../../world/live/live-worker.js";
+import { backlogOf } from "../faults.js";
 import type { ModelContext, WorkerAddresses, WorkerFault, WorkerModel } from "../model.js";
 import { CounterModel } from "./counter-model.js";
 import { hasOpenWrite, slowRowMs, startDatabase, takeCommits, validOwner } from "./database.js";
@@ -50,7 +51,8 @@ export class OriginModel implements WorkerModel {
     this.#random = random;
     this.#postgres = postgres;
     this.#cache = cache;
-    this.faults = fenceFaults(postgres);
+    const rejectedRows = backlogOf(() => this.#addRows("invalid"));
+    this.faults = { ...fenceFaults(postgres), "rejected-rows": rejectedRows };
   }
 
   static async start(policy: WritePolicy, context: ModelContext): Promise<OriginModel> {
@@ -105,8 +107,11 @@ export class OriginModel implements WorkerModel {
     }
   }
 
-  async addBacklog(): Promise<void> {
-    const kind = this.#isWriteBehind && this.#random.chance(0.5) ? "invalid" : "slow";
+  addBacklog(): Promise<void> {
+    return this.#addRows("slow");
+  }
+
+  async #addRows(kind: keyof typeof backlogRows): Promise<void> {
     const prefix = `${kind}-${this.#rows.size}`;
     // Write-through has no queue but that of concurrent requests.
     const atOnce = this.#isWriteBehind ? backlogRowsAtOnce : backlogRows.slow;

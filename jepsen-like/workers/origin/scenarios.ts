@@ -15,7 +15,7 @@ export const originScenarios: readonly WorkerScenario[] = [
   {
     name: "origin-write-behind",
     summary: "origin workers flush rows and counters to PostgreSQL under the worker faults",
-    ownFaults: ["spare-cluster", "rival-cluster", "drop-fence"],
+    ownFaults: ["rejected-rows", "spare-cluster", "rival-cluster", "drop-fence"],
     start: starterOf("write_behind"),
   },
   {
