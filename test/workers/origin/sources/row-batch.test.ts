@@ -30,7 +30,8 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     const source = await tableSource(database, table);
     const signal = ms === undefined ? new AbortController().signal : deadlineSignal(ms);
     const parts = [{ batch: ++batch, rows, fence: undefined }];
-    return source.flush(table, parts, signal, { mayDelay: true });
+    const flushing = source.flush(table, parts, signal, { mayDelay: true });
+    return flushing.catch((error: unknown) => expect.fail(`nothing was committed: ${error}`));
   }
 
   const textOf = async (select: string): Promise<string | undefined> => {
