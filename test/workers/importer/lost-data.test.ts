@@ -83,6 +83,7 @@ describe.skipIf(!hasRedis7())("a loss after the cutover (needs redis-server 7 or
     await stage.stopImporter();
     await stage.restartNode("kept");
     await stage.follow();
+    expect((await stage.run("history")).out).not.toContain("cold-start");
     expect(await stage.redis.dbsize()).toBe(201);
     expect((await stage.run("import back")).err).toMatch(problem);
   });

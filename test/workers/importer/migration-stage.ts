@@ -1,5 +1,5 @@
 // A real Redis and a node that can restart, with a live migration between them.
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Redis } from "ioredis";
@@ -109,11 +109,9 @@ export class MigrationStage implements AsyncDisposable {
   }
 
   async restartNode(items: "kept" | "lost"): Promise<void> {
+    // Only a graceful shutdown writes a checkpoint.
+    if (items === "kept") await this.node.running.shutDown({ timeoutMs: 60_000, handsOver: true });
     await this.node[Symbol.asyncDispose]();
-    const { data } = this.#flags;
-    for (const name of items === "lost" ? readdirSync(data) : []) {
-      if (name.startsWith("checkpoint")) rmSync(join(data, name), { recursive: true });
-    }
     this.node = await startRedisNode(this.#flags);
     this.holdfast = this.node.client({ protocol: 2 });
     await eventually(() => this.cache.admin.namespaces());
