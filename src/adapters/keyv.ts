@@ -8,7 +8,13 @@ import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
 import { batchSizeMax, keyBatches } from "./key-range.js";
-import { bridgeEntry, clearedKey } from "./keyv-clear.js";
+import {
+  bridgeEntry,
+  clearedKey,
+  isCalledByClear,
+  outageTagsOf,
+  queueClear,
+} from "./keyv-clear.js";
 import {
   customExpiryOf,
   expiryOf,
@@ -142,18 +148,19 @@ export class KeyvHoldfast extends EventEmitter {
    * @param ttl milliseconds; 0 or less invalidates the key. Default: the namespace's `ttl_default`
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
-    const tags = this.namespace ? [tagOf(this.namespace)] : [];
     // Some libraries pass null.
     if (typeof ttl === "number" && ttl <= 0) {
       await this.#run((items) => items.invalidateKeys([this.#prefixKey(key)]));
     } else {
       const options = {
         ttl: ttl ? Math.ceil(ttl) : undefined,
-        tags,
         orDelete: true,
         [invalidatesOnFailure]: true,
       };
-      await this.#run((items) => items.set(this.#prefixKey(key), value, options));
+      await this.#run((items) => {
+        const tags = this.namespace ? [tagOf(this.namespace)] : outageTagsOf(key, items);
+        return items.set(this.#prefixKey(key), value, { tags, ...options });
+      });
     }
     return true;
   }
@@ -202,7 +209,7 @@ export class KeyvHoldfast extends EventEmitter {
   async clear(): Promise<void> {
     const { namespace } = this;
     if (!namespace) {
-      await this.#run((items) => items.invalidateAll());
+      await this.#run((items) => items.invalidateAll().catch(queueClear(items, "")));
       return;
     }
     await this.#run(async (items) => {
@@ -229,7 +236,20 @@ export class KeyvHoldfast extends EventEmitter {
   async *iterator<Value>(
     namespace = this.namespace,
   ): AsyncGenerator<[string, Value], void, undefined> {
+    const isClear = isCalledByClear(new Error("iterator"));
     const items: NamespaceClient<unknown> = await this.#source.items();
+    try {
+      yield* this.#entries<Value>(items, namespace);
+    } catch (error) {
+      if (!isClear) throw error;
+      await queueClear(items, namespace ?? "")(error);
+    }
+  }
+
+  async *#entries<Value>(
+    items: NamespaceClient<unknown>,
+    namespace: string | undefined,
+  ): AsyncGenerator<[string, Value], void, undefined> {
     const prefix = prefixOf(namespace);
     const hasNamespace = Object.hasOwn(this, "namespace");
     // An application's bridge does not read `capabilities`, but every bridge listens for errors.
