@@ -36,6 +36,7 @@ import { HotKeys, hotTickMs } from "./near/hot-keys.js";
 import { KeyWatches } from "./near/key-watches.js";
 import { NearCache, type NearSettings, type NearStats, nearTickMs } from "./near/near-cache.js";
 import { nearConnections } from "./near/near-connection.js";
+import { nextTick } from "./next-tick.js";
 import {
   type ClientSettings,
   type ConnectOptions,
@@ -549,7 +550,7 @@ export class CacheClient implements AsyncDisposable {
 
   async #shutDown(): Promise<void> {
     this.#isClosed = true;
-    this.#outages.close();
+    const hasWarned = this.#outages.close();
     this.#deps.failover?.close();
     clearInterval(this.#nearTicks);
     this.#near?.close();
@@ -562,6 +563,8 @@ export class CacheClient implements AsyncDisposable {
     this.#streams.close();
     this.#pool.close();
     await Promise.all(this.#fallbacks.map((client) => client.close()));
+    // Node.js prints a warning on the next tick, which a `process.exit` after this call precedes.
+    if (hasWarned) await new Promise<void>((resolve) => nextTick(resolve));
   }
 
   /** Calls {@link close}; supports `await using`. */

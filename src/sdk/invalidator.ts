@@ -87,13 +87,15 @@ export const linkFields: unique symbol = Symbol("link");
  */
 export const sharedRound: unique symbol = Symbol("sharedRound");
 
-type SharedRound = {
+export type SharedRound = {
   readonly namespaces: readonly string[];
   /** The namespaces that every response so far has confirmed. */
   confirmed?: ReadonlySet<string>;
   receipt?: Promise<Receipt | undefined>;
 };
-type SharedOptions = InvalidateOptions & { readonly [sharedRound]?: SharedRound | undefined };
+export type SharedOptions = InvalidateOptions & {
+  readonly [sharedRound]?: SharedRound | undefined;
+};
 
 export type LinkInvalidateOptions = InvalidateOptions & {
   readonly [linkFields]?: { readonly fromLink: true; readonly gap: boolean };
@@ -359,7 +361,8 @@ export async function invalidateEach<Namespace>(
   await Promise.all(Array.from({ length: limits.invalidateConcurrency }, work));
   if (errors.length === 0) return mergeReceipts(receipts);
   const failure = partialFailureError(errors, receipts.length > 0) as CacheError;
-  const isPromised = errors.every(({ queued }) => queued);
+  // The namespaces that refuse the replay are reported when they do.
+  const isPromised = errors.some(({ queued }) => queued);
   throw errors.every(isInQueue) ? asQueued(failure, isPromised) : failure;
 }
 

@@ -27,8 +27,8 @@ export function parseInvalidation(
     message.mode === Mode.DROP_COPY || message.mode === Mode.SOFTEN_COPY || undefined;
   if (!soft && !copyOnly && message.mode !== Mode.HARD)
     throw requestError(`unknown mode ${message.mode}; use HARD, SOFT, DROP_COPY or SOFTEN_COPY`);
-  if (copyOnly && (isWholeNamespace(message) || message.namespaces.length > 0))
-    throw requestError(`mode ${Mode[message.mode]} requires keys or tags of one namespace`);
+  if (copyOnly && isWholeNamespace(message))
+    throw requestError(`mode ${Mode[message.mode]} requires keys or tags`);
   if (message.slots.length > 0 && !(copyOnly && tags.length > 0))
     throw requestError("slots require tags, and mode DROP_COPY or SOFTEN_COPY");
   assertValid(countProblem("keys", keys.length, limits.invalidateTargetsMax));

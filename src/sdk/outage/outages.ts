@@ -22,16 +22,17 @@ import {
   copyOnly,
   type InvalidateOptions,
   type InvalidateTargets,
+  type SharedOptions,
+  sharedRound,
   unconfirmedSlots,
 } from "../invalidator.js";
 import { byteName, copyKey, type Key } from "../item-fields.js";
 import type { Fallback } from "../load/fallback.js";
-import type { NamespaceRules } from "../map/namespace-rules.js";
 import type { Receipt } from "../receipt.js";
 import { hasCondition, type SetOptions } from "../set-fields.js";
 import { type HeldCall, HeldCalls, type Obstacle } from "./held-calls.js";
 import type { Terms } from "./replay-queue.js";
-import { Replayer, type ReplayerDeps } from "./replayer.js";
+import { Replayer, type ReplayerDeps, refusesReplay } from "./replayer.js";
 import { ShardOutages, type ShardOutagesDeps } from "./shard-outages.js";
 
 export type OutagesDeps = Pick<ReplayerDeps, "router" | "now" | "send" | "fence" | "onDropped"> &
@@ -169,11 +170,13 @@ export class Outages implements CallGate {
       const slots = unconfirmedSlots(targets, error);
       if (names.length === 0 || slots.length === 0 || !this.#mayQueue(error, options)) throw error;
       const kind = keys.length > 0 ? "keys" : "tags";
-      throw this.#queue({ namespace, kind, soft, local, slots }, names, error);
+      const namespaces = (options as SharedOptions)[sharedRound]?.namespaces;
+      throw this.#queue({ namespace, kind, soft, local, slots, namespaces }, names, error);
     }
   }
 
-  close(): void {
+  /** Returns whether it has emitted a warning. */
+  close(): boolean {
     this.#isClosed = true;
     this.#connecting = undefined;
     this.#shards.close();
@@ -181,6 +184,7 @@ export class Outages implements CallGate {
     const text = `the client was closed with undelivered invalidations (keys and tags: ${count})`;
     if (count > 0) process.emitWarning(`${text}; old values may be served`, "HoldfastWarning");
     this.#update();
+    return count > 0;
   }
 
   #obstacleOf(run: GatedRun, key: Key): Obstacle | undefined {
@@ -309,13 +313,6 @@ export class Outages implements CallGate {
     this.#status = status;
     if (status !== previous) onStatus({ status, previous, error: this.#connecting?.error });
   }
-}
-
-/** Whether the eviction policy makes nodes refuse the replay, whatever the items are. */
-function refusesReplay(rules: NamespaceRules | undefined, { kind }: Terms): boolean {
-  if (rules?.eviction !== undefined) return rules.eviction === "none" || kind === "tags";
-  // Older nodes report only this, which has one other cause.
-  return rules?.droppable === false && rules.origin?.writePolicy !== "write_behind";
 }
 
 /** A call that is bound to fail pauses first, so that a retry loop does not spin. */

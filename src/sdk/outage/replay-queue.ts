@@ -13,6 +13,10 @@ export type Terms = {
   readonly local: boolean;
   /** For keys, their shard. For tags, the shards that have not acknowledged them. */
   readonly slots: readonly Range[];
+  /** For tags: all namespaces of the call, if it had several. */
+  readonly namespaces?: readonly string[] | undefined;
+  /** Whether every shard has applied the tags once, so that reads need not wait for them. */
+  readonly isRepeat?: boolean | undefined;
 };
 
 /**
@@ -93,7 +97,10 @@ export class ReplayQueue {
   /** The groups of tags, optionally only those that the shard of a slot still lacks. */
   tagGroups(namespace: string, slot?: number): Group[] {
     return this.#groupsIn(namespace).filter(
-      ({ terms }) => terms.kind === "tags" && (slot === undefined || includes(terms.slots, slot)),
+      ({ terms }) =>
+        terms.kind === "tags" &&
+        !terms.isRepeat &&
+        (slot === undefined || includes(terms.slots, slot)),
     );
   }
 
@@ -114,8 +121,9 @@ export class ReplayQueue {
   }
 
   #groupOf(terms: Terms): Group {
-    const { namespace, kind, soft, local, slots } = terms;
-    const id = [kind, soft, local, slots.map(({ lo, hi }) => `${lo}-${hi}`)].join();
+    const { namespace, kind, soft, local, slots, namespaces, isRepeat } = terms;
+    const ranges = slots.map(({ lo, hi }) => `${lo}-${hi}`);
+    const id = JSON.stringify([kind, soft, local, ranges, namespaces, isRepeat === true]);
     const groups = this.#groups.get(namespace) ?? new Map<string, Group>();
     const group = groups.get(id) ?? { id, terms, entries: new Map(), notBefore: 0 };
     this.#groups.set(namespace, groups.set(id, group));

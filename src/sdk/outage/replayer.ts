@@ -14,10 +14,13 @@ import {
   type InvalidateOptions,
   type InvalidateTargets,
   onlySlots,
+  type SharedRound,
+  sharedRound,
   unconfirmedSlots,
 } from "../invalidator.js";
 import { byteName } from "../item-fields.js";
 import { decodeKey } from "../key-scanner.js";
+import type { NamespaceRules } from "../map/namespace-rules.js";
 import type { Router } from "../map/router.js";
 import type { Receipt } from "../receipt.js";
 import { type Entry, type Group, ReplayQueue, type Terms } from "./replay-queue.js";
@@ -158,8 +161,9 @@ export class Replayer {
     const { router } = this.#deps;
     if (terms.kind === "tags") {
       const isExpanded = terms.namespace === everyNamespace && router.map.clusterId !== "";
+      const namespaces = isExpanded ? [...router.map.rules.keys()] : terms.namespaces;
       for (const namespace of isExpanded ? router.map.rules.keys() : [terms.namespace])
-        this.queue.add({ ...terms, namespace }, entries);
+        this.queue.add({ ...terms, namespace, namespaces }, entries);
       return;
     }
     for (const entry of entries) {
@@ -220,7 +224,9 @@ export class Replayer {
   async #deliver(group: Group, entries: readonly Entry[], soft: boolean): Promise<void> {
     const { terms } = group;
     const { namespace, kind, slots } = terms;
-    const scope = kind === "tags" ? { [onlySlots]: slots } : {};
+    const round: SharedRound | undefined =
+      terms.isRepeat && terms.namespaces ? { namespaces: terms.namespaces } : undefined;
+    const scope = kind === "tags" ? { [onlySlots]: slots, [sharedRound]: round } : {};
     const options = {
       // ⚑ replay-drops-only-copies
       [copyOnly]: true,
@@ -233,11 +239,18 @@ export class Replayer {
     try {
       const { kept = [] } = await this.#deps.send(namespace, targetsOf(terms, entries), options);
       const names = new Set(kept.map(byteName));
-      const refused = this.#remove(group, entries).filter(({ name }) => names.has(name));
+      const delivered = this.#remove(group, entries);
+      if (kind === "tags") this.#repeat(terms, delivered, round?.confirmed);
+      const refused = delivered.filter(({ name }) => names.has(name));
       const text = "the items were kept, since they are unevictable or unflushed";
       if (refused.length > 0) this.#report(terms, refused, "refused", invalid(text));
     } catch (error) {
       if (!(error instanceof CacheError) || error.retryable) throw error;
+      // Earlier releases drop copies in only one namespace at a time.
+      if (round !== undefined) {
+        this.#repeat({ ...terms, slots: allSlots }, this.#remove(group, entries), new Set());
+        return;
+      }
       const isPlainKey = entries.length === 1 && !soft;
       if (kind === "tags" || isPlainKey || error.code !== "INVALID_ARGUMENT") {
         this.#report(terms, this.#remove(group, entries), "refused", error);
@@ -248,6 +261,33 @@ export class Replayer {
         if (group.entries.has(entry.name)) await this.#deliver(group, [entry], false);
       }
     }
+  }
+
+  /**
+   * Queues delivered tags again unless one request has covered all their shards and namespaces.
+   * Other clients may have built values on the earlier shards from old ones on the later shards.
+   * @param confirmed the namespaces that a request for several has covered
+   */
+  #repeat(terms: Terms, entries: readonly Entry[], confirmed?: ReadonlySet<string>): void {
+    const { rules } = this.#deps.router.map;
+    const all = terms.namespaces?.filter((name) => !refusesReplay(rules.get(name), terms)) ?? [];
+    const again = (namespace: string, namespaces?: readonly string[]): void => {
+      const repeated = { ...terms, namespace, namespaces, slots: allSlots, isRepeat: true };
+      this.queue.add(
+        repeated,
+        entries.map((entry) => ({ ...entry })),
+      );
+    };
+    const isPartial = sizeOf(terms.slots) < sizeOf(allSlots);
+    const [first] = all;
+    // ⚑ replay-is-repeated-in-all-namespaces
+    if (first !== undefined && all.length > 1 && (isPartial || !terms.isRepeat)) {
+      again(first, all);
+      return;
+    }
+    // ⚑ replay-is-repeated-on-all-shards
+    if (isPartial) again(terms.namespace);
+    else if (terms.isRepeat) for (const name of all) if (!confirmed?.has(name)) again(name);
   }
 
   /** After a failure, separates the shards that are available from those that are not. */
@@ -279,6 +319,13 @@ export class Replayer {
     const { namespace } = terms;
     this.#deps.onDropped({ namespace, keys: keys.map(decodeKey), tags, reason, error });
   }
+}
+
+/** Whether the eviction policy makes nodes refuse the replay, whatever the items are. */
+export function refusesReplay(rules: NamespaceRules | undefined, { kind }: Terms): boolean {
+  if (rules?.eviction !== undefined) return rules.eviction === "none" || kind === "tags";
+  // Older nodes report only this, which has one other cause.
+  return rules?.droppable === false && rules.origin?.writePolicy !== "write_behind";
 }
 
 function keyOf({ name }: Pick<Entry, "name">): Uint8Array {

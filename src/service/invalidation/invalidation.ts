@@ -163,7 +163,9 @@ export class InvalidationService {
   }
 
   #begin(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
-    const problem = problemOf(invalidation) ?? this.#cleanupProblem(invalidation);
+    let problem = problemOf(invalidation);
+    for (const namespace of invalidation.namespaces ?? [invalidation.namespace])
+      problem ??= this.#cleanupProblem(namespace, invalidation);
     if (problem !== undefined) {
       respond({ ok: false, error: new CacheError(problem.code, problem.message) });
     } else if (invalidation.tags.length === 0 || this.#isStopped) this.#run(invalidation, respond);
@@ -174,11 +176,10 @@ export class InvalidationService {
   }
 
   /** The namespace's settings decide for tags, and for primaries that do not check the item. */
-  #cleanupProblem({
-    namespace,
-    copyOnly,
-    tags,
-  }: Invalidation): Pick<CacheError, "code" | "message"> | undefined {
+  #cleanupProblem(
+    namespace: string,
+    { copyOnly, tags }: Invalidation,
+  ): Pick<CacheError, "code" | "message"> | undefined {
     if (!copyOnly) return undefined;
     const { clusterVersion, namespaces } = this.#node.state;
     if (tags.length === 0 && clusterVersion >= introducedIn.copyRules) return undefined;

@@ -1,4 +1,5 @@
 // Lazy clients and replayed invalidations, against a real node behind a port that can be closed.
+import { createRequire } from "node:module";
 import session from "express-session";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { ItemSource } from "../../../src/adapters/item-source.js";
@@ -14,6 +15,7 @@ import {
   connect,
   text,
 } from "../../../src/sdk/index.js";
+import { Invalidator, sharedRound } from "../../../src/sdk/invalidator.js";
 import { eventually } from "../../eventually.js";
 import { type SecureNode, startSecureNode } from "../../security/secure-node.js";
 import { Forwarder } from "../forwarder.js";
@@ -185,6 +187,52 @@ it("never removes an only copy, and reports what the node refuses", async () => 
   expect(dropped.flatMap(({ keys, tags }) => [...keys, ...tags]).sort()).toEqual(["a", "b", "t"]);
   expect(dropped.every(({ reason }) => reason === "refused")).toBe(true);
   expect(warnings.join()).not.toContain("were dropped");
+});
+
+it("promises a tag beside unevictable namespaces, and repeats it in all others at once", async () => {
+  await using client = await connectLazily();
+  client.on("invalidationDropped", () => undefined);
+  await recover(client);
+  const run = Invalidator.prototype.run;
+  const outage = new CacheError("NO_PRIMARY", "no quorum");
+  const runs = vi.spyOn(Invalidator.prototype, "run").mockRejectedValue(outage);
+  expect(await isQueued(client.invalidateTags(["shared"]))).toBe(true);
+  const delivered: unknown[] = [];
+  runs.mockImplementation(async function (this: Invalidator, ...call) {
+    const receipt = await run.apply(this, call);
+    delivered.push([...(Reflect.get(call[2], sharedRound)?.confirmed ?? [])].sort());
+    return receipt;
+  });
+  await eventually(() => expect(delivered.at(-1)).toEqual(["default", "rows", "single"]));
+});
+
+it.each([undefined, "users"])("queues the clear() of Keyv 6 (namespace: %s)", async (namespace) => {
+  const { Keyv } = createRequire(new URL("../../frameworks/newer/", import.meta.url))("keyv");
+  await using client = await connectLazily({ timeoutMs: 1000 });
+  await recover(client);
+  const store = new KeyvHoldfast(client, { namespace: "rows" });
+  const [cleared, other] = [namespace, "posts"].map((name) => new Keyv({ store, namespace: name }));
+  for (const keyv of [cleared, other]) await eventually(() => keyv.set("1", "old"));
+  await port.set("refuse");
+  // Keyv emits the errors of its store.
+  const emitted = new Promise((_, reject) => cleared.once("error", reject));
+  void cleared.clear().catch(() => undefined);
+  expect(await isQueued(emitted)).toBe(true);
+  await recover(client);
+  await eventually(async () => {
+    expect([await cleared.get("1"), await other.get("1")]).toEqual([undefined, namespace && "old"]);
+  });
+});
+
+it("has warned about undelivered invalidations when close() resolves", async () => {
+  vi.restoreAllMocks();
+  const client = await connectLazily();
+  await isQueued(client.namespace("rows").invalidateKeys(["k"]));
+  const listener = (warning: Error) => void warnings.push(warning.message);
+  process.on("warning", listener);
+  await client.close();
+  process.off("warning", listener);
+  expect(warnings.join()).toContain("closed with undelivered invalidations");
 });
 
 it("warns once about dropped invalidations if nothing listens", async () => {

@@ -179,7 +179,7 @@ it("keeps a call with a long timeout waiting", async () => {
   expect((await timed(items.get(lost, { timeoutMs: 10_000 })))[0]).toBe("cached");
 });
 
-it("repeats a tag only where it is missing, and hides only items that have it", async () => {
+it("replays a tag where it is missing and then everywhere, and hides only its items", async () => {
   await timed(items.get(lost));
   await timed(items.invalidateTags(["t"], { soft: true, local: true }));
   expect(await timed(items.getOrLoad(healthy, () => "loaded"))).toEqual(["cached", 0]);
@@ -188,8 +188,9 @@ it("repeats a tag only where it is missing, and hides only items that have it", 
   expect(await timed(items.get(lost, { readMode: "any" }))).toEqual(["cached", 0]);
   fixture.reporters = [];
   await vi.advanceTimersByTimeAsync(2000);
-  expect(fixture.replays).toMatchObject([{ options: { soft: true, local: true } }]);
-  expect(Reflect.get(fixture.replays[0]?.options ?? {}, onlySlots)).toEqual([ranges[0]]);
+  expect(fixture.replays).toMatchObject(Array(2).fill({ options: { soft: true, local: true } }));
+  const slots = fixture.replays.map(({ options }) => Reflect.get(options, onlySlots));
+  expect(slots).toEqual([[ranges[0]], [{ lo: 0, hi: 16_383 }]]);
 });
 
 it("holds reads of a queued key until a later write replaces it", async () => {
