@@ -26,6 +26,7 @@ import { nestedLoadMutants } from "./catalogue-nested-loads.js";
 import { originMutants } from "./catalogue-origins.js";
 import { outageMutants } from "./catalogue-outages.js";
 import { overloadMutants } from "./catalogue-overload.js";
+import { pausedLoadMutants } from "./catalogue-paused-loads.js";
 import { raftMutants } from "./catalogue-raft.js";
 import { redisMutants } from "./catalogue-redis.js";
 import { regionFailoverMutants } from "./catalogue-region-failover.js";
@@ -80,6 +81,7 @@ export const catalogue: readonly Mutant[] = [
   ...upgradeMutants,
   ...restartMutants,
   ...mishapMutants,
+  ...pausedLoadMutants,
   ...outageMutants,
   ...durableMutants,
   ...verificationMutants,

@@ -101,6 +101,10 @@ export const methods = [
   "repair-shard",
   "add-notes",
   "fetch-notes",
+  "data-10",
+  "data-batch-10",
+  "ordered-10",
+  "near-read-10",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -10835,6 +10835,27 @@ export namespace cache {
             near: boolean;
 
             /**
+             * With a lease mode: another load waits for this one. It goes ahead of other loads, and may use
+             * the permit of a paused load.
+             */
+            nested: boolean;
+
+            /** The load waits for nested loads, and gives up its share of `origin_concurrency` meanwhile. */
+            pause?: (Uint8Array|null)|undefined;
+
+            /**
+             * The load is about to query again, for `lease_ms`. The response is MISS once it may, or
+             * LOADING after `wait_ms`.
+             */
+            resume?: (Uint8Array|null)|undefined;
+
+            /**
+             * With a lease mode, and the token of this key's lease, if that is `pausable`. The response has
+             * no value.
+             */
+            permit?: ("pause"|"resume")|undefined;
+
+            /**
              * Creates a new GetRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns GetRequest instance
@@ -10931,12 +10952,54 @@ export namespace cache {
                 /** Set this if the caller has a near cache. A hit then includes `tags` and `near_ttl_ms`. */
                 near?: (boolean|null)|undefined;
 
+                /**
+                 * With a lease mode: another load waits for this one. It goes ahead of other loads, and may use
+                 * the permit of a paused load.
+                 */
+                nested?: (boolean|null)|undefined;
+
+                /** The load waits for nested loads, and gives up its share of `origin_concurrency` meanwhile. */
+                pause?: (Uint8Array|null)|undefined;
+
+                /**
+                 * The load is about to query again, for `lease_ms`. The response is MISS once it may, or
+                 * LOADING after `wait_ms`.
+                 */
+                resume?: (Uint8Array|null)|undefined;
+
+                /**
+                 * With a lease mode, and the token of this key's lease, if that is `pausable`. The response has
+                 * no value.
+                 */
+                permit?: ("pause"|"resume")|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
-            /** Shape of a GetRequest. */
-            type $Shape = cache.v1.GetRequest.$Properties;
+            /** Narrowed shape of a GetRequest. */
+            type $Shape = {
+              namespace?: string|null|undefined;
+              key?: Uint8Array|null|undefined;
+              readMode?: cache.v1.ReadMode|null|undefined;
+              maxStalenessMs?: number|null|undefined;
+              sessionToken?: Uint8Array|null|undefined;
+              lease?: cache.v1.GetRequest.LeaseMode|null|undefined;
+              waitMs?: number|null|undefined;
+              acceptStale?: boolean|null|undefined;
+              epoch?: number|null|undefined;
+              leaseMs?: number|null|undefined;
+              atLeast?: number|null|undefined;
+              loader?: cache.v1.GetRequest.Loader|null|undefined;
+              boundedIfDefault?: boolean|null|undefined;
+              near?: boolean|null|undefined;
+              nested?: boolean|null|undefined;
+              pause?: Uint8Array|null|undefined;
+              resume?: Uint8Array|null|undefined;
+              $unknowns?: Uint8Array[];
+            } & (
+              ({ permit?: undefined; pause?: null; resume?: null }|{ permit?: "pause"; pause: Uint8Array; resume?: null }|{ permit?: "resume"; pause?: null; resume: Uint8Array })
+            );
 
             /** When the caller wants a load lease, which prevents cache stampedes. */
             enum LeaseMode {
@@ -10999,6 +11062,9 @@ export namespace cache {
             /** Only from the unary Get: the namespace's `ttl_negative`, for values that stand for a missing row. */
             ttlNegativeMs?: (number|null)|undefined;
 
+            /** The load counts towards `origin_concurrency`, so it should `pause` while it awaits other loads. */
+            pausable: boolean;
+
             /**
              * Creates a new Lease instance using the specified properties.
              * @param [properties] Properties to set
@@ -11042,6 +11108,9 @@ export namespace cache {
 
                 /** Only from the unary Get: the namespace's `ttl_negative`, for values that stand for a missing row. */
                 ttlNegativeMs?: (number|null)|undefined;
+
+                /** The load counts towards `origin_concurrency`, so it should `pause` while it awaits other loads. */
+                pausable?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -14449,6 +14518,7 @@ export namespace cache {
             /**
              * With scope TAGS: further namespaces to invalidate together with `namespace`, so that values
              * derived across them are covered. Nodes older than 0.6.0 ignore this; check the response.
+             * Up to release 1.0.0-rc.2, nodes refuse it with DROP_COPY and SOFTEN_COPY.
              */
             namespaces: string[];
 
@@ -14523,6 +14593,7 @@ export namespace cache {
                 /**
                  * With scope TAGS: further namespaces to invalidate together with `namespace`, so that values
                  * derived across them are covered. Nodes older than 0.6.0 ignore this; check the response.
+                 * Up to release 1.0.0-rc.2, nodes refuse it with DROP_COPY and SOFTEN_COPY.
                  */
                 namespaces?: (string[]|null)|undefined;
 

@@ -16217,12 +16217,20 @@ export const cache = $root.cache = (() => {
             GetRequest.prototype.loader = 0;
             GetRequest.prototype.boundedIfDefault = false;
             GetRequest.prototype.near = false;
+            GetRequest.prototype.nested = false;
+            GetRequest.prototype.pause = null;
+            GetRequest.prototype.resume = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetRequest.prototype, "_maxStalenessMs", {
                 get: $util.oneOfGetter($oneOfFields = ["maxStalenessMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            $Object.defineProperty(GetRequest.prototype, "permit", {
+                get: $util.oneOfGetter($oneOfFields = ["pause", "resume"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -16263,8 +16271,14 @@ export const cache = $root.cache = (() => {
                     writer.uint32(96).int32(message.loader);
                 if (message.boundedIfDefault != null && $Object.hasOwnProperty.call(message, "boundedIfDefault") && message.boundedIfDefault !== false)
                     writer.uint32(104).bool(message.boundedIfDefault);
+                if (message.nested != null && $Object.hasOwnProperty.call(message, "nested") && message.nested !== false)
+                    writer.uint32(112).bool(message.nested);
                 if (message.near != null && $Object.hasOwnProperty.call(message, "near") && message.near !== false)
                     writer.uint32(120).bool(message.near);
+                if (message.pause != null && $Object.hasOwnProperty.call(message, "pause"))
+                    writer.uint32(130).bytes(message.pause);
+                if (message.resume != null && $Object.hasOwnProperty.call(message, "resume"))
+                    writer.uint32(138).bytes(message.resume);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16422,6 +16436,29 @@ export const cache = $root.cache = (() => {
                                 delete message.near;
                             continue;
                         }
+                    case 14: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.nested = value;
+                            else
+                                delete message.nested;
+                            continue;
+                        }
+                    case 16: {
+                            if (wireType !== 2)
+                                break;
+                            message.pause = reader.bytes();
+                            message.permit = "pause";
+                            continue;
+                        }
+                    case 17: {
+                            if (wireType !== 2)
+                                break;
+                            message.resume = reader.bytes();
+                            message.permit = "resume";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -16471,6 +16508,7 @@ export const cache = $root.cache = (() => {
             Lease.prototype.stamp = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Lease.prototype.expiresMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Lease.prototype.ttlNegativeMs = null;
+            Lease.prototype.pausable = false;
 
             let $oneOfFields;
 
@@ -16499,6 +16537,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(24).uint64(message.expiresMs);
                 if (message.ttlNegativeMs != null && $Object.hasOwnProperty.call(message, "ttlNegativeMs"))
                     writer.uint32(32).uint64(message.ttlNegativeMs);
+                if (message.pausable != null && $Object.hasOwnProperty.call(message, "pausable") && message.pausable !== false)
+                    writer.uint32(40).bool(message.pausable);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16564,6 +16604,15 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.ttlNegativeMs = reader.uint64();
                             message._ttlNegativeMs = "ttlNegativeMs";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.pausable = value;
+                            else
+                                delete message.pausable;
                             continue;
                         }
                     }

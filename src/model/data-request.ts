@@ -127,6 +127,8 @@ const claimResult = union({
   mismatch: struct({ version: counter() }),
 });
 
+const permitChange = struct({ action: enumOf(["pause", "resume"]), lease: counter() });
+
 /** The result of a load: a value, no value at the origin, or a failure. */
 const loaded = union({
   value: struct({ value: bytes }),
@@ -273,6 +275,10 @@ export const dataRequest = union({
     near: flag,
     /** Whether a write-behind write will build on the value, so that a client's copy is a miss. */
     needsBase: omittable(since(6, optional(flag), undefined), undefined),
+    /** Whether another load waits for this one. */
+    isNested: omittable(since(10, optional(flag), undefined), undefined),
+    /** Instead of a read: gives up the origin permit of this lease, or waits to get it back. */
+    permit: omittable(since(10, optional(permitChange), undefined), undefined),
     /** Lets a replica serve a hit. */
     bounded: transient<BoundedLoad>(),
   }),
@@ -409,7 +415,12 @@ export type HotHint = {
 };
 
 /** A lease to load a value, identified by its stamp. */
-const loadLease = struct({ stamp: counter<Sequence>(), leaseMs: counter() });
+const loadLease = struct({
+  stamp: counter<Sequence>(),
+  leaseMs: counter(),
+  /** Whether the load has a permit that it can give up while it waits for nested loads. */
+  isPausable: omittable(since(10, optional(flag), undefined), undefined),
+});
 
 /** Replicas that had the write when the reply was sent. */
 const achieved = counter();

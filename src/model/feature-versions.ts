@@ -196,4 +196,6 @@ export const introducedIn = {
   registrations: 10,
   /** Nodes choose by the key among the mappings of a namespace's tables. */
   keyMappings: 10,
+  /** A load gives up its origin permit while it waits for nested loads. */
+  pausedLoads: 10,
 } as const;

@@ -21,7 +21,7 @@ export function replicaReadOf(
   if (request.kind !== "load") return isReplicaRead(request) ? request : undefined;
   // ⚑ replica-hits-are-opt-in
   const terms = request.bounded;
-  if (terms === undefined) return undefined;
+  if (terms === undefined || request.permit !== undefined) return undefined;
   const { namespace, key, near, acceptStale } = request;
   const record = node.state.namespaces.get(namespace);
   // Only a primary can tell whether an unflushed row lacks columns.

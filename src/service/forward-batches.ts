@@ -33,6 +33,7 @@ const formats: readonly [CallFormat, ...CallFormat[]] = [
   { method: "data-batch-6", version: 6 },
   { method: "data-batch-7", version: 7 },
   { method: "data-batch-8", version: 8 },
+  { method: "data-batch-10", version: 10 },
 ];
 
 /** A request with larger values is not batched. */

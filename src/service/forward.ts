@@ -103,6 +103,7 @@ export const forwardFormats = [
   forwardFormat("data-6", 6),
   forwardFormat("data-7", 7),
   forwardFormat("data-8", 8),
+  forwardFormat("data-10", 10),
 ] as const;
 
 export function forwardFormatOf(version: ClusterVersion): ForwardFormat {

@@ -29,6 +29,7 @@ const formats: readonly [CallFormat, ...CallFormat[]] = [
   { method: "near-read-6", version: 6 },
   { method: "near-read-7", version: 7 },
   { method: "near-read-8", version: 8 },
+  { method: "near-read-10", version: 10 },
 ];
 
 /** The read, including fields that forwarded requests normally omit. */

@@ -31,6 +31,7 @@ const formats: readonly [CallFormat, ...CallFormat[]] = [
   { method: "ordered-6", version: 6 },
   { method: "ordered-7", version: 7 },
   { method: "ordered-8", version: 8 },
+  { method: "ordered-10", version: 10 },
 ];
 const batchRequest = list(dataRequest);
 /** The responses to the first requests of the batch. The others have not started. */

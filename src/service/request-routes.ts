@@ -75,7 +75,7 @@ export function intentOf(request: DataRequest): Intent {
     case "get":
       return (request.readMode ?? "linearizable") === "linearizable" ? "read" : "peek";
     case "load":
-      return "peek";
+      return request.permit === undefined ? "peek" : "local";
     case "fill":
       return "store-copy";
     case "set":

@@ -1,5 +1,6 @@
 // `npm run bench -- origin`: 10,000 callers hit a cold cache in front of a database that allows 30
-// concurrent loads. Also while a node is killed, and after the database has failed for a while.
+// concurrent loads. Also for nested loads, while a node is killed, and after the database has
+// failed for a while.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type BurstReport, LoaderFleet } from "../demo/loaders/fleet.js";
@@ -51,6 +52,8 @@ async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
   await fleet.run({ ...probe, prefix: "first" });
   const steady = await fleet.run({ ...burst, prefix: "cold" });
   const lines = [reportLine("cold start", steady)];
+  const nested = await fleet.run({ ...burst, keys: 100, parts: 3, prefix: "nested" });
+  lines.push(reportLine("cold start of 100 pages with three parts each", nested));
   const loadsStarted = fleet.untilLoads(100);
   const storm = fleet.run({ ...burst, prefix: "killed" });
   await loadsStarted;
@@ -59,8 +62,8 @@ async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
   lines.push(reportLine("cold start, and a node is killed", killed));
   const recoveryMs = await measureRecovery(fleet);
   lines.push(`all is normal ${recoveryMs} ms after the database`);
-  const loadsMax = Math.max(steady.most, killed.most);
-  const failed = steady.failed + killed.failed;
+  const loadsMax = Math.max(steady.most, nested.most, killed.most);
+  const failed = steady.failed + nested.failed + killed.failed;
   return {
     versions: { holdfast: holdfastVersion() },
     text: lines.join("\n"),

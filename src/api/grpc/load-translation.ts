@@ -32,12 +32,22 @@ const loadReadModes = [ReadMode.READ_MODE_UNSPECIFIED, ReadMode.LINEARIZABLE, Re
 /** The fields that decide whether a read is a load. */
 type LoadMessage = Pick<
   cache.v1.GetRequest,
-  "namespace" | "key" | "readMode" | "lease" | "leaseMs" | "waitMs" | "acceptStale" | "near"
->;
+  | "namespace"
+  | "key"
+  | "readMode"
+  | "lease"
+  | "leaseMs"
+  | "waitMs"
+  | "acceptStale"
+  | "near"
+  | "nested"
+> &
+  Partial<Pick<cache.v1.GetRequest, "pause" | "resume">>;
 
 /** Whether the read asks for a lease or accepts stale values. */
 export function isLoad(message: LoadMessage): boolean {
-  return message.lease !== LeaseMode.NONE || message.acceptStale || message.waitMs !== 0;
+  const { lease, acceptStale, waitMs, pause, resume } = message;
+  return lease !== LeaseMode.NONE || acceptStale || waitMs !== 0 || Boolean(pause ?? resume);
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when a field is out of range */
@@ -49,6 +59,9 @@ export function loadRequest(message: LoadMessage): LoadRequest {
   const lease = leaseMode(message.lease);
   if (lease === "none" && waitMs !== 0)
     throw requestError("wait_ms requires lease IF_MISS or IF_MISS_OR_STALE");
+  const permit = permitChangeOf(message);
+  if (lease === "none" && permit !== undefined)
+    throw requestError("pause and resume require lease IF_MISS or IF_MISS_OR_STALE");
   return {
     kind: "load",
     namespace: namespaceName(message.namespace),
@@ -58,7 +71,14 @@ export function loadRequest(message: LoadMessage): LoadRequest {
     waitMs: checkRange("wait_ms", waitMs, 0, limits.loadWaitMsMax),
     acceptStale,
     near: message.near,
+    isNested: message.nested || undefined,
+    permit,
   };
+}
+
+function permitChangeOf({ pause, resume }: LoadMessage): LoadRequest["permit"] {
+  if (pause) return { action: "pause", lease: parseLeaseToken(pause) };
+  return resume ? { action: "resume", lease: parseLeaseToken(resume) } : undefined;
 }
 
 /** @throws {CacheError} when a field is out of range, or the load's result is missing */
@@ -87,10 +107,11 @@ export function fillResponse(reply: FillReply): cache.v1.FillResponse.$Propertie
 export function leaseMessage(lease: {
   readonly stamp: number;
   readonly leaseMs: number;
+  readonly isPausable?: boolean | undefined;
 }): cache.v1.Lease.$Properties {
-  const { stamp, leaseMs } = lease;
+  const { stamp, leaseMs, isPausable: pausable = false } = lease;
   // Sequences never repeat, not even across epochs, so the stamp alone identifies the lease.
-  return { token: new Writer(8).varint(stamp).finish(), stamp, expiresMs: leaseMs };
+  return { token: new Writer(8).varint(stamp).finish(), stamp, expiresMs: leaseMs, pausable };
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the bytes are not a lease token */

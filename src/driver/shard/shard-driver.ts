@@ -148,6 +148,7 @@ export class ShardDriver {
       loadEnds,
       waiters,
       derived: this.#derived,
+      canPause: () => options.state().clusterVersion >= introducedIn.pausedLoads,
       read: this.reads.result,
       reply: (request, hit, now) => this.reads.replyTo(request, hit, now),
       respond: (call, reply, required) => this.#responses.read(call, reply, required),
@@ -409,7 +410,7 @@ export class ShardDriver {
     if (request.kind === "load") {
       const isAccepted = this.#loads.request(request, call);
       // An idle replica ticks too rarely for waiting requests.
-      if (this.#loads.hasWaiters) this.#options.markDirty(this);
+      if (this.#loads.hasWaiters || request.permit) this.#options.markDirty(this);
       return isAccepted;
     }
     if (request.kind === "fill") this.#loads.onLoadDone(request, call.now);

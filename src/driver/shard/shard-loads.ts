@@ -28,6 +28,7 @@ import type {
 import { slotOf } from "../../model/slot.js";
 import type { DerivedFills } from "./derived-fills.js";
 import type { LoadEnds } from "./load-ends.js";
+import { type PermitOutcome, type PermitWait, PermitWaits } from "./permit-waits.js";
 import { primaryChangedError, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
@@ -64,6 +65,8 @@ export type ShardLoadsOptions = {
   /** The result of the last read, for {@link reply}. */
   readonly read: ReadResult;
   readonly mayServe: () => boolean;
+  /** Whether all nodes know how to pause a load. */
+  readonly canPause: () => boolean;
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
   /** The reply to the last read. */
   readonly reply: (request: LoadRequest, hit: boolean, now: Instant) => GetReply;
@@ -99,6 +102,8 @@ type Decision =
       readonly granted?: GrantedLease | undefined;
     };
 
+type PermitChange = NonNullable<LoadRequest["permit"]>;
+
 type LookupResult = "hit" | "stale" | "negative" | "miss";
 
 /** The maximum age of a turn's cached clock reading. */
@@ -130,6 +135,7 @@ export class ShardLoads {
   readonly #woken = new Set<number>();
   /** Leases that could not be delivered to their callers. */
   #undelivered: GrantedLease[] = [];
+  readonly #permitWaits = new PermitWaits((wait, outcome) => this.#endPermitWait(wait, outcome));
   #now: Instant = distantPast;
 
   constructor(options: ShardLoadsOptions) {
@@ -140,10 +146,41 @@ export class ShardLoads {
    * Responds to a load request, now or later. Returns false when this replica may not serve now.
    */
   request(request: LoadRequest, call: ShardCall): boolean {
+    if (request.permit !== undefined) return this.#changePermit(request, request.permit, call);
     const decision = this.#decide(request, call.now);
     if (decision.kind !== "wait") return this.#finish(decision, call);
-    if (this.#wait(request, call)) decision.origin?.enqueue(this.#addressOf(request), call.now);
+    if (this.#wait(request, call))
+      decision.origin?.enqueue(this.#addressOf(request), call.now, request.isNested);
     return true;
+  }
+
+  #changePermit(request: LoadRequest, { action, lease }: PermitChange, call: ShardCall): boolean {
+    const { store, origins, loadEnds, waiters, settings } = this.#options;
+    const namespace = store.resolve(request.namespace)?.id;
+    const origin = namespace && origins.get(namespace);
+    if (!namespace || !origin) return this.#respondWithout(request, call, "MISS");
+    const load = this.#loadIdOf(request, lease);
+    const leaseMs = Math.min(request.leaseMs, origin.timeoutMs);
+    const endsAt = after(call.now, Math.max(request.waitMs, loadMsMax(leaseMs, settings)) + tickMs);
+    // A former primary may still count the load.
+    if (!origin.knows(load))
+      loadEnds.report({ namespace, load, how: "unused" }, slotOf(request.key));
+    if (action === "pause") {
+      origin.pause(load);
+      return this.#respondWithout(request, call, "MISS");
+    }
+    if (!waiters.tryAcquire()) return this.#respondWithout(request, call, "LOADING");
+    origin.resume(load, this.#addressOf(request), endsAt, call.now);
+    this.#permitWaits.add({ request, call, origin, load, until: waitEndOf(request, call) });
+    return true;
+  }
+
+  #endPermitWait({ request, call }: PermitWait, outcome: PermitOutcome): void {
+    this.#options.waiters.release();
+    const current = { ...call, now: later(call.now, this.#now) };
+    const status = outcome === "granted" ? "MISS" : "LOADING";
+    if (outcome === "demoted" || !this.#respondWithout(request, current, status))
+      call.respond({ ok: false, error: primaryChangedError() });
   }
 
   /** Handles the completion of a load, whether or not its value can be stored. */
@@ -236,6 +273,7 @@ export class ShardLoads {
    * Lets woken callers try again. Call this after records were logged, or the lease was renewed.
    */
   settle(): void {
+    if (!this.#permitWaits.isEmpty) this.#permitWaits.settle(this.#now);
     if (this.#woken.size === 0 || !this.#options.mayServe()) return;
     const woken = [...this.#woken];
     this.#woken.clear();
@@ -243,7 +281,7 @@ export class ShardLoads {
   }
 
   get hasWaiters(): boolean {
-    return this.#queues.size > 0;
+    return this.#queues.size > 0 || !this.#permitWaits.isEmpty;
   }
 
   /** Handles deadlines and expired leases. */
@@ -274,6 +312,7 @@ export class ShardLoads {
 
   /** Fails all waiting calls, because the shard has moved. */
   demote(): void {
+    this.#permitWaits.demote();
     const queues = [...this.#queues.values()];
     this.#queues.clear();
     this.#unfilled.clear();
@@ -322,14 +361,16 @@ export class ShardLoads {
     const origin = this.#options.origins.get(id);
     const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);
     const leaseState = store.leaseAvailability(name, time, leaseMs);
-    const isPermitted = origin === undefined || origin.mayLoad(this.#addressOf(request), now);
+    const isPermitted =
+      origin === undefined || origin.mayLoad(this.#addressOf(request), now, request.isNested);
     if (leaseState.kind === "free" && isPermitted) {
       const stamp = append([leaseState.record], now);
       this.#options.derived.onLease(stamp, now);
       // The lease's time starts when the caller receives it.
       const until = after(now, 2 * limits.loadLeaseMsMax);
       origin?.begin(this.#loadIdOf(request, stamp), this.#addressOf(request), until, now);
-      const leased = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
+      const isPausable = (origin?.limitsConcurrency && this.#options.canPause()) || undefined;
+      const leased = { lease: { stamp, leaseMs, isPausable }, ...reply, loadStamp: stamp };
       return {
         kind: "answer",
         reply: leased,
@@ -424,7 +465,7 @@ export class ShardLoads {
 
   /** Returns false if the caller needed an immediate response. */
   #wait(request: LoadRequest, call: ShardCall): boolean {
-    const until = earlier(after(call.now, request.waitMs), after(call.deadline, -responseMarginMs));
+    const until = waitEndOf(request, call);
     const hash = this.#hashOf(request);
     const queue = this.#queues.get(hash) ?? [];
     const hasRoom = queue.length < limits.loadWaitersPerKeyMax;
@@ -470,7 +511,8 @@ export class ShardLoads {
       const mayWait = extraLoaders === 0;
       const decision = this.#decide(request, now, mayWait);
       if (decision.kind === "wait") {
-        decision.origin?.enqueue(this.#addressAt(hash), now);
+        const isNested = queue.some((one) => one.request.isNested);
+        decision.origin?.enqueue(this.#addressAt(hash), now, isNested);
         return;
       }
       if (!mayWait && decision.kind === "answer" && loadsWithoutLease(decision.reply))
@@ -498,12 +540,19 @@ export class ShardLoads {
   }
 
   #respondLoading(request: LoadRequest, call: ShardCall): void {
+    if (!this.#respondWithout(request, call, "LOADING"))
+      call.respond({ ok: false, error: primaryChangedError() });
+  }
+
+  /** Responds without a value or a lease. Returns false when this replica may not serve now. */
+  #respondWithout(request: LoadRequest, call: ShardCall, status: "MISS" | "LOADING"): boolean {
     const { read, reply, respond } = this.#options;
     read.dependsOn = 0 as Sequence;
-    const originBusy = this.#originOf(request) !== undefined && !this.#isLeased(request, call.now);
-    const answered = reply(request, false, call.now);
-    const loading: GetReply = { ...answered, status: "LOADING", originBusy };
-    if (!respond(call, loading, 0)) call.respond({ ok: false, error: primaryChangedError() });
+    const originBusy =
+      status === "LOADING" &&
+      this.#originOf(request) !== undefined &&
+      (request.permit !== undefined || !this.#isLeased(request, call.now));
+    return respond(call, { ...reply(request, false, call.now), status, originBusy }, 0);
   }
 
   #remove(hash: number, queue: LoadWaiter[], gone: readonly LoadWaiter[]): void {
@@ -551,6 +600,10 @@ export class ShardLoads {
     const id = store.resolve(namespace)?.id ?? (0 as NamespaceId);
     return store.hashOf({ namespace: id, key });
   }
+}
+
+function waitEndOf({ waitMs }: LoadRequest, { now, deadline }: ShardCall): Instant {
+  return earlier(after(now, waitMs), after(deadline, -responseMarginMs));
 }
 
 function outcomeOf(loaded: LoadResult): LoadStatus {

@@ -146,11 +146,17 @@ export function writeFilled(
   to.extendTo(putHeader(view, to.length, 0x0a, putHeader(view, inner, 0x3a, at)));
 }
 
+type Lease = {
+  readonly stamp: number;
+  readonly leaseMs: number;
+  readonly isPausable?: boolean | undefined;
+};
+
 /** Writes a miss that grants a load lease. The token is its nonzero stamp as a varint. */
 export function writeLeased(
   to: FrameWriter,
   tag: number,
-  { stamp, leaseMs }: { readonly stamp: number; readonly leaseMs: number },
+  { stamp, leaseMs, isPausable }: Lease,
   fence: Fence,
 ): void {
   const view = to.reserve(fencedBytesMax);
@@ -159,7 +165,8 @@ export function writeLeased(
   view.setUint8(lease + 2, 0x0a);
   let at = putUint(view, lease + 3, varintLength(stamp), stamp);
   at = putUint(view, at, 0x10, stamp);
-  at = putHeader(view, lease, 0x42, putUint(view, at, 0x18, leaseMs));
+  at = putUint(view, at, 0x18, leaseMs);
+  at = putHeader(view, lease, 0x42, putUint(view, at, 0x28, isPausable ? 1 : 0));
   at = putFence(view, putUint(view, at, 0x48, stamp), 0x6a, fence);
   to.extendTo(putHeader(view, to.length, 0x0a, putHeader(view, inner, 0x12, at)));
 }

@@ -23,6 +23,7 @@ import {
   unavailableClaim,
 } from "./loader-runs.js";
 import type { Loads } from "./loads.js";
+import type { Permit } from "./permit.js";
 import { outdated, unverified } from "./provenance.js";
 import { toStoredForm } from "./run-loader.js";
 import { currentLoader } from "./running-loads.js";
@@ -127,12 +128,15 @@ export class BatchLoads<Value> {
       void this.#loads.runs.freshOrStale(0, this.#refreshMany(stale, loader, settings), 0);
     const isMissing = toLoad.some(({ claim }) => claim.status === "MISS");
     // The error of a refresh never reaches the outer loader.
-    const load = () =>
-      this.#loads.runs.loadMany(toLoad, loader, settings, isMissing ? outer : undefined);
+    const caller = isMissing ? outer : undefined;
+    const load = (permit?: Permit) =>
+      this.#loads.runs.loadMany(toLoad, loader, settings, { outer: caller, permit });
     const uncached = toLoad.every(({ claim }) => claim === unavailableClaim) && toLoad[0];
     for (const { key, claim } of toLoad)
       if (claim === unavailableClaim) this.#loads.calls.recordInput(outer, key, unverified);
-    const fresh = uncached ? this.#loads.uncached.run(uncached.key, load, settings) : load();
+    const fresh = uncached
+      ? this.#loads.uncached.run(uncached.key, load, settings, outer !== undefined)
+      : load();
     const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
     const softMs = isStale ? Math.max(settings.softMs, settings.freshMs) : 0;
     // If one key has to be waited for anyway, the others get their new values too.

@@ -3,6 +3,7 @@
 
 import { getOrCreate } from "../../base/maps.js";
 import { FallbackValues } from "./fallback-values.js";
+import { LocalPermits } from "./local-permits.js";
 import { OriginRateLimiter } from "./origin-rate-limiter.js";
 import { SharedByKey } from "./shared-by-key.js";
 
@@ -12,13 +13,6 @@ const failuresMax = 5;
 const slowFailureMs = 1000;
 /** Milliseconds between probes of an unavailable cache. */
 const probeMs = 1000;
-/**
- * Limits on concurrent loads without leases, and on those that queue; further loads run at once.
- */
-const loadsMax = 32;
-const waitingMax = 10_000;
-/** If no load ends for this many milliseconds, another one may start. */
-const stallMs = 100;
 
 /** Milliseconds after an outage in which nodes may still lose the responses that carry leases. */
 const settlingMs = 10_000;
@@ -26,19 +20,12 @@ const settlingMs = 10_000;
 /** A rate-limited caller, which is woken early if the cache recovers. */
 type Sleeper = () => void;
 
-/** A queued load. `admit` has no effect after the first call. */
-type QueuedLoad = { isAdmitted: boolean; readonly admit: () => void };
-
 /** The loads of one client that bypass the cache. */
 export class Fallback {
   #failures = 0;
   #nextProbe = 0;
   #recoveredAt = Number.NEGATIVE_INFINITY;
-  #running = 0;
-  readonly #waiting: QueuedLoad[] = [];
-  /** Loads that ended since the last check for a stall, and the timer of these checks. */
-  #completedLoads = 0;
-  #stallTimer: NodeJS.Timeout | undefined;
+  readonly permits = new LocalPermits();
   readonly values = new FallbackValues();
   /** Load pacing by namespace, based on the nodes' reports about its origin. */
   readonly #limiters: Map<string, OriginRateLimiter>;
@@ -112,62 +99,5 @@ export class Fallback {
   recordFailure(now: number, waitedMs: number): void {
     this.#failures += waitedMs < slowFailureMs ? 1 : failuresMax;
     if (this.isOpen) this.#nextProbe = now + probeMs;
-  }
-
-  /**
-   * Runs a load within the concurrency limit, or regardless of it after `timeoutMs`. Otherwise a
-   * load that waits for nested loads could deadlock.
-   * @throws any error of `load`
-   */
-  async run<Result>(load: () => Promise<Result>, timeoutMs: number): Promise<Result> {
-    if (this.#running < loadsMax || this.#waiting.length >= waitingMax) this.#running++;
-    else await this.#acquirePermit(timeoutMs);
-    try {
-      return await load();
-    } finally {
-      this.#running--;
-      this.#completedLoads++;
-      this.#admit();
-    }
-  }
-
-  #acquirePermit(timeoutMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const admit = (): void => {
-        if (waiting.isAdmitted) return;
-        waiting.isAdmitted = true;
-        clearTimeout(timer);
-        this.#running++;
-        resolve();
-      };
-      const waiting: QueuedLoad = { isAdmitted: false, admit };
-      const timer = setTimeout(admit, timeoutMs);
-      this.#waiting.push(waiting);
-      this.#stallTimer ??= setInterval(() => this.#checkStall(), stallMs);
-    });
-  }
-
-  #admit(): void {
-    while (this.#running < loadsMax && this.#admitNewest());
-  }
-
-  /**
-   * Starts the newest queued load, so that nested loads run first. Returns false if the queue is
-   * empty.
-   */
-  #admitNewest(): boolean {
-    let newest = this.#waiting.pop();
-    while (newest?.isAdmitted) newest = this.#waiting.pop();
-    newest?.admit();
-    return newest !== undefined;
-  }
-
-  /** Starts one more load when none has ended since the last check. */
-  #checkStall(): void {
-    const isStalled = this.#completedLoads === 0;
-    this.#completedLoads = 0;
-    if (this.#waiting.length > 0 && (!isStalled || this.#admitNewest())) return;
-    clearInterval(this.#stallTimer);
-    this.#stallTimer = undefined;
   }
 }

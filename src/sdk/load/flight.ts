@@ -14,6 +14,8 @@ export class Flight<Result> {
   copy: (() => Result) | undefined;
   /** Whether the result now depends on a running loader. */
   isLoading = false;
+  /** Whether a loader has started it. */
+  isNested = false;
   /** Where the result, or the error, came from. */
   provenance: Provenance = freshlyLoaded;
   #callers = 0;

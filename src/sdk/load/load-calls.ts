@@ -175,7 +175,13 @@ export class LoadCalls<Value> {
     if (denied !== undefined && parts.now() < denied.until)
       return this.#readWithoutLease(query, denied.error);
     const keep = this.#host.beginNearRead(key);
-    const load = { lease, leaseMs: settings.hardMs, waitMs, acceptStale };
+    const load = {
+      lease,
+      leaseMs: settings.hardMs,
+      waitMs,
+      acceptStale,
+      nested: query.outer !== undefined,
+    };
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
     const operation = new LoadOperation(this.#handlers, request, keep);
     const options = this.#optionsFor(settings);

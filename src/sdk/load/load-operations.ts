@@ -34,6 +34,8 @@ export type Claim<Value> = {
   readonly loadStamp: number;
   /** With a lease: milliseconds that the load may take; the node may allow less than requested. */
   readonly leaseMs?: number | undefined;
+  /** With a lease: whether it comes with a permit that the loader can give up for a while. */
+  readonly isPausable?: boolean | undefined;
   /** With LOADING: no caller is loading the value, because the origin's load limit is reached. */
   readonly originBusy?: boolean;
   /** With MISS: why this user may read but not store the value. */
@@ -135,7 +137,9 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     handlers.onSequence(this.slot, Math.max(reply.version, reply.fence?.sequence ?? 0));
     handlers.onLoadRate(node, reply.loadRate);
     const { loadStamp, originBusy, lease } = reply;
-    const leaseField = lease ? { leaseMs: lease.expiresMs } : {};
+    const leaseField = lease
+      ? { leaseMs: lease.expiresMs, isPausable: lease.pausable === true }
+      : {};
     const claim = {
       status,
       value: undefined,
@@ -150,7 +154,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
 
   /** Adds the value to the claim, or changes the claim's status if the codec cannot read it. */
   #withValue(
-    { status, token, loadStamp, leaseMs }: Claim<Value>,
+    { status, token, loadStamp, leaseMs, isPausable }: Claim<Value>,
     near: NearReply,
     node: string,
     from: FrameReader | Uint8Array,
@@ -168,11 +172,13 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
         token,
         loadStamp,
         leaseMs,
+        isPausable,
       };
     }
     if (status === "HIT") this.#cacheLocally?.(near, value, node);
     const isOnlyExpired = status === "STALE" && near.ttlMs === 0;
-    return { status, value, version: near.version, isOnlyExpired, token, loadStamp, leaseMs };
+    const { version } = near;
+    return { status, value, version, isOnlyExpired, token, loadStamp, leaseMs, isPausable };
   }
 
   onUndelivered(from: FrameReader, result: ResultFrame): void {

@@ -6,9 +6,11 @@ import type { Key } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 import { isDeclined } from "./declined-load.js";
 import type { Flight } from "./flight.js";
+import { leasePermit } from "./lease-permit.js";
 import type { FillOutcome, LoadCalls, LoadHost } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import type { Loader, LoadSettings, ManyLoader } from "./load-options.js";
+import type { Permit } from "./permit.js";
 import { type Provenance, provenanceOf } from "./provenance.js";
 import { type LoaderResult, loaderResultOf, runLoader } from "./run-loader.js";
 import { currentLoader, RunningLoader } from "./running-loads.js";
@@ -99,13 +101,16 @@ export class LoaderRuns<Value> {
     toLoad: readonly KeyToLoad<Value>[],
     loader: ManyLoader<Name, Value>,
     settings: LoadSettings<Value>,
-    outer?: RunningLoader,
+    {
+      outer,
+      permit,
+    }: { readonly outer?: RunningLoader | undefined; readonly permit?: Permit | undefined } = {},
   ): Promise<readonly LoadedValue<Value>[]> {
     if (toLoad.length === 0) return [];
     let loaded: LoaderResult<Value>[];
     const keys = toLoad.map(({ key }) => key as Name);
     const claims = toLoad.map(({ claim }) => claim);
-    const running = this.newLoader(keys, settings, claims);
+    const running = this.newLoader(keys, settings, claims, permit);
     const ends = toLoad.map(({ key, claim }) =>
       claim === unavailableClaim ? this.#uncached.begin(key, settings) : undefined,
     );
@@ -134,10 +139,12 @@ export class LoaderRuns<Value> {
     return Promise.all(filled);
   }
 
+  /** @param localPermit set if the loader runs without the cache */
   newLoader(
     keys: readonly Key[],
     { hardMs, hasTags, freshMs }: LoadSettings<Value>,
     claims: readonly Claim<Value>[],
+    localPermit?: Permit,
   ): RunningLoader {
     const { name, parts } = this.#host;
     const isInput = freshMs > 0 || currentLoader()?.verifiesInputs;
@@ -147,7 +154,16 @@ export class LoaderRuns<Value> {
       // Without the cache, nothing is stored.
       mayHaveTags: isTagged === true && claims.some((claim) => claim !== unavailableClaim),
       isRefresh: claims.every(({ status }) => status !== "MISS"),
+      permit: localPermit ?? this.#leasePermit(keys, claims),
     });
+  }
+
+  #leasePermit(keys: readonly Key[], claims: readonly Claim<Value>[]): Permit | undefined {
+    if (!claims.some(({ isPausable }) => isPausable)) return undefined;
+    const leases = claims.flatMap(({ token, isPausable }, at) =>
+      isPausable && token !== undefined ? { key: keys[at] as Key, token } : [],
+    );
+    return leasePermit(this.#host, leases);
   }
 
   loadIdsOf(keys: readonly Key[]): readonly string[] {

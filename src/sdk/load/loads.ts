@@ -27,6 +27,7 @@ import {
   LoaderRuns,
   unavailableClaim,
 } from "./loader-runs.js";
+import type { Permit } from "./permit.js";
 import {
   freshlyLoaded,
   outdated,
@@ -138,8 +139,17 @@ export class Loads<Value> {
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
     const flight = this.#flights.find(request);
-    if (flight === undefined) return this.#startFlight(request, loader);
+    // ⚑ nested-load-overtakes-a-queued-flight
+    const isUsable = flight !== undefined && !(request.outer && this.#mayBeQueued(flight, request));
+    if (!isUsable) return this.#startFlight(request, loader);
     return this.#join(flight, request, loader, signal);
+  }
+
+  /** Whether the flight may wait for a permit that is reserved for nested loads. */
+  #mayBeQueued({ isNested, isLoading }: Flight<unknown>, { key }: LoadQuery<Value>): boolean {
+    if (isNested || isLoading) return false;
+    // Without the cache, a second flight means a second query.
+    return !this.calls.isBypassed(key) || this.#fallback.permits.isSaturated;
   }
 
   /** Joins a flight, and moves to the next one if the result is too old for this caller. */
@@ -168,6 +178,7 @@ export class Loads<Value> {
 
   #startFlight(query: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
     const flight = new Flight<Value | undefined>();
+    flight.isNested = query.outer !== undefined;
     const failed = (error: unknown): never => {
       this.#flights.delete(query, flight);
       // The outer loader may catch an error that a stale value has caused.
@@ -253,10 +264,10 @@ export class Loads<Value> {
       const claim = await this.claims.requestFirst(query, (response) => response, rethrow);
       return this.#resume({ query, claim, startedAt: performance.now() }, loader, flight);
     }
-    const load = async (): Promise<Value | undefined> => {
+    const load = async (permit: Permit): Promise<Value | undefined> => {
       flight.markValidFor(flight.callers);
       flight.isLoading = true;
-      const running = this.runs.newLoader([key], settings, [unavailableClaim]);
+      const running = this.runs.newLoader([key], settings, [unavailableClaim], permit);
       const parts = { codec: this.host.codec, settings, running };
       const end = this.uncached.begin(key, settings);
       const loaded = await running
@@ -270,7 +281,10 @@ export class Loads<Value> {
       if (end(loaded) && this.calls.isBypassed(key)) flight.markValidFor(flight.callers);
       return loaded.value?.asCacheHit();
     };
-    return this.#fallback.run(load, settings.hardMs);
+    return this.#fallback.permits.run(load, {
+      timeoutMs: settings.hardMs,
+      isNested: flight.isNested,
+    });
   }
 
   /** @param freshMs how much longer a nested load may wait for the refresh of a stale value */

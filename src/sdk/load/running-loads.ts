@@ -7,6 +7,7 @@ import { invalid } from "../../model/cache-error.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 import { type CopyCheck, LoaderInputs } from "./loader-inputs.js";
+import { type Permit, PermitHolder } from "./permit.js";
 import type { Provenance } from "./provenance.js";
 
 /** A call's keys. If it `needsFresh`, it waits for a refresh only briefly, so cannot deadlock. */
@@ -17,6 +18,8 @@ type LoaderTerms = {
   readonly mayHaveTags: boolean;
   /** Whether callers get an older value while the loader runs. */
   readonly isRefresh: boolean;
+  /** Set if the origin's concurrency is limited. */
+  readonly permit?: Permit | undefined;
 };
 
 /** The longest wait for a fresh input while callers have no value and queue behind the load. */
@@ -55,12 +58,16 @@ export class RunningLoader {
   #freshBudgetMs: number;
   #freshReads = 0;
   #chargedAt = 0;
+  readonly #permit: PermitHolder | undefined;
+  readonly #timesOutAt: number;
 
-  constructor(loads: readonly string[], { hardMs, mayHaveTags, isRefresh }: LoaderTerms) {
+  constructor(loads: readonly string[], { hardMs, mayHaveTags, isRefresh, permit }: LoaderTerms) {
+    this.#permit = permit && new PermitHolder(permit);
     this.#loads = loads;
     this.isRefresh = isRefresh;
     this.#mayHaveTags = mayHaveTags;
-    this.#deadline = performance.now() + hardMs;
+    this.#timesOutAt = performance.now() + hardMs;
+    this.#deadline = this.#timesOutAt;
     this.#freshBudgetMs = hardMs / 3;
     this.#waitMsMax = isRefresh ? hardMs : missWaitMsMax;
     // The enclosing loader cannot go on without a missing value, so its deadline applies too.
@@ -79,6 +86,7 @@ export class RunningLoader {
       return await context.run(this, load);
     } finally {
       this.isRunning = false;
+      this.#permit?.close();
       for (const name of this.#loads) {
         const others = running.get(name);
         others?.delete(this);
@@ -145,11 +153,14 @@ export class RunningLoader {
   async track<Result>(wait: Wait, start: () => Promise<Result>): Promise<Result> {
     this.awaits.add(wait);
     if (wait.needsFresh) this.#charge(1);
+    this.#permit?.beginWait();
     try {
       return await start();
     } finally {
       this.awaits.delete(wait);
       if (wait.needsFresh) this.#charge(-1);
+      const resumed = this.#permit?.endWait(this.#timesOutAt);
+      if (resumed !== undefined) await resumed;
     }
   }
 

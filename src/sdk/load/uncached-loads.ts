@@ -6,6 +6,7 @@ import { busyError } from "./claims.js";
 import type { EndLoad } from "./fallback-values.js";
 import type { LoadHost } from "./load-calls.js";
 import type { LoadSettings } from "./load-options.js";
+import type { Permit } from "./permit.js";
 
 export class UncachedLoads<Value> {
   readonly #host: LoadHost<Value>;
@@ -33,12 +34,13 @@ export class UncachedLoads<Value> {
    */
   async run<Result>(
     key: Key,
-    load: () => Promise<Result>,
+    load: (permit: Permit) => Promise<Result>,
     { hardMs }: LoadSettings<Value>,
+    isNested: boolean,
   ): Promise<Result> {
     const delayMs = this.reserveDelayMs(hardMs);
     if (delayMs > 0) await this.awaitTurn(key, delayMs);
-    return this.#host.parts.fallback.run(load, hardMs);
+    return this.#host.parts.fallback.permits.run(load, { timeoutMs: hardMs, isNested });
   }
 
   /** Waits for a reserved turn. Returns true if the key can be cached again. */

@@ -54,7 +54,8 @@ export class OriginCache implements ClientCache {
     const { kind } = request;
     const { origin, writePolicy } = config;
     const route = routes[intentOf(request)][writePolicy];
-    if (origin === "read_through" && (kind === "load" || (route === "load" && kind === "get"))) {
+    const isLoad = kind === "load" && request.permit === undefined;
+    if (origin === "read_through" && (isLoad || (route === "load" && kind === "get"))) {
       this.#reads.read(request, options, respond);
     } else if (origin === "read_through" && kind === "get") {
       this.#reads.peek(request, options, respond);

@@ -6,7 +6,13 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectByFetch } from "../../../src/sdk/fetch.js";
-import { type CacheClient, connect, json, type NamespaceClient } from "../../../src/sdk/index.js";
+import {
+  type CacheClient,
+  connect,
+  json,
+  type NamespaceClient,
+  text,
+} from "../../../src/sdk/index.js";
 
 /** `writer` is the SDK client that invalidates, `sdk` another one, and `none` uses no cache. */
 export const cachedRoutes = ["writer", "sdk", "fetch"] as const;
@@ -24,6 +30,8 @@ export type Addresses = { readonly grpc: readonly string[]; readonly http: reado
 export class Application implements AsyncDisposable {
   oldReads = 0;
   failedInvalidations = 0;
+  /** Whether the SDK routes read the rows of a page inside the loader of that page. */
+  isNested = false;
   /** Whether the cluster has served a row again, and when it had served all. */
   isServing = false;
   recoveredAt = Number.POSITIVE_INFINITY;
@@ -93,7 +101,15 @@ export class Application implements AsyncDisposable {
     await Promise.all(this.#clients.map((client) => client.close()));
   }
 
-  async #render(route: Route, page: number): Promise<string> {
+  async #render(route: Route, page: number): Promise<string | undefined> {
+    const isCached = this.isNested && (route === "writer" || route === "sdk");
+    if (!isCached) return this.#build(route, page);
+    const pages = this.#clients[route === "writer" ? 0 : 1].namespace("default", { codec: text });
+    // Every page is new, as are most in a large catalog.
+    return pages.getOrLoad(`${route}-${page}`, () => this.#build(route, page), { ttl: "1s" });
+  }
+
+  async #build(route: Route, page: number): Promise<string> {
     const versions: number[] = [];
     for (let at = page * rowsPerPage; versions.length < rowsPerPage; at++)
       versions.push(await this.#read(route, rowKeys[at % rowKeys.length] as string));

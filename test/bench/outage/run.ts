@@ -1,5 +1,5 @@
 // `npm run bench -- outage`: a web application with both clients, through outages of its cache, on
-// three real nodes with the default lease. `--only killed,frozen,quorum,start`.
+// three real nodes with the default lease. `--only killed,frozen,nested,quorum,start`.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
@@ -22,15 +22,19 @@ type Outage = {
   readonly begin: (node: NodeProgram) => unknown;
   readonly end: (node: NodeProgram) => unknown;
   readonly restartsApplication?: boolean;
+  readonly isNested?: boolean;
+};
+
+const frozen: Outage = {
+  nodes: 3,
+  begin: (node) => node.signal("SIGSTOP"),
+  end: (node) => node.signal("SIGCONT"),
 };
 
 const outages: Readonly<Record<string, Outage>> = {
   killed: { nodes: 3, begin: (node) => node.kill(), end: (node) => node.start() },
-  frozen: {
-    nodes: 3,
-    begin: (node) => node.signal("SIGSTOP"),
-    end: (node) => node.signal("SIGCONT"),
-  },
+  frozen,
+  nested: { ...frozen, isNested: true },
   quorum: { nodes: 2, begin: (node) => node.kill(), end: (node) => node.start() },
   // A graceful stop keeps the items, so their invalidations matter.
   start: {
@@ -114,6 +118,7 @@ async function measure(outage: Outage, { basePort }: BenchOptions): Promise<Resu
   const http = nodes.map(({ planned }) => `http://${planned.httpAddress}`);
   const addresses = { grpc: cluster.addresses, http };
   await using first = await Application.start(addresses);
+  first.isNested = outage.isNested === true;
   await withTraffic(first, () => delay(warmUpMs));
   const affected = nodes.slice(0, outage.nodes);
   await Promise.all(affected.map(outage.begin));

@@ -21,11 +21,13 @@ export type Burst = {
   readonly keys: number;
   readonly callers: number;
   readonly timeoutMs: number;
+  /** With Holdfast: builds each value from this many nested loads, one after the other. */
+  readonly parts?: number;
 };
 
 /** The version of the row that a caller got, or its error code. */
 type Outcome = { readonly row: number; readonly ms: number } | { readonly code: string };
-type Read = (key: string, timeoutMs: number) => Promise<string | undefined>;
+type Read = (key: string, timeoutMs: number, parts?: number) => Promise<string | undefined>;
 
 export type LoaderApi = { readonly run: typeof run };
 
@@ -37,7 +39,15 @@ async function holdfast({ address, namespace, timeoutMs, apart }: Target): Promi
   const client = await sdk.connect({ endpoints: address.split(","), timeoutMs });
   const open = () => client.namespace(namespace ?? "default", { codec: sdk.text });
   const shared = open();
-  return (key, hardTimeout) => (apart ? open() : shared).getOrLoad(key, load, { hardTimeout });
+  const get: Read = (key, hardTimeout, parts = 0) => {
+    const build = async (): Promise<string | undefined> => {
+      let value: string | undefined;
+      for (let at = 0; at < parts; at++) value = await get(`${key}/${at}`, hardTimeout);
+      return value;
+    };
+    return (apart ? open() : shared).getOrLoad(key, parts > 0 ? build : load, { hardTimeout });
+  };
+  return get;
 }
 
 function ioredis({ address }: Target): Read {
@@ -51,11 +61,11 @@ function ioredis({ address }: Target): Read {
   };
 }
 
-function run({ prefix, keys, callers, timeoutMs }: Burst): Promise<Outcome[]> {
+function run({ prefix, keys, callers, timeoutMs, parts }: Burst): Promise<Outcome[]> {
   const call = async (_: unknown, at: number): Promise<Outcome> => {
     const startedAt = performance.now();
     try {
-      const row = Number((await read(`${prefix}-${at % keys}`, timeoutMs)) ?? 0);
+      const row = Number((await read(`${prefix}-${at % keys}`, timeoutMs, parts)) ?? 0);
       return { row, ms: performance.now() - startedAt };
     } catch (error) {
       return { code: (error as { code?: string }).code ?? "failed" };

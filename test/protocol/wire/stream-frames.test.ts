@@ -58,7 +58,13 @@ const gets = fc.record({
   near: fc.boolean(),
   epoch: number,
   load: fc.option(
-    fc.record({ lease: fc.nat(2), waitMs: number, acceptStale: fc.boolean(), leaseMs: number }),
+    fc.record({
+      lease: fc.nat(2),
+      waitMs: number,
+      acceptStale: fc.boolean(),
+      leaseMs: number,
+      nested: fc.boolean(),
+    }),
     { nil: undefined },
   ),
 });
@@ -142,7 +148,7 @@ describe("operations", () => {
   it("decode the generated code's output", () => {
     fc.assert(
       fc.property(gets, sets, ({ load, ...plain }, set) => {
-        const noLoad = { lease: 0, waitMs: 0, acceptStale: false, leaseMs: 0 };
+        const noLoad = { lease: 0, waitMs: 0, acceptStale: false, leaseMs: 0, nested: false };
         const get = { ...plain, ...noLoad, ...load };
         const { ttlMs, ...written } = set;
         const ttl = ttlMs < 0 ? { noTtl: true } : ttlMs > 0 ? { ttlMs } : {};
@@ -175,7 +181,8 @@ describe("operations", () => {
           if (isGet) {
             const { lease, waitMs, leaseMs } = item;
             const flags = { near: item.near === 1, acceptStale: item.acceptStale === 1 };
-            return { ...common, readMode, lease, waitMs, leaseMs, ...flags };
+            const nested = item.nested === 1;
+            return { ...common, readMode, lease, waitMs, leaseMs, ...flags, nested };
           }
           return {
             ...common,
@@ -356,12 +363,12 @@ describe("deletes, fills and leases", () => {
     fc.assert(
       fc.property(number, positive, fences, fc.boolean(), (tag, stamp, fence, existed) => {
         const writer = new FrameWriter(16);
-        const lease = { stamp, leaseMs: 30_000 };
+        const lease = { stamp, leaseMs: 30_000, isPausable: existed };
         writeDeleted(writer, tag, { existed, achieved: 2, fence });
         writeFilled(writer, tag, { version: stamp, achieved: 3, fence });
         writeLeased(writer, tag, lease, fence);
         const token = Buffer.from(leaseMessage(lease).token ?? []);
-        const granted = { token, stamp, expiresMs: 30_000 };
+        const granted = { token, stamp, expiresMs: 30_000, pausable: existed };
         expect(SessionResponse.decode(writer.written).results).toMatchObject([
           { tag, delete: { existed, achieved: 2, fence } },
           { tag, fill: { status: resultStatus.stored, version: stamp, achieved: 3, fence } },

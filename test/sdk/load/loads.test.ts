@@ -80,7 +80,11 @@ describe("without the cache", () => {
       await delay(0);
       running--;
     };
-    await Promise.all(Array.from({ length: 100 }, () => fallback.run(load, 10_000)));
+    await Promise.all(
+      Array.from({ length: 100 }, () =>
+        fallback.permits.run(load, { timeoutMs: 10_000, isNested: false }),
+      ),
+    );
     expect([max, running]).toEqual([32, 0]);
   });
 

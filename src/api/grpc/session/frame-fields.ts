@@ -78,8 +78,18 @@ export function decodeLoad(frame: FrameReader, item: ItemFrame, namespace: strin
   const { readMode, lease, leaseMs, waitMs } = item;
   const key = frame.copy(item.keyAt, item.keyEnd);
   const acceptStale = item.acceptStale !== 0;
-  const near = item.near !== 0;
-  return loadRequest({ namespace, key, readMode, lease, leaseMs, waitMs, acceptStale, near });
+  const [near, nested] = [item.near !== 0, item.nested !== 0];
+  return loadRequest({
+    namespace,
+    key,
+    readMode,
+    lease,
+    leaseMs,
+    waitMs,
+    acceptStale,
+    near,
+    nested,
+  });
 }
 
 /** @throws {CacheError} when a field is out of range */

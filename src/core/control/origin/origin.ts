@@ -1,6 +1,7 @@
 // A node's admission control for loads from one backing database, or origin (PROTOCOL §C5): which
 // loads may start and which keys wait. A load holds its permit until the caller reports completion
-// or it times out.
+// or it times out, except while it is paused: it then waits for nested loads, and only those may
+// use its permit.
 
 import type { Random } from "../../../base/random.js";
 import { RateBucket } from "../../../base/rate-bucket.js";
@@ -30,9 +31,14 @@ export class Origin {
   /** The permits that the leader granted last. */
   #granted = 0;
   readonly #loads = new Map<string, Load>();
-  /** Keys with waiting callers, in arrival order, and keys that are backing off. */
+  /** Loads without a permit, and those of them that want it back, in arrival order. */
+  readonly #paused = new Map<string, Load>();
+  readonly #resuming = new Set<string>();
+  /** Keys with waiting callers, in arrival order. Another load waits for the nested ones. */
   readonly #queue = new Set<KeyAddress>();
-  readonly #backingOff = new Set<KeyAddress>();
+  readonly #nested = new Set<KeyAddress>();
+  /** Keys that are backing off, and whether they are nested. */
+  readonly #backingOff = new Map<KeyAddress, boolean>();
   /** Keys admitted to load. */
   readonly #admitted = new Set<KeyAddress>();
   readonly #failedKeys: FailedKeys;
@@ -65,9 +71,13 @@ export class Origin {
   get report(): { readonly held: number; readonly wanted: number } {
     const isLimited = this.#config.originConcurrency > 0;
     const held = isLimited ? Math.max(this.#granted, this.#loads.size) : this.#granted;
-    const waiting = this.#breaker.isOpen ? Math.min(1, this.#queue.size) : this.#queue.size;
-    const wanted = Math.min(this.#loads.size + waiting, this.#adaptive.limit, this.#totalPermits());
-    return { held, wanted };
+    const total = this.#totalPermits();
+    // New loads start only with more permits than there are paused loads.
+    const paused = this.#paused.size - this.#resuming.size;
+    const forQueue = this.#queue.size > 0 && paused < total ? paused + this.#queue.size : 0;
+    const queued = this.#nested.size + forQueue;
+    const waiting = this.#resuming.size + (this.#breaker.isOpen ? Math.min(1, queued) : queued);
+    return { held, wanted: Math.min(this.#loads.size + waiting, this.#adaptive.limit, total) };
   }
 
   get running(): number {
@@ -75,7 +85,11 @@ export class Origin {
   }
 
   get waiting(): number {
-    return this.#queue.size + this.#backingOff.size;
+    return this.#queue.size + this.#nested.size + this.#backingOff.size;
+  }
+
+  get limitsConcurrency(): boolean {
+    return this.#config.originConcurrency > 0;
   }
 
   get isOpen(): boolean {
@@ -98,10 +112,11 @@ export class Origin {
   }
 
   /** Whether a load of this key may begin now. Queued keys have priority. */
-  mayLoad(address: KeyAddress, now: Instant): boolean {
+  mayLoad(address: KeyAddress, now: Instant, isNested = false): boolean {
     if (this.#admitted.has(address)) return true;
     if (this.#failedKeys.backoffUntil(address) > now) return false;
-    return this.#queue.size === 0 && this.#hasCapacity(now);
+    const ahead = this.#resuming.size + this.#nested.size + (isNested ? 0 : this.#queue.size);
+    return ahead === 0 && this.#hasCapacity(now, isNested);
   }
 
   /** Records the start of a load. `until` is its latest expected end. */
@@ -120,10 +135,36 @@ export class Origin {
     entry.until = until;
   }
 
+  /** Frees the permit of a load that waits for others. */
+  pause(load: string): void {
+    const entry = this.#loads.get(load);
+    this.#resuming.delete(load);
+    if (entry === undefined) return;
+    this.#loads.delete(load);
+    this.#paused.set(load, entry);
+  }
+
+  /** Queues a paused load for a permit. It does not count towards the rate again. */
+  resume(load: string, address: KeyAddress, until: Instant, now: Instant): void {
+    if (this.#loads.has(load)) return;
+    this.#paused.set(load, { address, startedAt: now, until });
+    this.#resuming.add(load);
+  }
+
+  knows(load: string): boolean {
+    return this.#loads.has(load) || this.#paused.has(load);
+  }
+
+  isResuming(load: string): boolean {
+    return this.#resuming.has(load);
+  }
+
   /** Records the end of a load and frees its permit. Returns false if the load is unknown. */
   end(load: string, outcome: LoadStatus, now: Instant): boolean {
     const entry = this.#loads.get(load);
-    if (entry === undefined) return false;
+    this.#resuming.delete(load);
+    // The outcome of a paused load is that of the loads for which it waited.
+    if (entry === undefined) return this.#paused.delete(load);
     const { address, startedAt } = entry;
     const running = this.#loads.size;
     this.#loads.delete(load);
@@ -145,19 +186,23 @@ export class Origin {
   }
 
   /** Queues a key whose callers are waiting to load it. */
-  enqueue(address: KeyAddress, now: Instant): void {
+  enqueue(address: KeyAddress, now: Instant, isNested = false): void {
+    const nested = isNested || this.#nested.has(address) || this.#backingOff.get(address) === true;
     this.#admitted.delete(address);
-    if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.add(address);
-    else this.#queue.add(address);
+    if (nested) this.#queue.delete(address);
+    if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.set(address, nested);
+    else (nested ? this.#nested : this.#queue).add(address);
   }
 
   hasWaiters(address: KeyAddress): boolean {
-    return this.#queue.has(address) || this.#backingOff.has(address) || this.#admitted.has(address);
+    const sets = [this.#queue, this.#nested, this.#backingOff, this.#admitted];
+    return sets.some((set) => set.has(address));
   }
 
   /** Call this when a key has no more waiters. */
   forget(address: KeyAddress): void {
     this.#queue.delete(address);
+    this.#nested.delete(address);
     this.#backingOff.delete(address);
     this.#admitted.delete(address);
   }
@@ -165,22 +210,45 @@ export class Origin {
   /** Returns the keys admitted now. Their callers must retry before the next call. */
   admit(now: Instant): Iterable<KeyAddress> {
     this.#admitted.clear();
-    for (const address of this.#queue) {
-      if (!this.#hasCapacity(now)) break;
-      this.#queue.delete(address);
-      if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.add(address);
+    const resumed = this.#resuming.size === 0 ? undefined : this.#admitResuming(now);
+    // ⚑ nested-loads-go-first
+    this.#admitFrom(this.#nested, now);
+    this.#admitFrom(this.#queue, now);
+    return resumed === undefined ? this.#admitted : [...resumed, ...this.#admitted];
+  }
+
+  #admitResuming(now: Instant): KeyAddress[] {
+    const resumed: KeyAddress[] = [];
+    for (const load of this.#resuming) {
+      const entry = this.#paused.get(load);
+      // ⚑ resuming-load-needs-permit
+      if (entry === undefined || !this.#hasPermit(true)) break;
+      this.#resuming.delete(load);
+      this.#paused.delete(load);
+      this.#loads.set(load, { ...entry, startedAt: now });
+      resumed.push(entry.address);
+    }
+    return resumed;
+  }
+
+  #admitFrom(queue: Set<KeyAddress>, now: Instant): void {
+    const isNested = queue === this.#nested;
+    for (const address of queue) {
+      if (!this.#hasCapacity(now, isNested)) break;
+      queue.delete(address);
+      if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.set(address, isNested);
       else this.#admitted.add(address);
     }
-    return this.#admitted;
   }
 
   /** Expires overdue loads and per-key backoffs. */
   tick(now: Instant): void {
     for (const [load, { until }] of this.#loads) if (until <= now) this.end(load, "failed", now);
-    for (const address of this.#backingOff) {
+    for (const [load, { until }] of this.#paused) if (until <= now) this.end(load, "unused", now);
+    for (const [address, isNested] of this.#backingOff) {
       if (this.#failedKeys.backoffUntil(address) > now) continue;
       this.#backingOff.delete(address);
-      this.#queue.add(address);
+      this.enqueue(address, now, isNested);
     }
   }
 
@@ -188,12 +256,19 @@ export class Origin {
     return Math.max(1, permitsOf(this.#config));
   }
 
-  #hasCapacity(now: Instant): boolean {
-    const admitted = this.#admitted.size;
-    const { originConcurrency, originRate, originRestMs } = this.#config;
+  #hasPermit(isNested: boolean): boolean {
+    // A loader may query while it waits, so the number of outer loads stays limited too.
+    // ⚑ paused-permit-is-reserved
+    const reserved = isNested ? 0 : this.#paused.size;
     const max = Math.min(this.#granted, this.#adaptive.limit);
+    return !this.limitsConcurrency || this.#loads.size + this.#admitted.size + reserved < max;
+  }
+
+  #hasCapacity(now: Instant, isNested: boolean): boolean {
+    const admitted = this.#admitted.size;
+    const { originRate, originRestMs } = this.#config;
     // ⚑ load-needs-permit
-    if (originConcurrency > 0 && this.#loads.size + admitted >= max) return false;
+    if (!this.#hasPermit(isNested)) return false;
     if (originRate > 0 && this.#rate.available(now) <= admitted) return false;
     return this.#breaker.allowedLoads(originRestMs, now) > admitted;
   }

@@ -140,3 +140,34 @@ it("identifies a key by its shard and position", () => {
   const address = keyAddress(shardId(16_383), 2 ** 32 - 1);
   expect([shardOfAddress(address), hashOfAddress(address)]).toEqual([16_383, 2 ** 32 - 1]);
 });
+
+describe("a paused load", () => {
+  const now = instant(0);
+
+  it("leaves its permit to nested loads, and needs one to resume", () => {
+    const { one, load, end, admitted } = origin({ originConcurrency: 1 });
+    expect(load(1, 0)).toBe(true);
+    one.pause("1");
+    one.enqueue(key(2), now);
+    expect([admitted(0), one.report.wanted]).toEqual([[], 0]);
+    one.enqueue(key(3), now, true);
+    expect([admitted(0), load(3, 0)]).toEqual([[3], true]);
+    one.resume("1", key(1), instant(1000), now);
+    expect([admitted(0), one.isResuming("1")]).toEqual([[], true]);
+    end(3, "worked", 0);
+    expect([admitted(0), one.running]).toEqual([[1], 1]);
+    end(1, "worked", 0);
+    expect(admitted(0)).toEqual([2]);
+  });
+
+  it("frees its place when it ends or times out, and counts as no failure", () => {
+    const { one, load, end } = origin({ originConcurrency: 2 });
+    for (const hash of [1, 2]) {
+      load(hash, 0);
+      one.pause(`${hash}`);
+    }
+    expect([load(3, 0), end(1, "failed", 0), load(1, 500)]).toEqual([false, true, true]);
+    one.tick(instant(1000));
+    expect(load(2, 1000)).toBe(true);
+  });
+});
