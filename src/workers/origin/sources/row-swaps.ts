@@ -12,8 +12,10 @@ const uniqueViolation = "23505";
 type Index = {
   readonly name: string;
   readonly columns: readonly string[];
-  /** The nullable columns. */
+  /** The nullable columns, except those whose changes a foreign key passes on to other rows. */
   readonly loose: readonly string[];
+  /** Whether a foreign key refers to the index, which then cannot be made deferrable. */
+  readonly isReferenced: boolean;
   /** Whether the constraint can be deferred to the end of the transaction. */
   readonly isDeferrable: boolean;
 };
@@ -68,7 +70,11 @@ export class RowSwaps {
     const { rows } = await this.#attempts.client.query<Index>(
       `SELECT $2 AS name, array_agg(attname::text) AS columns,
          NOT bool_and(indimmediate) AS "isDeferrable",
-         COALESCE(array_agg(attname::text) FILTER (WHERE NOT attnotnull), '{}') AS loose
+         EXISTS (SELECT FROM pg_constraint WHERE contype = 'f' AND conindid = c.oid)
+           AS "isReferenced",
+         COALESCE(array_agg(attname::text) FILTER (WHERE NOT attnotnull AND NOT EXISTS (
+           SELECT FROM pg_constraint WHERE confrelid = attrelid AND attnum = ANY (confkey)
+             AND confupdtype IN ('c', 'n', 'd'))), '{}') AS loose
        FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
          JOIN pg_index i ON indexrelid = c.oid AND indexprs IS NULL
          JOIN pg_attribute a ON attrelid = indrelid
@@ -84,6 +90,8 @@ export class RowSwaps {
 /** Why a row of a cycle could not be written. */
 export function swapProblemOf({ index, holder }: UniqueConflict): string {
   const value = index.columns.join(", ");
-  const fix = `make ${index.name} a DEFERRABLE constraint to allow swapping values`;
+  const fix = index.isReferenced
+    ? `a foreign key refers to ${index.name}, so give one row an unused value first`
+    : `make ${index.name} a DEFERRABLE constraint to allow swapping values`;
   return `unique conflict on ${value} with ${holder}, which conflicts with another row; ${fix}`;
 }

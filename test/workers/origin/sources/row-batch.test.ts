@@ -118,6 +118,19 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     });
   });
 
+  it("rejects a swap whose temporary NULL would cascade to another table", async () => {
+    await postgres.sql(`CREATE TABLE public.authors (id int PRIMARY KEY, handle text UNIQUE);
+      CREATE TABLE public.posts (id int, author text
+        REFERENCES public.authors (handle) ON UPDATE CASCADE);
+      INSERT INTO public.authors VALUES (1, 'ada'), (2, 'bob');
+      INSERT INTO public.posts TABLE public.authors`);
+    const rows = [change(1, { handle: "bob" }), change(2, { handle: "ada" })];
+    const { refused } = await flush("authors", rows);
+    expect(await textOf("SELECT posts::text FROM public.posts")).toBe("(1,ada) (2,bob)");
+    const rejection = { message: expect.stringContaining("an unused value") };
+    expect(refused).toMatchObject([rejection, rejection]);
+  });
+
   it("writes a postponed row before a new one that refers to it", async () => {
     await postgres.sql(`CREATE TABLE public.staff (id text PRIMARY KEY, seconds real,
         boss text REFERENCES public.staff);
