@@ -64,8 +64,9 @@ const gatherMs = 200;
 const flushTimeoutMs = 30_000;
 
 const takenText =
-  "another cluster has taken over the origin's tables; " +
-  'stop its workers, and run "cachectl origin reclaim" on this cluster';
+  "another cluster has taken over the origin's tables; if that was a mistake, stop its workers " +
+  'and run "cachectl origin reclaim" on this cluster, ' +
+  "whose unflushed changes then overwrite the other's rows";
 
 export class Flushes {
   readonly #deps: FlushesDeps;

@@ -51,7 +51,7 @@ it("begins the batches again under a new registration", () => {
 it("warns, and names the command, only if another cluster has taken the origin", () => {
   const { outcome, warning } = flush({ outdated: [0], isTaken: true });
   expect([outcome, warning.kind]).toEqual([{ kind: "failed" }, "origin_taken"]);
-  expect(warning.text).toMatch(/namespace carts .*cachectl origin reclaim/);
+  expect(warning.text).toMatch(/namespace carts .*mistake.*cachectl origin reclaim.*overwrite/);
   expect(flush({ outdated: [0] }).warning).toBeUndefined();
 });
 
