@@ -280,6 +280,8 @@ export class DatabaseImport {
     if (isForced) {
       await this.#deps.checkDatabases();
       if (copier.isForward) await verification.recopy();
+      // A forced rollback accepts the loss of changes only if they cannot be copied.
+      else await verification.completeCopy().catch(() => undefined);
       await leftBehind?.addMissing(verification);
       return { verification: undefined, leftBehind };
     }

@@ -69,10 +69,16 @@ export class Verification {
 
   /** Copies every key again, and removes those that only the target has. */
   async recopy(): Promise<void> {
-    const { copier, from, to, throwIfCancelled } = this.#deps;
-    const lastPass = copier.passes + passesMax;
+    const { copier, from, to } = this.#deps;
     await Promise.all([from.callAll("PING"), to.callAll("PING")]);
     copier.requestFullPass();
+    await this.completeCopy();
+  }
+
+  /** Waits for a pass that is due or in progress, and copies the pending changes. */
+  async completeCopy(): Promise<void> {
+    const { copier, from, to, throwIfCancelled } = this.#deps;
+    const lastPass = copier.passes + passesMax;
     while (!copier.isComplete) {
       throwIfCancelled();
       if (copier.passes > lastPass) {

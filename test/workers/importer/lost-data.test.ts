@@ -1,8 +1,11 @@
 // What the cluster loses after the cutover stays in the source server.
-import { describe, expect, it } from "vitest";
+import { setTimeout as delay } from "node:timers/promises";
+import { describe, expect, it, vi } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
 import { slotOf } from "../../../src/model/slot.js";
+import { Copier } from "../../../src/workers/importer/copier.js";
+import { DatabaseImport } from "../../../src/workers/importer/database-import.js";
 import { eventually } from "../../eventually.js";
 import { hasRedis7 } from "../../support/redis-server.js";
 import { MigrationStage, names } from "./migration-stage.js";
@@ -76,6 +79,24 @@ describe.skipIf(!hasRedis7())("a loss after the cutover (needs redis-server 7 or
     await stage.must("import switch");
     expect([await stage.holdfast.llen("jobs"), await stage.holdfast.dbsize()]).toEqual([1000, 201]);
     expect((await stage.run("import status")).out).not.toMatch(problem);
+  });
+
+  it("does not make a forced rollback skip the changes in other slots", async () => {
+    await using stage = await cutOver();
+    await stage.stopImporter();
+    await reportLoss(stage, "jobs");
+    await stage.holdfast.del("session:0");
+    using changePhase = vi.spyOn(DatabaseImport.prototype, "changePhase");
+    const { prune } = Copier.prototype;
+    using slowPass = vi.spyOn(Copier.prototype, "prune");
+    slowPass.mockImplementationOnce(async function (this: Copier) {
+      await eventually(() => expect(changePhase).toHaveBeenCalled());
+      await delay(500);
+      await prune.call(this);
+    });
+    await Promise.all([stage.follow(), stage.must("import back --force")]);
+    expect(await stage.redis.exists("session:0")).toBe(0);
+    expect(await stage.redis.llen("jobs")).toBe(1000);
   });
 
   it.each(["none", "adaptive"])("includes stale items with eviction=%s", async (eviction) => {
