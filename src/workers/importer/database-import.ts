@@ -392,7 +392,9 @@ export class DatabaseImport {
     this.#deps.signal.throwIfAborted();
     const { index } = await admin.setNamespace(name, { import: phase }, { expectVersion });
     const changed = { configVersion: index, config: { ...config, import: phase } };
-    this.#namespace = { ...this.#namespace, ...changed };
+    const { lostSlots: _lostSlots, ...withoutLoss } = this.#namespace;
+    // The cluster forgets a loss when the source becomes authoritative again.
+    this.#namespace = { ...(phase === "following" ? withoutLoss : this.#namespace), ...changed };
   }
 
   #openRelay(): void {

@@ -99,6 +99,20 @@ describe.skipIf(!hasRedis7())("a loss after the cutover (needs redis-server 7 or
     expect(await stage.redis.llen("jobs")).toBe(1000);
   });
 
+  it("does not stop the copy after the next cutover", async () => {
+    await using stage = await cutOver();
+    await stage.stopImporter();
+    await reportLoss(stage, "jobs");
+    await stage.follow();
+    await stage.must("import back --force");
+    // These periodic tasks would correct an outdated list of lost slots.
+    using _guard = vi.spyOn(DatabaseImport.prototype, "guardSource").mockResolvedValue();
+    using _inspect = vi.spyOn(DatabaseImport.prototype, "inspect").mockResolvedValue();
+    await stage.must("import switch");
+    await stage.holdfast.rpush("jobs", "after the second cutover");
+    await eventually(async () => expect(await stage.redis.llen("jobs")).toBe(1001));
+  });
+
   it.each(["none", "adaptive"])("includes stale items with eviction=%s", async (eviction) => {
     await using stage = await cutOver(`eviction=${eviction} trusted_outage=1ms`);
     await stage.stopImporter();
