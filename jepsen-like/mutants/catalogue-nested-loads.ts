@@ -56,6 +56,20 @@ export const nestedLoadMutants: readonly Mutant[] = [
     test: sdkTest,
   },
   {
+    name: "nested-invalidated-input-stored",
+    rule: "PROTOCOL §C4 no value with an invalidated input is stored",
+    at: "invalidated-input-is-not-stored",
+    change: alwaysFalse,
+    test: sdkTest,
+  },
+  {
+    name: "nested-invalidation-stays-inside",
+    rule: "PROTOCOL §C4 an invalidated input affects all enclosing loads",
+    at: "invalidation-spreads-outward",
+    change: alwaysFalse,
+    test: sdkTest,
+  },
+  {
     name: "nested-staleness-stays-inside",
     rule: "PROTOCOL §C4 a stale input affects all enclosing loads",
     at: "staleness-spreads-outward",

@@ -297,8 +297,11 @@ export class LoadCalls<Value> {
     loaded: Loaded<Value>,
     settings: LoadSettings<Value>,
   ): Promise<FillOutcome> {
+    // ⚑ invalidated-input-is-not-stored
+    const isOutdated = loaded.inputs === "invalidated";
     // ⚑ stale-input-is-not-stored
-    if (loaded.inputs === "stale" && loaded.tags.length > 0) {
+    const isUnconfirmed = loaded.inputs === "stale" && loaded.tags.length > 0;
+    if (isOutdated || isUnconfirmed) {
       this.#discard(key, claim);
       return "skipped";
     }

@@ -1,11 +1,12 @@
 // What one run of a loader has read from the cache (PROTOCOL §C4). Its tagged value may be stored
-// only if a primary has confirmed every input since the load began.
+// only if a primary has confirmed every input since the load began, and an untagged one unless a
+// primary has reported an input as invalidated.
 
 import type { InputVersion, Provenance } from "./provenance.js";
 import { within } from "./within.js";
 
-/** `stale` includes everything that is not known to be valid. */
-export type Inputs = "none" | "valid" | "stale";
+/** `stale` includes everything that is neither known to be valid, nor to be invalidated. */
+export type Inputs = "none" | "valid" | "stale" | "invalidated";
 
 /** Asks the primary about a copy. Returns the valid version there, if any. Never rejects. */
 export type CopyCheck = (copy: InputVersion) => Promise<InputVersion | undefined>;
@@ -23,6 +24,11 @@ export class LoaderInputs {
   /** The versions that primaries have confirmed, by load id. */
   readonly #confirmed = new Map<string, InputVersion[]>();
   readonly #copies = new Map<string, CheckedCopy>();
+
+  /** Whether no further input can make the value fit to be stored with tags. */
+  get isSuspect(): boolean {
+    return this.state === "stale" || this.state === "invalidated";
+  }
 
   /** Whether the primary has confirmed any version of the key. */
   knows(name: string): boolean {
@@ -47,7 +53,7 @@ export class LoaderInputs {
   }
 
   get needsSettling(): boolean {
-    return this.#copies.size > 0 && this.state !== "stale";
+    return this.#copies.size > 0 && !this.isSuspect;
   }
 
   /** Waits for the checks. A copy that is still unconfirmed afterwards is a stale input. */
@@ -62,9 +68,12 @@ export class LoaderInputs {
   /** The provenance of a value that was built from these inputs. */
   provenance(isTagged: boolean): Provenance {
     // ⚑ staleness-spreads-outward
-    const isSuspect = this.state === "stale";
+    const isSuspect = this.isSuspect;
     const status = isSuspect && (isTagged || this.hasStaleValue) ? "STALE" : "LOADED";
-    return { status, validity: isSuspect ? "suspect" : "valid", version: undefined };
+    const validity = isSuspect ? "suspect" : "valid";
+    // ⚑ invalidation-spreads-outward
+    const isInvalidated = this.state === "invalidated";
+    return { status, validity: isInvalidated ? "invalidated" : validity, version: undefined };
   }
 }
 

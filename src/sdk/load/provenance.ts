@@ -15,9 +15,10 @@ export type Provenance = {
   /**
    * - `valid`: no acknowledged invalidation applies to it, although it may have expired
    * - `copy`: from a near cache or replica, which may lack an invalidation
-   * - `suspect`: it may have been invalidated, and the primary cannot rule that out
+   * - `suspect`: it may have been invalidated, and no primary has ruled that out
+   * - `invalidated`: its primary has served it after a soft invalidation, or a loss of invalidations
    */
-  readonly validity: "valid" | "copy" | "suspect";
+  readonly validity: "valid" | "copy" | "suspect" | "invalidated";
   /** Undefined if the result is not a stored item. */
   readonly version: InputVersion | undefined;
 };
@@ -37,5 +38,5 @@ export function provenanceOf(claim: Claim<unknown>): Provenance {
   if (claim.mayLag) return { status, validity: "copy", version };
   // ⚑ only-expiry-is-valid
   const isValid = status === "HIT" || claim.isOnlyExpired === true;
-  return { status, validity: isValid ? "valid" : "suspect", version };
+  return { status, validity: isValid ? "valid" : "invalidated", version };
 }

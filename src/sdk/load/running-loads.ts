@@ -104,7 +104,7 @@ export class RunningLoader {
 
   /** Whether further inputs can still decide if a tagged value is stored. */
   get verifiesInputs(): boolean {
-    return this.#mayHaveTags && this.inputs.state !== "stale";
+    return this.#mayHaveTags && !this.inputs.isSuspect;
   }
 
   /**
@@ -139,7 +139,8 @@ export class RunningLoader {
       return;
     }
     inputs.hasStaleValue ||= status === "STALE";
-    if (validity === "suspect" || version === undefined || !this.verifiesInputs) {
+    if (validity === "invalidated" || inputs.state === "invalidated") inputs.state = "invalidated";
+    else if (validity === "suspect" || version === undefined || !this.verifiesInputs) {
       inputs.state = "stale";
     } else if (!inputs.isConfirmed(name, version)) {
       // Either the budget is spent, or the primary was too slow and would be so again.

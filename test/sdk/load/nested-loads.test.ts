@@ -130,10 +130,21 @@ describe("with a stale input", () => {
       expect(statuses).toEqual(["STALE", "STALE", "LOADED", "HIT"]);
     });
 
-    it("does not change a load without tags", async () => {
+    it("does not delay levels without tags, and stores them once it is refreshed", async () => {
       const { items } = await withStale("product");
-      const product = () => inner(items, "product", newPrice);
-      expect(await outer(items, "page", product, untagged)).toBe("old");
+      const list = () => inner(items, "list", () => inner(items, "product", newPrice), untagged);
+      expect(await outer(items, "page", list, untagged)).toBe("old");
+      expect(await items.getMany(["page", "list"])).toEqual([undefined, undefined]);
+      await delay(20);
+      expect(await outer(items, "page", list, untagged)).toBe("new");
+      expect(await items.getMany(["page", "list"])).toEqual(["new", "new"]);
+    });
+
+    it("stores a level without tags if it has only expired", async () => {
+      const { cache, items } = await withStale();
+      await one(items, "product", () => "old");
+      cache.advance("61m");
+      expect(await outer(items, "page", () => inner(items, "product", down), untagged)).toBe("old");
       expect(await items.get("page")).toBe("old");
     });
 
