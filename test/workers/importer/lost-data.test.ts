@@ -6,6 +6,7 @@ import { after } from "../../../src/base/time.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { Copier } from "../../../src/workers/importer/copier.js";
 import { DatabaseImport } from "../../../src/workers/importer/database-import.js";
+import { SourceGuard } from "../../../src/workers/importer/source-guard.js";
 import { eventually } from "../../eventually.js";
 import { hasRedis7 } from "../../support/redis-server.js";
 import { MigrationStage, names } from "./migration-stage.js";
@@ -45,6 +46,19 @@ describe.skipIf(!hasRedis7())("a loss after the cutover (needs redis-server 7 or
     await stage.must("import back --accept-loss");
     expect([await stage.redis.exists("jobs"), await stage.redis.dbsize()]).toEqual([0, 201]);
     expect((await stage.run("health")).out).not.toMatch(problem);
+  });
+
+  it("is not copied by a rollback with an importer of an earlier release", async () => {
+    await using stage = await cutOver();
+    expect((await stage.run("import status")).err).not.toContain("earlier release");
+    using _ = vi.spyOn(SourceGuard.prototype, "progress").mockReturnValue({});
+    await eventually(async () =>
+      expect((await stage.run("import status")).err).toContain("earlier release"),
+    );
+    await reportLoss(stage, "jobs");
+    expect((await stage.run("import back")).err).toContain("earlier release would delete");
+    await stage.must("import back --force");
+    expect(await stage.redis.llen("jobs")).toBe(1000);
   });
 
   it("is neither caused nor forgotten by resharding", async () => {
