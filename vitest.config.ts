@@ -28,7 +28,7 @@ const longFiles = {
     "test/deployment/{chart,releases}.test.ts",
     "test/ops/prometheus.test.ts",
     "test/queues/**/*.test.ts",
-    "test/workers/link/{link-state,link-worker,region-failover}.test.ts",
+    "test/workers/link/{link-state,link-worker,origin-coverage,region-failover}.test.ts",
     "test/server/config/documented-fields.test.ts",
     "test/server/{local-cluster,memory,reload}.test.ts",
     "test/server/node/unreadable-checkpoint.test.ts",

@@ -169,6 +169,13 @@ groups:
         annotations:
           summary: Write-behind has stopped, because another cluster has taken over the database
           runbook: If this cluster is the one to write, stop the other's origin workers, and run `cachectl origin reclaim`.
+      - alert: HoldfastLinkWithoutOrigin
+        expr: max by (holdfast_cluster) (holdfast_health_warnings{kind="link_without_origin"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: A linked region has no origin worker, and may serve old rows
+          runbook: Find the link and the namespace with `cachectl health`, and start an origin worker in that region.
       - alert: HoldfastTokenExpiring
         expr: max by (holdfast_cluster) (holdfast_health_warnings{kind="token_expiring"}) > 0
         for: 5m

@@ -11,6 +11,7 @@ const lifetimesMs = {
   replica_diverged: Number.POSITIVE_INFINITY,
   namespace_full: 60_000,
   origin_taken: 30_000,
+  link_without_origin: 5000,
   token_expiring: 3_600_000,
   checkpoint_deleted: 3_600_000,
 } as const satisfies Record<string, Duration>;

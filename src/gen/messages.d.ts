@@ -17035,6 +17035,9 @@ export namespace cache {
              */
             skippedFlushes: { [k: string]: number };
 
+            /** Linked namespaces that an origin worker invalidates in the source, but none in the target. */
+            unfollowed: string[];
+
             /**
              * Creates a new LinkReport instance using the specified properties.
              * @param [properties] Properties to set
@@ -17093,6 +17096,9 @@ export namespace cache {
                  * completes no receipt for an earlier flush of that namespace.
                  */
                 skippedFlushes?: ({ [k: string]: number }|null)|undefined;
+
+                /** Linked namespaces that an origin worker invalidates in the source, but none in the target. */
+                unfollowed?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -17664,6 +17670,9 @@ export namespace cache {
             /** Whether it checks `FlushPart.registration`, and can run a `reclaim` task. */
             canReclaim: boolean;
 
+            /** Namespaces whose items it invalidates when their rows change. Earlier releases omit this field. */
+            followsFor: string[];
+
             /**
              * Creates a new OriginWorker instance using the specified properties.
              * @param [properties] Properties to set
@@ -17752,6 +17761,9 @@ export namespace cache {
 
                 /** Whether it checks `FlushPart.registration`, and can run a `reclaim` task. */
                 canReclaim?: (boolean|null)|undefined;
+
+                /** Namespaces whose items it invalidates when their rows change. Earlier releases omit this field. */
+                followsFor?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -24902,6 +24902,7 @@ export const cache = $root.cache = (() => {
                 this.delivered = [];
                 this.rejected = [];
                 this.skippedFlushes = {};
+                this.unfollowed = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -24915,6 +24916,7 @@ export const cache = $root.cache = (() => {
             LinkReport.prototype.rejected = $util.emptyArray;
             LinkReport.prototype.sparingGaps = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             LinkReport.prototype.skippedFlushes = $util.emptyObject;
+            LinkReport.prototype.unfollowed = $util.emptyArray;
 
             LinkReport.create = function(properties) {
                 return new LinkReport(properties);
@@ -24944,6 +24946,9 @@ export const cache = $root.cache = (() => {
                 if (message.skippedFlushes != null && $Object.hasOwnProperty.call(message, "skippedFlushes"))
                     for (let keys = $Object.keys(message.skippedFlushes), i = 0; i < keys.length; ++i)
                         writer.uint32(58).fork().uint32(10).string(keys[i]).uint32(16).uint32(message.skippedFlushes[keys[i]]).ldelim();
+                if (message.unfollowed != null && message.unfollowed.length)
+                    for (let i = 0; i < message.unfollowed.length; ++i)
+                        writer.uint32(66).string(message.unfollowed[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -25063,6 +25068,14 @@ export const cache = $root.cache = (() => {
                             if (key === "__proto__")
                                 $util.makeProp(message.skippedFlushes, key);
                             message.skippedFlushes[key] = value;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.unfollowed && message.unfollowed.length))
+                                message.unfollowed = [];
+                            message.unfollowed.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -25741,6 +25754,7 @@ export const cache = $root.cache = (() => {
                 this.flushesFor = [];
                 this.relaysFor = {};
                 this.mappings = {};
+                this.followsFor = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -25764,6 +25778,7 @@ export const cache = $root.cache = (() => {
             OriginWorker.prototype.relaysFor = $util.emptyObject;
             OriginWorker.prototype.mappings = $util.emptyObject;
             OriginWorker.prototype.canReclaim = false;
+            OriginWorker.prototype.followsFor = $util.emptyArray;
 
             OriginWorker.create = function(properties) {
                 return new OriginWorker(properties);
@@ -25817,6 +25832,9 @@ export const cache = $root.cache = (() => {
                     }
                 if (message.canReclaim != null && $Object.hasOwnProperty.call(message, "canReclaim") && message.canReclaim !== false)
                     writer.uint32(136).bool(message.canReclaim);
+                if (message.followsFor != null && message.followsFor.length)
+                    for (let i = 0; i < message.followsFor.length; ++i)
+                        writer.uint32(146).string(message.followsFor[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -26052,6 +26070,14 @@ export const cache = $root.cache = (() => {
                                 message.canReclaim = value;
                             else
                                 delete message.canReclaim;
+                            continue;
+                        }
+                    case 18: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.followsFor && message.followsFor.length))
+                                message.followsFor = [];
+                            message.followsFor.push(reader.stringVerify());
                             continue;
                         }
                     }

@@ -124,3 +124,10 @@ export function missedFlushProblem(namespace: string): string {
     `server, and \`cachectl link dismiss ${namespace}\` keeps the values`
   );
 }
+
+export function unfollowedProblem(link: string, namespace: string): string {
+  return (
+    `the target of the link to ${link} has no origin worker for namespace ${namespace}, so it ` +
+    "may serve old rows: links do not forward a worker's invalidations; start one in that region"
+  );
+}

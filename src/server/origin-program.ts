@@ -38,7 +38,7 @@ async function run(given: Flags): Promise<void> {
 
 /** Prints SQL, with the reasons as comments. Exits with 1 if a worker could not run. */
 async function check({ options }: WorkerFile<OriginOptions>, isReadOnly: boolean): Promise<void> {
-  const onNotice = (text: string) => process.stdout.write(`-- ${text}; check again later\n\n`);
+  const onNotice = (text: string) => process.stdout.write(`-- ${text}\n\n`);
   const findings = await checkOrigin(options, { isReadOnly, onNotice });
   for (const { problem, cure, isRequired } of findings) {
     process.stdout.write(`-- ${isRequired ? "needed" : "better"}: ${problem}\n${cure}\n\n`);

@@ -7,6 +7,7 @@ import { memberCount } from "../core/control/state/registry.js";
 import type { AgeDriver } from "../driver/age-driver.js";
 import type { Background } from "../driver/background.js";
 import type { NodeDriver } from "../driver/node.js";
+import type { NodeWarnings } from "../driver/node-warnings.js";
 import type { PeerCalls } from "../driver/peer-calls.js";
 import type { OpenRounds } from "../driver/shard/open-rounds.js";
 import type { ShardDriver } from "../driver/shard/shard-driver.js";
@@ -25,6 +26,7 @@ export type DataNode = {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly warnings: Pick<NodeWarnings, "raise">;
   readonly background: Pick<Background, "recordRequest">;
   readonly tagFilters: TagFilterBuilder;
   readonly timers: Timers;
@@ -72,6 +74,7 @@ export function dataNodeOf(node: NodeDriver): DataNode {
     availability,
     clock,
     logger,
+    warnings: node.warnings,
     timers,
     background: node.background,
     tagFilters: new TagFilterBuilder(node.background),

@@ -423,9 +423,18 @@ it("losses and workers' errors name only the namespaces that a user may see", ()
   expect(filtered("ListLosses", { losses })).toEqual({
     losses: [loss([], ["own"]), loss(["own"], [])],
   });
-  const worker = { loadsFor: ["own"], writesFor: [], flushesFor: [], relaysFor: {} };
+  const worker = {
+    loadsFor: ["own"],
+    writesFor: [],
+    flushesFor: [],
+    followsFor: ["own", "secret"],
+    relaysFor: {},
+  };
   const workers = ["", "public.secret is not published"].map((trouble) => ({ trouble, ...worker }));
   expect(filtered("OriginService/ListWorkers", { workers })).toMatchObject({
-    workers: [{ trouble: "" }, { trouble: expect.stringMatching(/^an error that only/) }],
+    workers: [
+      { trouble: "", followsFor: ["own"] },
+      { trouble: expect.stringMatching(/^an error that only/) },
+    ],
   });
 });

@@ -53,7 +53,9 @@ const perMessage = (action: Action): AccessRule => ({
   requirement: "each part",
 });
 
-type Worker = Readonly<Record<"flushesFor" | "loadsFor" | "writesFor", readonly string[]>> & {
+type Worker = Readonly<
+  Record<"flushesFor" | "followsFor" | "loadsFor" | "writesFor", readonly string[]>
+> & {
   readonly relaysFor: Readonly<Record<string, number>>;
   readonly trouble: string;
 };
@@ -255,6 +257,7 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
           loadsFor: worker.loadsFor.filter((name) => visible.has(name)),
           writesFor: worker.writesFor.filter((name) => visible.has(name)),
           flushesFor: worker.flushesFor.filter((name) => visible.has(name)),
+          followsFor: worker.followsFor.filter((name) => visible.has(name)),
           relaysFor: Object.fromEntries(
             Object.entries(worker.relaysFor).filter(([name]) => visible.has(name)),
           ),

@@ -192,6 +192,7 @@ function applyRequest(subscription: SubscriptionHandle, request: cache.v1.Subscr
     subscription.report({
       sparingGaps,
       skippedFlushes: message.skippedFlushes,
+      unfollowed: message.unfollowed,
       lagMs,
       pending,
       error: error.slice(0, errorLengthMax),

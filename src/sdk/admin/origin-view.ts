@@ -29,6 +29,8 @@ export type OriginWorkerView = {
   readonly writesFor: readonly string[];
   /** Namespaces for which it can flush write-behind changes. */
   readonly flushesFor: readonly string[];
+  /** Namespaces that it invalidates by CDC. Absent if it has none, or runs an earlier release. */
+  readonly followsFor?: readonly string[];
 };
 
 export function originWorkerViewOf(worker: cache.v1.OriginWorker): OriginWorkerView {
@@ -37,6 +39,7 @@ export function originWorkerViewOf(worker: cache.v1.OriginWorker): OriginWorkerV
   return {
     ...{ name, state, trouble: trouble || null, lagBytes, changes, invalidated, loads, writes },
     ...{ failures, inspected, wrong, loadsFor, writesFor, flushesFor },
+    ...(worker.followsFor.length > 0 && { followsFor: worker.followsFor }),
   };
 }
 

@@ -16,7 +16,7 @@ export type Provenance = {
    * - `valid`: no acknowledged invalidation applies to it, although it may have expired
    * - `copy`: from a near cache or replica, which may lack an invalidation
    * - `suspect`: it may have been invalidated, and no primary has ruled that out
-   * - `invalidated`: its primary has served it after a soft invalidation, or a loss of invalidations
+   * - `invalidated`: its primary has served it stale, and not because it has expired
    */
   readonly validity: "valid" | "copy" | "suspect" | "invalidated";
   /** Undefined if the result is not a stored item. */

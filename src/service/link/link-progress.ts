@@ -7,7 +7,12 @@ import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
-import { advancePosition, positionIn, type StoredPosition } from "../../model/links.js";
+import {
+  advancePosition,
+  positionIn,
+  type StoredPosition,
+  unfollowedProblem,
+} from "../../model/links.js";
 import { linksOf } from "../../model/settings.js";
 import type { LinkLogView } from "../../model/shard-store.js";
 import { queryNodes } from "../admin/query-nodes.js";
@@ -23,6 +28,8 @@ export type LinkReport = {
   readonly sparingGaps: number;
   /** By namespace, how many of the worker's flushes the target has skipped. */
   readonly skippedFlushes: Readonly<Record<string, number>>;
+  /** The linked namespaces that an origin worker invalidates here, but none in the target. */
+  readonly unfollowed: readonly string[];
   /** The age of the oldest invalidation that the target has not confirmed. */
   readonly lagMs: number;
   readonly pending: number;
@@ -88,6 +95,7 @@ export class LinkProgress {
     if (link === undefined) return;
     const lastContactAt = this.#node.clock.now();
     const before = link.workers.get(reader);
+    this.#warnOfUnfollowed(reader.name, report, lastContactAt);
     if (report.sparingGaps > (before?.report?.sparingGaps ?? 0)) {
       for (const { id } of this.#node.map().shards) {
         link.sparedThrough.set(id, this.#node.shard(id)?.replica.last() ?? 0);
@@ -109,6 +117,14 @@ export class LinkProgress {
     link.workers.set(reader, { report, lastContactAt, delivered });
     if (lastContactAt >= this.#nextStoreAt) this.#storePositions();
     this.#onReport();
+  }
+
+  #warnOfUnfollowed(link: string, { unfollowed }: LinkReport, now: Instant): void {
+    const { state, warnings } = this.#node;
+    for (const namespace of unfollowed.filter((name) => state.namespaces.has(name))) {
+      const text = unfollowedProblem(link, namespace);
+      warnings.raise({ kind: "link_without_origin", text }, now);
+    }
   }
 
   /** Removes a worker whose stream has ended. */

@@ -38,15 +38,19 @@ type WorkerState = {
 
 type RunningLink = {
   readonly link: Link;
+  readonly target: TargetCluster;
   readonly counts: { delivered: number; gaps: number };
   readonly stop: () => void;
   isStalled: boolean;
+  /** When to compare the origin workers of both clusters next. */
+  compareAt: number;
 };
 
 const saveIntervalMs = 500;
 /** A large backlog is saved less often, so that saving takes at most this share of the time. */
 const savingShareMax = 0.05;
 const savePauseMsMax = 10_000;
+const compareIntervalMs = 3000;
 
 const namesSchema = z.object({
   namespace: z.string(),
@@ -183,7 +187,8 @@ export class LinkWorker implements AsyncDisposable {
         return () => clearTimeout(timer);
       },
     });
-    this.#running.push({ link, counts, stop: runFeed(this.#cache, link), isStalled: false });
+    const stop = runFeed(this.#cache, link);
+    this.#running.push({ link, target, counts, stop, isStalled: false, compareAt: 0 });
   }
 
   #sourcePorts(link: string, counts: RunningLink["counts"]): Pick<LinkPorts, "source" | "onGap"> {
@@ -208,6 +213,7 @@ export class LinkWorker implements AsyncDisposable {
       this.#registerError = reason;
     });
     for (const running of this.#running) {
+      void compareOrigins(running);
       const { name: link, state } = running.link;
       const { error: reason } = state;
       if ((reason !== undefined) === running.isStalled) continue;
@@ -243,6 +249,14 @@ export class LinkWorker implements AsyncDisposable {
     await Promise.allSettled(this.#connections.map((one) => one.close()));
     await this.#cache.close();
   }
+}
+
+async function compareOrigins(running: RunningLink): Promise<void> {
+  if (performance.now() < running.compareAt) return;
+  running.compareAt = Number.POSITIVE_INFINITY;
+  // An unreachable cluster is reported as the link's error.
+  running.link.unfollowed = await running.target.unfollowed().catch(() => []);
+  running.compareAt = performance.now() + compareIntervalMs;
 }
 
 function asError(error: unknown): Error {

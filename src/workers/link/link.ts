@@ -78,6 +78,8 @@ const rejectionCodes: readonly ErrorCode[] = ["CONFLICT", "PERMISSION_DENIED", "
 
 export class Link {
   readonly name: string;
+  /** Reported to the source: the namespaces for which the target lacks an origin worker. */
+  unfollowed: readonly string[] = [];
   readonly #ports: LinkPorts;
   readonly #lane: Lane;
   /**
@@ -328,6 +330,7 @@ export class Link {
     const [error = ""] = this.#errors.values();
     const rejected = this.#rejected.namespaces;
     const state = { error, rejected, sparingGaps: this.#sparingGaps, ...this.#backlog() };
+    const unfollowed = [...this.unfollowed];
     const skippedFlushes = Object.fromEntries(this.#skippedFlushes);
     this.#feed.send((isSubscribed) => {
       const delivered = shards
@@ -335,7 +338,7 @@ export class Link {
         .map(({ id, epoch, sequence }) => ({ shard: id, epoch, sequence }));
       return delivered.length === 0
         ? undefined
-        : { report: { delivered, skippedFlushes, ...state } };
+        : { report: { delivered, skippedFlushes, unfollowed, ...state } };
     });
   }
 }

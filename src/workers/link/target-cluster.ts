@@ -12,6 +12,7 @@ import { copyClient } from "../../sdk/copy-client.js";
 import { type LinkInvalidateOptions, linkFields } from "../../sdk/invalidator.js";
 import type { Delivery } from "./link.js";
 import type { TargetSettings } from "./link-options.js";
+import { unfollowedNamespaces } from "./origin-coverage.js";
 
 /** Long enough for a failover in the target. */
 const timeoutMs = 5000;
@@ -65,6 +66,13 @@ export class TargetCluster {
       if (!(error instanceof CacheError) || error.code !== "UNIMPLEMENTED") throw error;
       return { clocks: {}, missed: [] };
     }
+  }
+
+  /** See {@link unfollowedNamespaces}. @throws {CacheError} if a cluster does not respond */
+  async unfollowed(): Promise<string[]> {
+    if (this.#client === this.#source) return [];
+    await this.connect();
+    return unfollowedNamespaces(this.#source, this.#client);
   }
 
   async close(): Promise<void> {

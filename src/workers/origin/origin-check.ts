@@ -11,6 +11,7 @@ import { queryFindings } from "./check/query-findings.js";
 import { readServerSettings, serverFindings, versionMin } from "./check/server-findings.js";
 import { sourceFindings } from "./check/source-findings.js";
 import { tableFindings } from "./check/table-findings.js";
+import { linkNotice } from "./linked-namespaces.js";
 import {
   followedTables,
   type OriginOptions,
@@ -21,7 +22,7 @@ import {
 export type CheckOptions = {
   /** Skips all writes to the tables, even those that would be rolled back. Default: false */
   readonly isReadOnly?: boolean;
-  /** Called with each skipped check and its reason, which is not a finding about the database. */
+  /** Called with each remark that is not a finding about the database, such as a skipped check. */
   readonly onNotice?: (text: string) => void;
   /** The timeout for querying which namespaces are written. */
   readonly cacheTimeoutMs?: number;
@@ -63,7 +64,7 @@ export async function checkOrigin(
   findings.push(...(await sourceFindings(database, settings)));
   if (written?.hasWriteBehind) findings.push(...(await fenceFindings(parts)));
   const notice = written?.cacheError && skippedCheckText(settings, written.cacheError);
-  if (notice) onNotice?.(notice);
+  for (const text of [notice, written?.linkNotice]) if (text) onNotice?.(text);
   return findings;
 }
 
@@ -96,7 +97,7 @@ function skippedCheckText({ tables }: OriginSettings, failure: string): string |
   });
   if (matching.length === 0) return undefined;
   const problem = `cannot tell whether the cache writes to ${matching.map(quoteTable).join(", ")}`;
-  return `${problem}, so writes were not tested: ${failure}`;
+  return `${problem}, so writes were not tested: ${failure}; check again later`;
 }
 
 type WrittenNamespaces = {
@@ -104,6 +105,7 @@ type WrittenNamespaces = {
   readonly hasWriteBehind: boolean;
   /** The mapped namespaces that are known to use write-through. */
   readonly writeThrough?: readonly string[];
+  readonly linkNotice?: string | undefined;
   /** Why the cache did not respond. */
   readonly cacheError?: string;
 };
@@ -128,6 +130,7 @@ async function writtenNamespaces(
       all: new Set(written.map(({ name }) => name)),
       hasWriteBehind: mappedWith("write_behind").length > 0,
       writeThrough: mappedWith("write_through"),
+      linkNotice: linkNotice(settings, cache.map),
     };
   } catch (error) {
     const cacheError = describeDbError(error).replaceAll(/\s+/g, " ");

@@ -329,6 +329,12 @@ export function followedTables({
   return [...mapped, ...others.map((table) => ({ ...table, mappings: [] }))];
 }
 
+/** The namespaces whose items the worker invalidates when their rows change. */
+export function followedNamespaces({ tables }: Pick<OriginSettings, "tables">): string[] {
+  const followed = tables.flatMap(({ mappings }) => mappings.filter(({ follows }) => follows));
+  return [...new Set(followed.map(({ namespace }) => namespace))];
+}
+
 /** Creates a predicate that matches tables with this schema and name. */
 export function isSameTable({ schema, table }: QualifiedTable): (other: QualifiedTable) => boolean {
   return (other) => other.schema === schema && other.table === table;

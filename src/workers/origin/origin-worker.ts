@@ -22,7 +22,9 @@ import { SlotInUse } from "./cdc/slot.js";
 import type { Gap } from "./cdc/table-watcher.js";
 import { readServerSettings, wildcardStandby } from "./check/server-findings.js";
 import type { OriginInspection } from "./inspector.js";
+import { linkNotice } from "./linked-namespaces.js";
 import {
+  followedNamespaces,
   followedTables,
   type OriginOptions,
   type OriginSettings,
@@ -179,6 +181,8 @@ export class OriginWorker implements AsyncDisposable {
     const { postgres, replicas, connections } = settings;
     const pg = postgres === undefined ? undefined : await loadPg();
     const cache = await connect(settings.client);
+    const notice = linkNotice(settings, cache.map);
+    if (notice !== undefined) reports.logger?.info(notice);
     const open: Database[] = [];
     const role = new ServerRole();
     const openDatabase = (url: string, max: number): Database => {
@@ -260,6 +264,7 @@ export class OriginWorker implements AsyncDisposable {
       loadsFor: [...this.#tasks.loadsFor],
       writesFor: isFollowed ? followed : [],
       flushesFor: [...this.#tasks.flushesFor],
+      followsFor: followedNamespaces(this.#settings),
       mappings: this.#tasks.mappings,
       canReclaim: true,
     };
@@ -399,8 +404,7 @@ export class OriginWorker implements AsyncDisposable {
 
   /** Invalidates a namespace whose items are copies of rows. Retries until the worker closes. */
   async #invalidateCopies(namespace: string): Promise<void> {
-    const followed = followedTables(this.#settings).flatMap(({ mappings }) => mappings);
-    const isFollowed = followed.some((mapping) => mapping.namespace === namespace);
+    const isFollowed = followedNamespaces(this.#settings).includes(namespace);
     if (!isFollowed && (await this.#mayHaveOnlyCopies(namespace))) return;
     const loaded = new Targets();
     loaded.addNamespace(namespace);

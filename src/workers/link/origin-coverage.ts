@@ -1,0 +1,28 @@
+// Finds linked namespaces that an origin worker invalidates in the source, but none in the target.
+// Links do not forward these invalidations, so such a target serves old rows until their TTL.
+
+import type { CacheClient } from "../../sdk/cache-client.js";
+
+type Region = Pick<CacheClient, "map" | "admin">;
+
+const timeoutMs = 5000;
+
+/** @throws {CacheError} if a cluster does not respond */
+export async function unfollowedNamespaces(source: Region, target: Region): Promise<string[]> {
+  const followed = (await source.admin.originWorkers({ timeoutMs })).flatMap(
+    ({ followsFor }) => followsFor ?? [],
+  );
+  const linked = [...new Set(followed)].filter(
+    (name) => source.map.rules.get(name)?.link !== undefined && target.map.rules.has(name),
+  );
+  if (linked.length === 0) return [];
+  const workers = await target.admin.originWorkers({ timeoutMs });
+  // A worker of an earlier release does not say which namespaces it follows.
+  if (workers.some(({ followsFor, state }) => followsFor === undefined && isFollower(state)))
+    return [];
+  return linked.filter((name) => !workers.some(({ followsFor }) => followsFor?.includes(name)));
+}
+
+function isFollower(state: string): boolean {
+  return state !== "serving" && state !== "";
+}
