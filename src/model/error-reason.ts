@@ -15,6 +15,7 @@ const codes: Readonly<Record<ErrorReason, ErrorCode>> = {
   "slice-exceeded": "OVERLOADED",
   "long-step-timeout": "OVERLOADED",
   "reply-lost": "INDETERMINATE",
+  "load-backoff": "ORIGIN_BUSY",
 };
 
 export function failureFor(reason: ErrorReason): Failure {

@@ -8,6 +8,8 @@ export const duplicateWriteText = "an earlier attempt of this write may have rea
 export const reasonTexts = {
   /** The attempt had no effect, and only another attempt of the call can have its result. */
   "duplicate-write": duplicateWriteText,
+  /** A nested load was refused. A retry would keep its outer load waiting. */
+  "load-backoff": "the last loads of this key failed, so it is backing off; retry later",
   /** The worker that was running the attempt has failed. */
   "worker-lost": "the origin worker disconnected during the write",
   /** No attempt has had an effect, since a primary replays a retry before it checks the hold. */

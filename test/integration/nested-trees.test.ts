@@ -1,9 +1,9 @@
 // Random trees of loads under origin limits, through a failover and an outage. They must make
 // progress, keep the bounds on concurrent queries, and end without an old value.
 import { setTimeout as delay } from "node:timers/promises";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { type CacheError, connect } from "../../src/sdk/index.js";
+import { type CacheError, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { sharedCluster } from "../support/real-cluster.js";
 import {
@@ -83,6 +83,28 @@ it("keeps the limit for one page with very many parts", async () => {
   await apps[0]?.read({ ...page, style: "at-once" });
   expect(peakOf(namespaces)).toBeLessThanOrEqual(limit);
 });
+
+it.each([false, true])(
+  "does not wait for the backoff of a nested key that keeps failing (forwarded: %s)",
+  async (endpointsOnly) => {
+    const name = `failing-${endpointsOnly}`;
+    const { admin } = cluster().client;
+    const config = { origin_concurrency: `${limit}`, max_bytes: "8mb" };
+    await admin.waitEffective(name, (await admin.createNamespace(name, config)).index);
+    const failing = () => Promise.reject(new Error("the query failed"));
+    for (const node of nodes) {
+      const endpoints = [cluster().addressOf(node)];
+      const cache = await connect({ endpoints, endpointsOnly, shared: false });
+      onTestFinished(() => cache.close());
+      const items = cache.namespace(name, { codec: text });
+      const part = () => items.getOrLoad("part", failing).catch((error: Error) => error.message);
+      let pages = 0;
+      await eventually(async () => {
+        expect(await items.getOrLoad(`${node}/${pages++}`, part)).toMatch("is backing off");
+      });
+    }
+  },
+);
 
 it("loads through a failover within twice the limit, plus the clients' own limits", async () => {
   const random = new Random(firstSeed);

@@ -8,6 +8,8 @@ import { errorOfMessage } from "../../src/sdk/call/call-failure.js";
 import { forwardFormats } from "../../src/service/forward.js";
 
 const released: Record<ErrorReason, string> = {
+  "load-backoff":
+    "ORIGIN_BUSY the last loads of this key failed, so it is backing off; retry later",
   "duplicate-write": "INDETERMINATE an earlier attempt of this write may have reached the origin",
   "worker-lost": "INDETERMINATE the origin worker disconnected during the write",
   "hold-lost": "CONFLICT the hold on the key has expired, or its primary has changed",

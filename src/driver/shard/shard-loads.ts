@@ -13,6 +13,7 @@ import type { Replica } from "../../core/replication/replica.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { FillRequest, GetReply, LoadRequest, LoadResult } from "../../model/data-request.js";
+import { errorFor } from "../../model/error-reason.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { columnStateOf } from "../../model/pending-changes.js";
@@ -382,6 +383,9 @@ export class ShardLoads {
     if (leaseState.kind === "taken" && isMissing && mayWait) return { kind: "wait" };
     // No load may bypass the budget, even if loads keep failing.
     if (origin !== undefined && isMissing) {
+      // Outer loads that waited for a failing key would keep all other keys from loading.
+      if (request.isNested && origin.keepsFailing(this.#addressOf(request), now))
+        return { kind: "refuse", error: errorFor("load-backoff") };
       return { kind: "wait", origin: leaseState.kind === "taken" ? undefined : origin };
     }
     return { kind: "answer", reply, requiredSequence };

@@ -154,6 +154,7 @@ export class Retries implements RouteHistory {
   /** Whether new attempts are useless, although an open one may still write to the origin. */
   #endsRetries(failure: CacheError): boolean {
     if (this.#run.options[stopsRetrying]?.() === true) return true;
+    if (hasReason(failure, "load-backoff")) return true;
     if (!isMutation(this.#operation.kind)) return false;
     // Only the lost importer could recognize a retry. Its successor would count it again.
     if (this.#operation.kind === "increment" && hasReason(failure, "worker-lost")) return true;

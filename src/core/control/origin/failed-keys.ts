@@ -24,6 +24,12 @@ export class FailedKeys {
     return this.#backoffs.get(address)?.until ?? distantPast;
   }
 
+  /** Whether the key is backing off after more than one failure in a row. */
+  keepsFailing(address: KeyAddress, now: Instant): boolean {
+    const backoff = this.#backoffs.get(address);
+    return backoff !== undefined && backoff.failures > 1 && backoff.until > now;
+  }
+
   recordSuccess(address: KeyAddress): void {
     this.#backoffs.delete(address);
   }

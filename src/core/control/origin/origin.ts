@@ -119,6 +119,10 @@ export class Origin {
     return ahead === 0 && this.#hasCapacity(now, isNested);
   }
 
+  keepsFailing(address: KeyAddress, now: Instant): boolean {
+    return this.#failedKeys.keepsFailing(address, now);
+  }
+
   /** Records the start of a load. `until` is its latest expected end. */
   begin(load: string, address: KeyAddress, until: Instant, now: Instant): void {
     this.forget(address);

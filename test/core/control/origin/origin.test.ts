@@ -141,6 +141,16 @@ it("identifies a key by its shard and position", () => {
   expect([shardOfAddress(address), hashOfAddress(address)]).toEqual([16_383, 2 ** 32 - 1]);
 });
 
+it("reports a key as failing only during the backoff after a repeated failure", () => {
+  const { one, load, end } = origin({ originConcurrency: 1 });
+  const afterFailures = [0, 100].map((now) => {
+    load(1, now);
+    end(1, "failed", now);
+    return one.keepsFailing(key(1), instant(now));
+  });
+  expect([...afterFailures, one.keepsFailing(key(1), instant(300))]).toEqual([false, true, false]);
+});
+
 describe("a paused load", () => {
   const now = instant(0);
 
