@@ -168,10 +168,10 @@ export class Registration {
         this.#nextAttemptAt = after(this.#options.ports.clock.now(), timeout);
         return;
       }
+      if (submitted.result.code === "CONFLICT") this.#onConflict(submitted.result.message);
       // The node was removed, perhaps by an entry that has not been applied locally. It exits once
       // its vote is no longer needed.
       if (this.#isVoter() && this.#knowsLeader()) return;
-      if (submitted.result.code === "CONFLICT") this.#onConflict(submitted.result.message);
       // An invalid registration will never succeed.
       if (submitted.result.code !== "INVALID_ARGUMENT") return;
       const { message } = submitted.result;

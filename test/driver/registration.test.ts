@@ -125,3 +125,26 @@ it.each([
   registration.tick(instant(10));
   expect(reasons).toEqual(["n1 was removed"]);
 });
+
+it("reports why the leader defers a voter that started with another data directory", () => {
+  const cluster = threeNodes();
+  let now = 0;
+  const logged: unknown[] = [];
+  const logger = { error: (_text: string, fields: unknown) => logged.push(fields) };
+  const clock = { now: () => instant(now) };
+  const options = {
+    self: { id: cluster.member("n1").node },
+    ports: { clock, logger, identity: { unique: () => "another process" } },
+  } as unknown as NodeOptions;
+  const reason = "its volume may not be mounted";
+  const submitter = {
+    submit: (_submission: unknown, done: (submitted: unknown) => void) =>
+      done({ ok: true, result: { ok: false, code: "CONFLICT", message: reason } }),
+  } as unknown as Submitter;
+  const machine = { state: cluster.state } as ControlMachine;
+  const raft = { voters: () => [], votes: () => true, knowsLeader: () => true };
+  const registration = new Registration(options, submitter, machine, raft);
+  for (; now < 10_000; now += 25) registration.tick(instant(now));
+  expect(registration.problem).toBe(reason);
+  expect(logged).toEqual([{ reason }]);
+});
