@@ -221,11 +221,16 @@ function voteProblems(input: HealthInput): Problem[] {
     problems.push(notice(`${share}, so losing it stops the cluster: spread them over three`));
   }
   for (const id of lostVotes) {
-    const fix = `\`cachectl raft remove ${id}\`, then \`raft promote ${id}\``;
     const why = "since its data directory was replaced";
-    problems.push(notice(`${id} has no vote, ${why}: ${fix}`));
+    problems.push(notice(`${id} has no vote, ${why}: ${lostVoteAdvice(id)}`));
   }
   return problems;
+}
+
+/** A manual change turns `auto_voters` off, and cannot promote a node that has not joined. */
+export function lostVoteAdvice(id: string): string {
+  const commands = `\`cachectl raft remove ${id}\`, then \`raft promote ${id}\``;
+  return `if it still has none after it has joined, run ${commands}`;
 }
 
 function shardList(before: string, shards: readonly number[]): string {

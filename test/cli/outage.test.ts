@@ -146,7 +146,7 @@ describe("health", () => {
   it("names a voter that lost its vote and explains how to restore it", () => {
     const { isHealthy, isFlawless, summary } = status({}, undefined, ["n3"]);
     expect([isHealthy, isFlawless]).toEqual([true, false]);
-    expect(summary).toMatch(/n3 has no vote.*raft remove n3.*raft promote n3/);
+    expect(summary).toMatch(/n3 has no vote.*after it has joined.*raft remove n3.*raft promote n3/);
   });
 
   it("passes for a single node without backups, and fails before bootstrap", () => {

@@ -4,6 +4,7 @@
 
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { GroupMember } from "../../core/raft/membership.js";
+import { lostVoteAdvice } from "../../model/cluster-health.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Logger } from "../../ports/logger.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
@@ -51,7 +52,7 @@ export class LostVotes {
     for (const node of lost) {
       if (this.#reported.includes(node)) continue;
       const voter = voters.find(({ id }) => id === node);
-      const hint = `run cachectl raft remove ${node}, then cachectl raft promote ${node}`;
+      const hint = lostVoteAdvice(node);
       const fields = { voter: node, votingStore: voter?.storeId ?? "", hint };
       this.#options.logger.warn("a voter cannot vote: its data directory was replaced", fields);
     }
