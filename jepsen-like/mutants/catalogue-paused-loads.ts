@@ -1,6 +1,6 @@
 // Mutation tests for loads that wait for other loads, under limits and in outages (PROTOCOL §C5).
 
-import { alwaysFalse, dropped, valued, whenFalseOnly, without } from "./change.js";
+import { alwaysFalse, dropped, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const pausedLoadMutants: readonly Mutant[] = [
@@ -22,7 +22,7 @@ export const pausedLoadMutants: readonly Mutant[] = [
     name: "nested-fallback-queues",
     rule: "§C5 a nested load without the cache may use a paused permit",
     at: "nested-fallback-takes-a-paused-permit",
-    change: whenFalseOnly,
+    change: valued("this.#paused.reservedFrom(0)"),
     test: "test/sdk/load/permits.test.ts",
   },
   {
@@ -36,7 +36,7 @@ export const pausedLoadMutants: readonly Mutant[] = [
     name: "nested-loads-are-not-admitted",
     rule: "§C5 nested loads are admitted first",
     at: "nested-loads-go-first",
-    change: dropped,
+    change: valued("[...this.#levels, added]"),
     test: "test/core/control/origin/origin.test.ts",
   },
   {
@@ -51,6 +51,20 @@ export const pausedLoadMutants: readonly Mutant[] = [
     rule: "§C5 only nested loads use a paused permit",
     at: "paused-permit-is-reserved",
     change: valued("0"),
+    test: "test/core/control/origin/origin.test.ts",
+  },
+  {
+    name: "paused-permit-starts-a-sibling",
+    rule: "§C5 only deeper loads use a paused permit",
+    at: "paused-permit-serves-deeper-loads",
+    change: dropped,
+    test: "test/sdk/load/permits.test.ts",
+  },
+  {
+    name: "paused-loads-deadlock",
+    rule: "§C5 a stall frees one paused permit for nested loads",
+    at: "stall-releases-a-paused-permit",
+    change: alwaysFalse,
     test: "test/core/control/origin/origin.test.ts",
   },
   {

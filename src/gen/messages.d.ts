@@ -10835,10 +10835,10 @@ export namespace cache {
             near: boolean;
 
             /**
-             * With a lease mode: another load waits for this one. It goes ahead of other loads, and may use
-             * the permit of a paused load.
+             * With a lease mode: how many loads enclose this one. It goes ahead of loads with a lower depth,
+             * and may use their permits while they are paused.
              */
-            nested: boolean;
+            depth: number;
 
             /** The load waits for nested loads, and gives up its share of `origin_concurrency` meanwhile. */
             pause?: (Uint8Array|null)|undefined;
@@ -10953,10 +10953,10 @@ export namespace cache {
                 near?: (boolean|null)|undefined;
 
                 /**
-                 * With a lease mode: another load waits for this one. It goes ahead of other loads, and may use
-                 * the permit of a paused load.
+                 * With a lease mode: how many loads enclose this one. It goes ahead of loads with a lower depth,
+                 * and may use their permits while they are paused.
                  */
-                nested?: (boolean|null)|undefined;
+                depth?: (number|null)|undefined;
 
                 /** The load waits for nested loads, and gives up its share of `origin_concurrency` meanwhile. */
                 pause?: (Uint8Array|null)|undefined;
@@ -10993,7 +10993,7 @@ export namespace cache {
               loader?: cache.v1.GetRequest.Loader|null|undefined;
               boundedIfDefault?: boolean|null|undefined;
               near?: boolean|null|undefined;
-              nested?: boolean|null|undefined;
+              depth?: number|null|undefined;
               pause?: Uint8Array|null|undefined;
               resume?: Uint8Array|null|undefined;
               $unknowns?: Uint8Array[];

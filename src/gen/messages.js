@@ -16217,7 +16217,7 @@ export const cache = $root.cache = (() => {
             GetRequest.prototype.loader = 0;
             GetRequest.prototype.boundedIfDefault = false;
             GetRequest.prototype.near = false;
-            GetRequest.prototype.nested = false;
+            GetRequest.prototype.depth = 0;
             GetRequest.prototype.pause = null;
             GetRequest.prototype.resume = null;
 
@@ -16271,8 +16271,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(96).int32(message.loader);
                 if (message.boundedIfDefault != null && $Object.hasOwnProperty.call(message, "boundedIfDefault") && message.boundedIfDefault !== false)
                     writer.uint32(104).bool(message.boundedIfDefault);
-                if (message.nested != null && $Object.hasOwnProperty.call(message, "nested") && message.nested !== false)
-                    writer.uint32(112).bool(message.nested);
+                if (message.depth != null && $Object.hasOwnProperty.call(message, "depth") && message.depth !== 0)
+                    writer.uint32(112).uint32(message.depth);
                 if (message.near != null && $Object.hasOwnProperty.call(message, "near") && message.near !== false)
                     writer.uint32(120).bool(message.near);
                 if (message.pause != null && $Object.hasOwnProperty.call(message, "pause"))
@@ -16439,10 +16439,10 @@ export const cache = $root.cache = (() => {
                     case 14: {
                             if (wireType !== 0)
                                 break;
-                            if (value = reader.bool())
-                                message.nested = value;
+                            if (value = reader.uint32())
+                                message.depth = value;
                             else
-                                delete message.nested;
+                                delete message.depth;
                             continue;
                         }
                     case 16: {

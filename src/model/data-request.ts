@@ -275,8 +275,8 @@ export const dataRequest = union({
     near: flag,
     /** Whether a write-behind write will build on the value, so that a client's copy is a miss. */
     needsBase: omittable(since(6, optional(flag), undefined), undefined),
-    /** Whether another load waits for this one. */
-    isNested: omittable(since(10, optional(flag), undefined), undefined),
+    /** How many loads enclose this one; undefined if none does. */
+    depth: omittable(since(10, optional(counter()), undefined), undefined),
     /** Instead of a read: gives up the origin permit of this lease, or waits to get it back. */
     permit: omittable(since(10, optional(permitChange), undefined), undefined),
     /** Lets a replica serve a hit. */

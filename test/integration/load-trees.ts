@@ -48,14 +48,14 @@ export class Database {
   readonly peaks = new Map<string, number>();
   readonly #running = new Map<string, number>();
 
-  async query(groups: readonly string[]): Promise<Versions> {
+  async query(groups: readonly string[], ms = 3): Promise<Versions> {
     for (const group of groups) {
       const running = (this.#running.get(group) ?? 0) + 1;
       this.#running.set(group, running);
       this.peaks.set(group, Math.max(running, this.peaks.get(group) ?? 0));
     }
     const versions = { ...this.versions };
-    await delay(3);
+    await delay(ms);
     for (const group of groups) this.#running.set(group, (this.#running.get(group) ?? 0) - 1);
     return versions;
   }

@@ -84,6 +84,20 @@ it("keeps the limit for one page with very many parts", async () => {
   expect(peakOf(namespaces)).toBeLessThanOrEqual(limit);
 });
 
+it("bounds nested loaders that query while they wait", async () => {
+  const items = apps[0]?.cache.namespace("left", { codec: text });
+  const read = (key: string, load: () => Promise<unknown>) =>
+    items?.getOrLoad(key, () => load().then(String), { hardTimeout: 60_000 });
+  const part = (at: number) => read(`part ${at}`, () => delay(15));
+  const section = (_: unknown, at: number) =>
+    read(`section ${at}`, () => Promise.all([database.query(["sections"], 100), part(at)]));
+  const startedAt = performance.now();
+  await read("sections", () => Promise.all(Array.from({ length: 100 }, section)));
+  // Each node admits one more load for each 200 ms in which none ends there.
+  const stalls = (nodes.length * (performance.now() - startedAt)) / 200;
+  expect(peakOf(["sections"])).toBeLessThanOrEqual(limit + Math.min(stalls, 2 * limit));
+});
+
 it.each([false, true])(
   "does not wait for the backoff of a nested key that keeps failing (forwarded: %s)",
   async (endpointsOnly) => {

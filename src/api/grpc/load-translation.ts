@@ -40,7 +40,7 @@ type LoadMessage = Pick<
   | "waitMs"
   | "acceptStale"
   | "near"
-  | "nested"
+  | "depth"
 > &
   Partial<Pick<cache.v1.GetRequest, "pause" | "resume">>;
 
@@ -71,7 +71,7 @@ export function loadRequest(message: LoadMessage): LoadRequest {
     waitMs: checkRange("wait_ms", waitMs, 0, limits.loadWaitMsMax),
     acceptStale,
     near: message.near,
-    isNested: message.nested || undefined,
+    depth: message.depth || undefined,
     permit,
   };
 }

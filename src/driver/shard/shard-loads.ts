@@ -151,7 +151,7 @@ export class ShardLoads {
     const decision = this.#decide(request, call.now);
     if (decision.kind !== "wait") return this.#finish(decision, call);
     if (this.#wait(request, call))
-      decision.origin?.enqueue(this.#addressOf(request), call.now, request.isNested);
+      decision.origin?.enqueue(this.#addressOf(request), call.now, request.depth);
     return true;
   }
 
@@ -363,13 +363,14 @@ export class ShardLoads {
     const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);
     const leaseState = store.leaseAvailability(name, time, leaseMs);
     const isPermitted =
-      origin === undefined || origin.mayLoad(this.#addressOf(request), now, request.isNested);
+      origin === undefined || origin.mayLoad(this.#addressOf(request), now, request.depth);
     if (leaseState.kind === "free" && isPermitted) {
       const stamp = append([leaseState.record], now);
       this.#options.derived.onLease(stamp, now);
       // The lease's time starts when the caller receives it.
       const until = after(now, 2 * limits.loadLeaseMsMax);
-      origin?.begin(this.#loadIdOf(request, stamp), this.#addressOf(request), until, now);
+      const load = this.#loadIdOf(request, stamp);
+      origin?.begin(load, this.#addressOf(request), until, now, request.depth);
       const isPausable = (origin?.limitsConcurrency && this.#options.canPause()) || undefined;
       const leased = { lease: { stamp, leaseMs, isPausable }, ...reply, loadStamp: stamp };
       return {
@@ -384,7 +385,7 @@ export class ShardLoads {
     // No load may bypass the budget, even if loads keep failing.
     if (origin !== undefined && isMissing) {
       // Outer loads that waited for a failing key would keep all other keys from loading.
-      if (request.isNested && origin.keepsFailing(this.#addressOf(request), now))
+      if (request.depth !== undefined && origin.keepsFailing(this.#addressOf(request), now))
         return { kind: "refuse", error: errorFor("load-backoff") };
       return { kind: "wait", origin: leaseState.kind === "taken" ? undefined : origin };
     }
@@ -515,8 +516,8 @@ export class ShardLoads {
       const mayWait = extraLoaders === 0;
       const decision = this.#decide(request, now, mayWait);
       if (decision.kind === "wait") {
-        const isNested = queue.some((one) => one.request.isNested);
-        decision.origin?.enqueue(this.#addressAt(hash), now, isNested);
+        const depth = queue.reduce((max, one) => Math.max(max, one.request.depth ?? 0), 0);
+        decision.origin?.enqueue(this.#addressAt(hash), now, depth);
         return;
       }
       if (!mayWait && decision.kind === "answer" && loadsWithoutLease(decision.reply))

@@ -103,8 +103,8 @@ export type LoadFields = {
   readonly acceptStale: boolean;
   /** Milliseconds; 0 means the node's default. */
   readonly leaseMs: number;
-  /** Whether another load waits for this one. */
-  readonly nested?: boolean;
+  /** How many loads enclose this one. */
+  readonly depth?: number;
 };
 
 /** The fields of a read. */
@@ -154,7 +154,7 @@ function putLoad(to: DataView, start: number, load: LoadFields): number {
   let at = putUint(to, start, 0x30, load.lease);
   at = putUint(to, at, 0x38, load.waitMs);
   at = putUint(to, at, 0x40, load.acceptStale ? 1 : 0);
-  if (load.nested) at = putUint(to, at, 0x70, 1);
+  at = putUint(to, at, 0x70, load.depth ?? 0);
   return putUint(to, at, 0x50, load.leaseMs);
 }
 
@@ -270,11 +270,11 @@ export class ItemFrame {
   readMode = 0;
   /** 1 when the caller has a near cache. */
   near = 0;
-  /** As in {@link LoadFields}; the flags are 1 or 0. */
+  /** As in {@link LoadFields}; `acceptStale` is 1 or 0. */
   lease = 0;
   waitMs = 0;
   acceptStale = 0;
-  nested = 0;
+  depth = 0;
   leaseMs = 0;
   /** See {@link GetFields}; 0 means none. */
   maxStalenessMs = 0;
@@ -312,7 +312,7 @@ export class ItemFrame {
       else if (key === 0x38) this.waitMs = from.varint();
       else if (key === 0x40) this.acceptStale = from.varint();
       else if (key === 0x50) this.leaseMs = from.varint();
-      else if (key === 0x70) this.nested = from.varint();
+      else if (key === 0x70) this.depth = from.varint();
       else if (key === 0x58) this.atLeast = from.varint();
       else if (key === 0x20) {
         this.maxStalenessMs = from.varint();
@@ -398,7 +398,7 @@ export class ItemFrame {
     this.lease = 0;
     this.waitMs = 0;
     this.acceptStale = 0;
-    this.nested = 0;
+    this.depth = 0;
     this.leaseMs = 0;
     this.maxStalenessMs = 0;
     this.atLeast = 0;

@@ -26,7 +26,7 @@ import type { Loads } from "./loads.js";
 import type { Permit } from "./permit.js";
 import { outdated, unverified } from "./provenance.js";
 import { toStoredForm } from "./run-loader.js";
-import { currentLoader } from "./running-loads.js";
+import { currentLoader, depthWithin } from "./running-loads.js";
 import { mapKeyOf } from "./shared-by-key.js";
 import { abortable } from "./within.js";
 
@@ -135,7 +135,7 @@ export class BatchLoads<Value> {
     for (const { key, claim } of toLoad)
       if (claim === unavailableClaim) this.#loads.calls.recordInput(outer, key, unverified);
     const fresh = uncached
-      ? this.#loads.uncached.run(uncached.key, load, settings, outer !== undefined)
+      ? this.#loads.uncached.run(uncached.key, load, settings, depthWithin(outer))
       : load();
     const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
     const softMs = isStale ? Math.max(settings.softMs, settings.freshMs) : 0;

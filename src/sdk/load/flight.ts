@@ -14,8 +14,8 @@ export class Flight<Result> {
   copy: (() => Result) | undefined;
   /** Whether the result now depends on a running loader. */
   isLoading = false;
-  /** Whether a loader has started it. */
-  isNested = false;
+  /** How many loaders enclose the call that has started it. */
+  depth = 0;
   /** Where the result, or the error, came from. */
   provenance: Provenance = freshlyLoaded;
   #callers = 0;

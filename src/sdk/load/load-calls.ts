@@ -31,7 +31,7 @@ import type { LoadSettings, LoadStatus } from "./load-options.js";
 import type { Inputs } from "./loader-inputs.js";
 import { type InputVersion, type Provenance, provenanceOf } from "./provenance.js";
 import type { LoaderResult } from "./run-loader.js";
-import { loadIdOf, type RunningLoader } from "./running-loads.js";
+import { depthWithin, loadIdOf, type RunningLoader } from "./running-loads.js";
 import { hashOf, type KeyRequest } from "./shared-by-key.js";
 import { within } from "./within.js";
 
@@ -180,7 +180,7 @@ export class LoadCalls<Value> {
       leaseMs: settings.hardMs,
       waitMs,
       acceptStale,
-      nested: query.outer !== undefined,
+      depth: depthWithin(query.outer),
     };
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
     const operation = new LoadOperation(this.#handlers, request, keep);

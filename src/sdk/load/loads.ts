@@ -36,7 +36,12 @@ import {
   unverified,
 } from "./provenance.js";
 import { runLoader, toStoredForm } from "./run-loader.js";
-import { checkNoDeadlock, currentLoader, type RunningLoader } from "./running-loads.js";
+import {
+  checkNoDeadlock,
+  currentLoader,
+  depthWithin,
+  type RunningLoader,
+} from "./running-loads.js";
 import { SharedByKey } from "./shared-by-key.js";
 import { UncachedLoads } from "./uncached-loads.js";
 import { abortable } from "./within.js";
@@ -145,11 +150,11 @@ export class Loads<Value> {
     return this.#join(flight, request, loader, signal);
   }
 
-  /** Whether the flight may wait for a permit that is reserved for nested loads. */
-  #mayBeQueued({ isNested, isLoading }: Flight<unknown>, { key }: LoadQuery<Value>): boolean {
-    if (isNested || isLoading) return false;
+  /** Whether the flight may wait for a permit that is reserved for deeper loads. */
+  #mayBeQueued({ depth, isLoading }: Flight<unknown>, { key, outer }: LoadQuery<Value>): boolean {
+    if (depth >= depthWithin(outer) || isLoading) return false;
     // Without the cache, a second flight means a second query.
-    return !this.calls.isBypassed(key) || this.#fallback.permits.isSaturated;
+    return !this.calls.isBypassed(key) || !this.#fallback.permits.hasRoom(depth);
   }
 
   /** Joins a flight, and moves to the next one if the result is too old for this caller. */
@@ -178,7 +183,7 @@ export class Loads<Value> {
 
   #startFlight(query: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
     const flight = new Flight<Value | undefined>();
-    flight.isNested = query.outer !== undefined;
+    flight.depth = depthWithin(query.outer);
     const failed = (error: unknown): never => {
       this.#flights.delete(query, flight);
       // The outer loader may catch an error that a stale value has caused.
@@ -283,7 +288,7 @@ export class Loads<Value> {
     };
     return this.#fallback.permits.run(load, {
       timeoutMs: settings.hardMs,
-      isNested: flight.isNested,
+      depth: flight.depth,
     });
   }
 

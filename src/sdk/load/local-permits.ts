@@ -1,6 +1,7 @@
-// Limits the concurrent loads of one client that bypass the cache. As on the nodes, only nested
+// Limits the concurrent loads of one client that bypass the cache. As on the nodes, only deeper
 // loads may use the permit of a loader that waits for them.
 
+import { PausedPermits } from "../../model/paused-permits.js";
 import type { Permit } from "./permit.js";
 
 /** Limits on concurrent loads, and on those that queue; further loads run at once. */
@@ -9,22 +10,26 @@ const waitingMax = 10_000;
 /** If no load ends for this many milliseconds, another one may start. */
 const stallMs = 100;
 
+/** Resuming loads go first, and may use any idle permit. */
+const resumingDepth = Number.POSITIVE_INFINITY;
+
 /** A queued load. `admit` has no effect after the first call. */
 type QueuedLoad = { isAdmitted: boolean; readonly admit: () => void };
 
 export class LocalPermits {
   #running = 0;
-  #paused = 0;
-  /** Nested and resuming loads, which complete work that has begun. */
-  readonly #urgent: QueuedLoad[] = [];
-  readonly #waiting: QueuedLoad[] = [];
+  readonly #paused = new PausedPermits();
+  /** By depth. None is empty. */
+  readonly #queues = new Map<number, QueuedLoad[]>();
   /** Loads that ended since the last check for a stall, and the timer of these checks. */
   #completedLoads = 0;
   #stallTimer: NodeJS.Timeout | undefined;
 
-  /** Whether a load that is not nested would have to queue. */
-  get isSaturated(): boolean {
-    return this.#running + this.#paused >= loadsMax;
+  /** Whether a load of this depth would start at once. */
+  hasRoom(depth: number): boolean {
+    // ⚑ nested-fallback-takes-a-paused-permit
+    const reserved = this.#paused.reservedFrom(depth);
+    return this.#running + reserved < loadsMax;
   }
 
   /**
@@ -33,14 +38,14 @@ export class LocalPermits {
    */
   async run<Result>(
     load: (permit: Permit) => Promise<Result>,
-    { timeoutMs, isNested }: { readonly timeoutMs: number; readonly isNested: boolean },
+    { timeoutMs, depth }: { readonly timeoutMs: number; readonly depth: number },
   ): Promise<Result> {
     let state: "running" | "paused" | "ended" = "running";
     const resumed = (): void => {
       if (state === "ended") this.#release();
       else {
         state = "running";
-        this.#paused--;
+        this.#paused.remove(depth);
       }
     };
     const permit: Permit = {
@@ -48,21 +53,21 @@ export class LocalPermits {
       pause: () => {
         if (state !== "running") return;
         state = "paused";
-        this.#paused++;
+        this.#paused.add(depth);
         this.#release();
       },
       resume: async (remainingMs) => {
-        await this.#acquire(true, remainingMs);
+        await this.#acquire(resumingDepth, remainingMs);
         resumed();
       },
     };
-    const queued = this.#acquire(isNested, timeoutMs);
+    const queued = this.#acquire(depth, timeoutMs);
     if (queued !== undefined) await queued;
     try {
       return await load(permit);
     } finally {
       if (state === "running") this.#running--;
-      else this.#paused--;
+      else this.#paused.remove(depth);
       state = "ended";
       this.#completedLoads++;
       this.#admit();
@@ -70,11 +75,9 @@ export class LocalPermits {
   }
 
   /** Returns undefined if the load may start at once. */
-  #acquire(isUrgent: boolean, timeoutMs: number): Promise<void> | undefined {
-    const queue = isUrgent ? this.#urgent : this.#waiting;
-    // ⚑ nested-fallback-takes-a-paused-permit
-    const hasRoom = isUrgent ? this.#running < loadsMax : !this.isSaturated;
-    if (hasRoom || queue.length >= waitingMax) {
+  #acquire(depth: number, timeoutMs: number): Promise<void> | undefined {
+    const queue = this.#queues.get(depth) ?? [];
+    if (this.hasRoom(depth) || queue.length >= waitingMax) {
       this.#running++;
       return undefined;
     }
@@ -89,6 +92,7 @@ export class LocalPermits {
       const waiting: QueuedLoad = { isAdmitted: false, admit };
       const timer = setTimeout(admit, timeoutMs);
       queue.push(waiting);
+      this.#queues.set(depth, queue);
       this.#stallTimer ??= setInterval(() => this.#checkStall(), stallMs);
     });
   }
@@ -99,25 +103,32 @@ export class LocalPermits {
   }
 
   #admit(): void {
-    while (this.#running < loadsMax && admitNewest(this.#urgent));
-    while (!this.isSaturated && admitNewest(this.#waiting));
+    while (this.#queues.size > 0 && this.hasRoom(this.#deepest())) this.#admitNext();
+  }
+
+  #deepest(): number {
+    return Math.max(...this.#queues.keys());
+  }
+
+  /** The newest load is the most likely one to be nested unseen. False if it had begun anyway. */
+  #admitNext(): boolean {
+    const depth = this.#deepest();
+    const queue = this.#queues.get(depth) ?? [];
+    const newest = queue.pop();
+    if (queue.length === 0) this.#queues.delete(depth);
+    const wasWaiting = newest?.isAdmitted === false;
+    newest?.admit();
+    return wasWaiting;
   }
 
   /** Starts one more load if none has ended, since a loader may await one that is not its own. */
   #checkStall(): void {
     const isStalled = this.#completedLoads === 0;
     this.#completedLoads = 0;
-    const hasQueue = this.#urgent.length + this.#waiting.length > 0;
-    if (hasQueue && (!isStalled || admitNewest(this.#urgent) || admitNewest(this.#waiting))) return;
+    if (isStalled && this.#queues.size > 0) this.#paused.releaseOne();
+    while (isStalled && this.#queues.size > 0 && !this.#admitNext());
+    if (this.#queues.size > 0) return;
     clearInterval(this.#stallTimer);
     this.#stallTimer = undefined;
   }
-}
-
-/** The newest load is the most likely one to be nested unseen. Returns false if there is none. */
-function admitNewest(queue: QueuedLoad[]): boolean {
-  let newest = queue.pop();
-  while (newest?.isAdmitted) newest = queue.pop();
-  newest?.admit();
-  return newest !== undefined;
 }

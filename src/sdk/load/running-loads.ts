@@ -46,6 +46,8 @@ export function loadIdOf(router: Router, namespace: string, key: Key): string {
 export class RunningLoader {
   readonly awaits = new Set<Wait>();
   readonly isRefresh: boolean;
+  /** How many loaders enclose this one. */
+  readonly depth: number = depthWithin(currentLoader());
   /** Whether the loader set its first tag only after it had read the cache. */
   hasLateTags = false;
   readonly inputs = new LoaderInputs();
@@ -184,6 +186,11 @@ export class RunningLoader {
 export function currentLoader(): RunningLoader | undefined {
   const loader = running.size > 0 ? context.getStore() : undefined;
   return loader?.isRunning ? loader : undefined;
+}
+
+/** The depth of a load that this loader requests. */
+export function depthWithin(outer: RunningLoader | undefined): number {
+  return outer === undefined ? 0 : outer.depth + 1;
 }
 
 /**

@@ -36,11 +36,11 @@ export class UncachedLoads<Value> {
     key: Key,
     load: (permit: Permit) => Promise<Result>,
     { hardMs }: LoadSettings<Value>,
-    isNested: boolean,
+    depth: number,
   ): Promise<Result> {
     const delayMs = this.reserveDelayMs(hardMs);
     if (delayMs > 0) await this.awaitTurn(key, delayMs);
-    return this.#host.parts.fallback.permits.run(load, { timeoutMs: hardMs, isNested });
+    return this.#host.parts.fallback.permits.run(load, { timeoutMs: hardMs, depth });
   }
 
   /** Waits for a reserved turn. Returns true if the key can be cached again. */

@@ -63,7 +63,7 @@ const gets = fc.record({
       waitMs: number,
       acceptStale: fc.boolean(),
       leaseMs: number,
-      nested: fc.boolean(),
+      depth: fc.nat(1000),
     }),
     { nil: undefined },
   ),
@@ -148,7 +148,7 @@ describe("operations", () => {
   it("decode the generated code's output", () => {
     fc.assert(
       fc.property(gets, sets, ({ load, ...plain }, set) => {
-        const noLoad = { lease: 0, waitMs: 0, acceptStale: false, leaseMs: 0, nested: false };
+        const noLoad = { lease: 0, waitMs: 0, acceptStale: false, leaseMs: 0, depth: 0 };
         const get = { ...plain, ...noLoad, ...load };
         const { ttlMs, ...written } = set;
         const ttl = ttlMs < 0 ? { noTtl: true } : ttlMs > 0 ? { ttlMs } : {};
@@ -181,8 +181,7 @@ describe("operations", () => {
           if (isGet) {
             const { lease, waitMs, leaseMs } = item;
             const flags = { near: item.near === 1, acceptStale: item.acceptStale === 1 };
-            const nested = item.nested === 1;
-            return { ...common, readMode, lease, waitMs, leaseMs, ...flags, nested };
+            return { ...common, readMode, lease, waitMs, leaseMs, ...flags, depth: item.depth };
           }
           return {
             ...common,

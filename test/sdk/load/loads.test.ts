@@ -82,7 +82,7 @@ describe("without the cache", () => {
     };
     await Promise.all(
       Array.from({ length: 100 }, () =>
-        fallback.permits.run(load, { timeoutMs: 10_000, isNested: false }),
+        fallback.permits.run(load, { timeoutMs: 10_000, depth: 0 }),
       ),
     );
     expect([max, running]).toEqual([32, 0]);

@@ -38,25 +38,25 @@ it("serves nested loads at any width with 32 concurrent queries", async () => {
   expect(peak).toBe(32);
 });
 
-it("keeps a paused permit from loads that are not nested", async () => {
+it("leaves a paused permit only to deeper loads", async () => {
   const permits = new LocalPermits();
   const started: string[] = [];
   const { promise: ended, resolve: end } = withResolver();
-  const run = (name: string, isNested: boolean) =>
+  const run = (name: string, depth: number) =>
     permits.run(
       async (permit) => {
         started.push(name);
         if (name === "outer") void permit.pause();
         await ended;
       },
-      { timeoutMs: 60_000, isNested },
+      { timeoutMs: 60_000, depth },
     );
-  const loads = Array.from({ length: 32 }, () => run("outer", false));
-  loads.push(run("next", false), run("inner", true));
+  const loads = Array.from({ length: 32 }, () => run("outer", 1));
+  loads.push(run("next", 0), run("sibling", 1), run("inner", 2));
   expect(started.slice(32)).toEqual(["inner"]);
   end();
   await Promise.all(loads);
-  expect([started.at(-1), permits.isSaturated]).toEqual(["next", false]);
+  expect([started.at(-1), permits.hasRoom(0)]).toEqual(["next", true]);
 });
 
 function withResolver(): { promise: Promise<void>; resolve: () => void } {

@@ -75,10 +75,10 @@ export function isLoadInRange({ lease, leaseMs, waitMs }: ItemFrame): boolean {
  * @throws {CacheError} when a field is out of range
  */
 export function decodeLoad(frame: FrameReader, item: ItemFrame, namespace: string): LoadRequest {
-  const { readMode, lease, leaseMs, waitMs } = item;
+  const { readMode, lease, leaseMs, waitMs, depth } = item;
   const key = frame.copy(item.keyAt, item.keyEnd);
   const acceptStale = item.acceptStale !== 0;
-  const [near, nested] = [item.near !== 0, item.nested !== 0];
+  const near = item.near !== 0;
   return loadRequest({
     namespace,
     key,
@@ -88,7 +88,7 @@ export function decodeLoad(frame: FrameReader, item: ItemFrame, namespace: strin
     waitMs,
     acceptStale,
     near,
-    nested,
+    depth,
   });
 }
 

@@ -1,19 +1,26 @@
 // A node's admission control for loads from one backing database, or origin (PROTOCOL §C5): which
 // loads may start and which keys wait. A load holds its permit until the caller reports completion
-// or it times out, except while it is paused: it then waits for nested loads, and only those may
-// use its permit.
+// or it times out, except while it is paused: it then waits for nested loads, and only deeper
+// loads may use its permit.
 
 import type { Random } from "../../../base/random.js";
 import { RateBucket } from "../../../base/rate-bucket.js";
-import type { Duration, Instant } from "../../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import type { NamespaceConfig } from "../../../model/namespace-config.js";
+import { PausedPermits } from "../../../model/paused-permits.js";
 import { AdaptiveLimit } from "./adaptive-limit.js";
 import { CircuitBreaker } from "./breaker.js";
 import { FailedKeys } from "./failed-keys.js";
 import type { KeyAddress } from "./key-address.js";
+import { LoadQueue } from "./load-queue.js";
 import { permitsOf } from "./shares.js";
 
-type Load = { readonly address: KeyAddress; startedAt: Instant; until: Instant };
+type Load = {
+  readonly address: KeyAddress;
+  readonly depth: number;
+  startedAt: Instant;
+  until: Instant;
+};
 
 /**
  * A load's outcome. `unused` means that it never queried the origin or that its caller left, so it
@@ -25,6 +32,8 @@ export type LoadStatus = "worked" | "failed" | "unused";
 const burstFraction = 0.1;
 /** The number of loads in the average duration. */
 const averagedLoads = 50;
+/** While only paused loads keep nested ones from starting, one more may start at this interval. */
+const stallMs: Duration = 200;
 
 export class Origin {
   #config: NamespaceConfig;
@@ -34,11 +43,13 @@ export class Origin {
   /** Loads without a permit, and those of them that want it back, in arrival order. */
   readonly #paused = new Map<string, Load>();
   readonly #resuming = new Set<string>();
-  /** Keys with waiting callers, in arrival order. Another load waits for the nested ones. */
-  readonly #queue = new Set<KeyAddress>();
-  readonly #nested = new Set<KeyAddress>();
-  /** Keys that are backing off, and whether they are nested. */
-  readonly #backingOff = new Map<KeyAddress, boolean>();
+  readonly #pausedPermits = new PausedPermits();
+  /** When a load last ended, or nested loads were last found not to be stalled. */
+  #progressAt: Instant = distantPast;
+  /** Keys with waiting callers. */
+  readonly #queue = new LoadQueue();
+  /** Keys that are backing off, with their depths. */
+  readonly #backingOff = new Map<KeyAddress, number>();
   /** Keys admitted to load. */
   readonly #admitted = new Set<KeyAddress>();
   readonly #failedKeys: FailedKeys;
@@ -72,12 +83,23 @@ export class Origin {
     const isLimited = this.#config.originConcurrency > 0;
     const held = isLimited ? Math.max(this.#granted, this.#loads.size) : this.#granted;
     const total = this.#totalPermits();
-    // New loads start only with more permits than there are paused loads.
-    const paused = this.#paused.size - this.#resuming.size;
-    const forQueue = this.#queue.size > 0 && paused < total ? paused + this.#queue.size : 0;
-    const queued = this.#nested.size + forQueue;
+    const queued = this.#permitsForQueue(total);
     const waiting = this.#resuming.size + (this.#breaker.isOpen ? Math.min(1, queued) : queued);
     return { held, wanted: Math.min(this.#loads.size + waiting, this.#adaptive.limit, total) };
+  }
+
+  /** A queued load starts only with more permits than are reserved against it. */
+  #permitsForQueue(total: number): number {
+    let keyCount = 0;
+    // A node without an idle permit would not detect a stall.
+    let permits = this.#queue.deepest > 0 ? 1 : 0;
+    for (const { depth, keys } of this.#queue.levels) {
+      const reserved = Math.max(0, this.#pausedPermits.reservedFrom(depth) - this.#resuming.size);
+      if (reserved >= total) break;
+      keyCount += keys.size;
+      permits = reserved + keyCount;
+    }
+    return permits;
   }
 
   get running(): number {
@@ -85,7 +107,7 @@ export class Origin {
   }
 
   get waiting(): number {
-    return this.#queue.size + this.#nested.size + this.#backingOff.size;
+    return this.#queue.size + this.#backingOff.size;
   }
 
   get limitsConcurrency(): boolean {
@@ -112,11 +134,11 @@ export class Origin {
   }
 
   /** Whether a load of this key may begin now. Queued keys have priority. */
-  mayLoad(address: KeyAddress, now: Instant, isNested = false): boolean {
+  mayLoad(address: KeyAddress, now: Instant, depth = 0): boolean {
     if (this.#admitted.has(address)) return true;
     if (this.#failedKeys.backoffUntil(address) > now) return false;
-    const ahead = this.#resuming.size + this.#nested.size + (isNested ? 0 : this.#queue.size);
-    return ahead === 0 && this.#hasCapacity(now, isNested);
+    const isFirst = this.#resuming.size === 0 && depth > this.#queue.deepest;
+    return isFirst && this.#hasCapacity(now, depth);
   }
 
   keepsFailing(address: KeyAddress, now: Instant): boolean {
@@ -124,11 +146,11 @@ export class Origin {
   }
 
   /** Records the start of a load. `until` is its latest expected end. */
-  begin(load: string, address: KeyAddress, until: Instant, now: Instant): void {
+  begin(load: string, address: KeyAddress, until: Instant, now: Instant, depth = 0): void {
     this.forget(address);
     this.#rate.take(now);
     this.#breaker.recordStart();
-    this.#loads.set(load, { address, startedAt: now, until });
+    this.#loads.set(load, { address, depth, startedAt: now, until });
   }
 
   /** Records that the caller has just been granted its load, with the deadline `until`. */
@@ -146,12 +168,15 @@ export class Origin {
     if (entry === undefined) return;
     this.#loads.delete(load);
     this.#paused.set(load, entry);
+    this.#pausedPermits.add(entry.depth);
   }
 
   /** Queues a paused load for a permit. It does not count towards the rate again. */
   resume(load: string, address: KeyAddress, until: Instant, now: Instant): void {
     if (this.#loads.has(load)) return;
-    this.#paused.set(load, { address, startedAt: now, until });
+    const depth = this.#paused.get(load)?.depth;
+    if (depth === undefined) this.#pausedPermits.add(0);
+    this.#paused.set(load, { address, depth: depth ?? 0, startedAt: now, until });
     this.#resuming.add(load);
   }
 
@@ -168,7 +193,8 @@ export class Origin {
     const entry = this.#loads.get(load);
     this.#resuming.delete(load);
     // The outcome of a paused load is that of the loads for which it waited.
-    if (entry === undefined) return this.#paused.delete(load);
+    if (entry === undefined) return this.#removePaused(load);
+    this.#progressAt = now;
     const { address, startedAt } = entry;
     const running = this.#loads.size;
     this.#loads.delete(load);
@@ -189,24 +215,29 @@ export class Origin {
     return true;
   }
 
-  /** Queues a key whose callers are waiting to load it. */
-  enqueue(address: KeyAddress, now: Instant, isNested = false): void {
-    const nested = isNested || this.#nested.has(address) || this.#backingOff.get(address) === true;
+  #removePaused(load: string): boolean {
+    const entry = this.#paused.get(load);
+    if (entry !== undefined) this.#pausedPermits.remove(entry.depth);
+    return this.#paused.delete(load);
+  }
+
+  /** Queues a key whose callers are waiting to load it. Its deepest caller counts. */
+  enqueue(address: KeyAddress, now: Instant, depth = 0): void {
+    const earlier = this.#queue.depthOf(address) ?? this.#backingOff.get(address) ?? 0;
+    const deepest = Math.max(depth, earlier);
     this.#admitted.delete(address);
-    if (nested) this.#queue.delete(address);
-    if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.set(address, nested);
-    else (nested ? this.#nested : this.#queue).add(address);
+    if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.set(address, deepest);
+    else this.#queue.set(address, deepest);
   }
 
   hasWaiters(address: KeyAddress): boolean {
-    const sets = [this.#queue, this.#nested, this.#backingOff, this.#admitted];
-    return sets.some((set) => set.has(address));
+    const isQueued = this.#queue.depthOf(address) !== undefined;
+    return isQueued || this.#backingOff.has(address) || this.#admitted.has(address);
   }
 
   /** Call this when a key has no more waiters. */
   forget(address: KeyAddress): void {
     this.#queue.delete(address);
-    this.#nested.delete(address);
     this.#backingOff.delete(address);
     this.#admitted.delete(address);
   }
@@ -215,9 +246,7 @@ export class Origin {
   admit(now: Instant): Iterable<KeyAddress> {
     this.#admitted.clear();
     const resumed = this.#resuming.size === 0 ? undefined : this.#admitResuming(now);
-    // ⚑ nested-loads-go-first
-    this.#admitFrom(this.#nested, now);
-    this.#admitFrom(this.#queue, now);
+    this.#admitQueued(now);
     return resumed === undefined ? this.#admitted : [...resumed, ...this.#admitted];
   }
 
@@ -226,22 +255,23 @@ export class Origin {
     for (const load of this.#resuming) {
       const entry = this.#paused.get(load);
       // ⚑ resuming-load-needs-permit
-      if (entry === undefined || !this.#hasPermit(true)) break;
+      if (entry === undefined || !this.#hasPermit(0)) break;
       this.#resuming.delete(load);
-      this.#paused.delete(load);
+      this.#removePaused(load);
       this.#loads.set(load, { ...entry, startedAt: now });
       resumed.push(entry.address);
     }
     return resumed;
   }
 
-  #admitFrom(queue: Set<KeyAddress>, now: Instant): void {
-    const isNested = queue === this.#nested;
-    for (const address of queue) {
-      if (!this.#hasCapacity(now, isNested)) break;
-      queue.delete(address);
-      if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.set(address, isNested);
-      else this.#admitted.add(address);
+  #admitQueued(now: Instant): void {
+    for (const { depth, keys } of this.#queue.levels) {
+      for (const address of keys) {
+        if (!this.#hasCapacity(now, depth)) return;
+        this.#queue.delete(address);
+        if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.set(address, depth);
+        else this.#admitted.add(address);
+      }
     }
   }
 
@@ -249,30 +279,40 @@ export class Origin {
   tick(now: Instant): void {
     for (const [load, { until }] of this.#loads) if (until <= now) this.end(load, "failed", now);
     for (const [load, { until }] of this.#paused) if (until <= now) this.end(load, "unused", now);
-    for (const [address, isNested] of this.#backingOff) {
+    for (const [address, depth] of this.#backingOff) {
       if (this.#failedKeys.backoffUntil(address) > now) continue;
       this.#backingOff.delete(address);
-      this.enqueue(address, now, isNested);
+      this.enqueue(address, now, depth);
     }
+    this.#checkStall(now);
+  }
+
+  #checkStall(now: Instant): void {
+    const { deepest } = this.#queue;
+    const isBlocked = deepest > 0 && !this.#hasPermit(this.#pausedPermits.reservedFrom(deepest));
+    const isStalled = isBlocked && this.#hasPermit(0);
+    if (isStalled && now < after(this.#progressAt, stallMs)) return;
+    this.#progressAt = now;
+    // ⚑ stall-releases-a-paused-permit
+    if (isStalled) this.#pausedPermits.releaseOne();
   }
 
   #totalPermits(): number {
     return Math.max(1, permitsOf(this.#config));
   }
 
-  #hasPermit(isNested: boolean): boolean {
-    // A loader may query while it waits, so the number of outer loads stays limited too.
-    // ⚑ paused-permit-is-reserved
-    const reserved = isNested ? 0 : this.#paused.size;
+  #hasPermit(reserved: number): boolean {
     const max = Math.min(this.#granted, this.#adaptive.limit);
     return !this.limitsConcurrency || this.#loads.size + this.#admitted.size + reserved < max;
   }
 
-  #hasCapacity(now: Instant, isNested: boolean): boolean {
+  #hasCapacity(now: Instant, depth: number): boolean {
     const admitted = this.#admitted.size;
     const { originRate, originRestMs } = this.#config;
+    // ⚑ paused-permit-is-reserved
+    const reserved = this.#pausedPermits.reservedFrom(depth);
     // ⚑ load-needs-permit
-    if (!this.#hasPermit(isNested)) return false;
+    if (!this.#hasPermit(reserved)) return false;
     if (originRate > 0 && this.#rate.available(now) <= admitted) return false;
     return this.#breaker.allowedLoads(originRestMs, now) > admitted;
   }

@@ -160,7 +160,7 @@ describe("a paused load", () => {
     one.pause("1");
     one.enqueue(key(2), now);
     expect([admitted(0), one.report.wanted]).toEqual([[], 0]);
-    one.enqueue(key(3), now, true);
+    one.enqueue(key(3), now, 1);
     expect([admitted(0), load(3, 0)]).toEqual([[3], true]);
     one.resume("1", key(1), instant(1000), now);
     expect([admitted(0), one.isResuming("1")]).toEqual([[], true]);
@@ -168,6 +168,22 @@ describe("a paused load", () => {
     expect([admitted(0), one.running]).toEqual([[1], 1]);
     end(1, "worked", 0);
     expect(admitted(0)).toEqual([2]);
+  });
+
+  it("leaves its permit to a load of its own depth only after a stall", () => {
+    const { one, admitted } = origin({ originConcurrency: 1 });
+    one.begin("1", key(1), instant(1000), now, 1);
+    one.pause("1");
+    one.tick(now);
+    for (const hash of [2, 3]) one.enqueue(key(hash), now, 1);
+    const admittedAt = (ms: number) => {
+      one.tick(instant(ms));
+      return admitted(ms);
+    };
+    expect([admittedAt(199), admittedAt(200)]).toEqual([[], [2]]);
+    one.begin("2", key(2), instant(1000), instant(200), 1);
+    one.pause("2");
+    expect([admittedAt(399), admittedAt(400)]).toEqual([[], [3]]);
   });
 
   it("frees its place when it ends or times out, and counts as no failure", () => {
