@@ -39,7 +39,9 @@ export function irreplaceableText(state: ControlState, shards: readonly Shard[])
     const names = present.filter(applies).map(({ name }) => name);
     return names.length === 0 ? [] : `the ${what} of ${listText(names)}`;
   });
-  return parts.length === 0 ? "" : `, including ${parts.join(" and ")}`;
+  const hasJournals = present.some(({ config }) => config.durable);
+  const caveat = hasJournals ? " (an older journal may restore old or deleted durable items)" : "";
+  return parts.length === 0 ? "" : `, including ${parts.join(" and ")}${caveat}`;
 }
 
 /** A warning for each node that may have the last replica or journal of a shard. */

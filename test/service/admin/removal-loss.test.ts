@@ -37,6 +37,7 @@ it("names every kind of data that a removal loses", () => {
   expect([...warnings.keys()]).toEqual(failed);
   for (const text of [...warnings.values(), shardWaits(state, []).join()]) {
     expect(text).toMatch(/durable items of orders.*writes of carts.*unevictable items of sessions/);
+    expect(text).toContain("may restore old or deleted durable items");
   }
 });
 
