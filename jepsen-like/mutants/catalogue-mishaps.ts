@@ -140,7 +140,7 @@ export const mishapMutants: readonly Mutant[] = [
     seedsMax: 6,
   },
   {
-    name: "unrecorded-stop-is-a-crash",
+    name: "new-store-ignores-an-unrecorded-stop",
     rule: "§12 a new store waits for a checkpoint whose stop may be unrecorded",
     at: "unrecorded-stop-defers-a-new-store",
     change: without(2, { of: 2 }),

@@ -165,7 +165,8 @@ class Run {
       return this.#load.busy() ?? this.#redis?.busy() ?? this.#durable.busy();
     });
     const limitMs = this.#plan.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
-    this.#until("heal", limitMs, () => missingForLiveness(cluster));
+    const waitMs = lostDiskWaitMs(this.#plan, cluster.facts.emptyRestarts);
+    this.#until("heal", limitMs + waitMs, () => missingForLiveness(cluster));
     if (tracker !== undefined) this.#until("tracking", limitMs, () => tracker.describeUntracked());
     tracker?.stop();
     if (this.#data !== undefined)
@@ -393,4 +394,11 @@ class Run {
     );
     return [...trace.last(), ...logs].sort((a, b) => Number.parseFloat(a) - Number.parseFloat(b));
   }
+}
+
+/** A node's lost data directory is awaited while a shard needs it, since it may be unmounted. */
+function lostDiskWaitMs({ faults, returnWaitMs, knobs }: Plan, emptyRestarts: number): number {
+  const losesDisk =
+    emptyRestarts > 0 || faults.some(({ name }) => name.startsWith("mistake-emptied"));
+  return losesDisk ? (returnWaitMs ?? knobs.settings.returnWaitMs) : 0;
 }
