@@ -165,8 +165,8 @@ class Run {
       return this.#load.busy() ?? this.#redis?.busy() ?? this.#durable.busy();
     });
     const limitMs = this.#plan.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
-    const waitMs = lostDiskWaitMs(this.#plan, cluster.facts.emptyRestarts);
-    this.#until("heal", limitMs + waitMs, () => missingForLiveness(cluster));
+    this.#awaitLostDisks();
+    this.#until("heal", limitMs, () => missingForLiveness(cluster));
     if (tracker !== undefined) this.#until("tracking", limitMs, () => tracker.describeUntracked());
     tracker?.stop();
     if (this.#data !== undefined)
@@ -282,6 +282,19 @@ class Run {
     this.#until(`version ${version}`, bootMsMax, () => (isOld() ? "the older one" : undefined));
   }
 
+  /** A lost data directory that a shard needs is awaited for `return_wait`; healing follows. */
+  #awaitLostDisks(): void {
+    const { facts, nodes } = this.#cluster;
+    const { faults, knobs, returnWaitMs = knobs.settings.returnWaitMs } = this.#plan;
+    const isMistaken = faults.some(({ name }) => name.startsWith("mistake-emptied"));
+    const deferred = (): string | undefined => {
+      const node = [...nodes.values()].find(({ running }) => running?.driver.registrationProblem);
+      return node && `${node.id} is not allowed to register`;
+    };
+    if ((facts.emptyRestarts > 0 || isMistaken) && deferred() !== undefined)
+      this.#until("lost disk", returnWaitMs + calmMs, deferred);
+  }
+
   /** An operator changes settings, once the cluster has the version that supports them. */
   #changeSettings(settings: Partial<SettingsChange>, version: number): void {
     const cluster = this.#cluster;
@@ -394,11 +407,4 @@ class Run {
     );
     return [...trace.last(), ...logs].sort((a, b) => Number.parseFloat(a) - Number.parseFloat(b));
   }
-}
-
-/** A node's lost data directory is awaited while a shard needs it, since it may be unmounted. */
-function lostDiskWaitMs({ faults, returnWaitMs, knobs }: Plan, emptyRestarts: number): number {
-  const losesDisk =
-    emptyRestarts > 0 || faults.some(({ name }) => name.startsWith("mistake-emptied"));
-  return losesDisk ? (returnWaitMs ?? knobs.settings.returnWaitMs) : 0;
 }
