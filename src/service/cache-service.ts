@@ -23,11 +23,13 @@ import { limits } from "../model/limits.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import { slotOf } from "../model/slot.js";
 import type { TraceContext } from "../model/trace-context.js";
+import type { PeerTransport } from "../ports/peer-transport.js";
 import type { AdminService } from "./admin/admin-service.js";
 import { acceptsStale, isFinal, replicaReadOf } from "./bounded-loads.js";
 import type { DataNode } from "./data-node.js";
 import { type ForwardResponse, forwardFormatOf } from "./forward.js";
 import { ForwardBatches, mayBatch } from "./forward-batches.js";
+import { ForwardPacer } from "./forward-pacer.js";
 import { HotReadCache } from "./hot-read-cache.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
@@ -57,6 +59,7 @@ const resumeBatchMax = 512;
 
 /** The entry point of the data plane on one node. */
 export class CacheService {
+  readonly pacer: ForwardPacer;
   readonly #node: DataNode;
   readonly #identities: IdentitySource;
   readonly #parking = new Parking();
@@ -75,8 +78,19 @@ export class CacheService {
   readonly #refusals: RefusalCache;
 
   /** @param control reads the current control state */
-  constructor(node: DataNode, control: Pick<AdminService, "read">) {
+  constructor(
+    node: DataNode,
+    control: Pick<AdminService, "read">,
+    transport: Pick<PeerTransport, "callQueue"> = {},
+  ) {
     this.#node = node;
+    this.pacer = new ForwardPacer(node, transport, (context, error) => {
+      const { sender, queue } = context.options;
+      if (error !== undefined) this.#finish(context, { ok: false, error });
+      else if (sender?.isAborted || queue?.isClosed)
+        this.#refuse(context, "DEADLINE_EXCEEDED", "the connection was closed");
+      else this.#dispatch(context, node.clock.now());
+    });
     this.#newNamespaces = new NewNamespaces(node.clock, control, (context, confirmed) => {
       this.#onCaughtUp(context, confirmed);
     });
@@ -195,6 +209,7 @@ export class CacheService {
       this.#refuse(context, "DEADLINE_EXCEEDED", "the caller cancelled the request");
       return;
     }
+    if (this.pacer.isPacing) this.pacer.startEarlier(context);
     const map = this.#node.map();
     const shard = shardOf(map, context.request);
     if (shard === undefined) {
@@ -229,17 +244,8 @@ export class CacheService {
     else if (this.#node.isCutOffFrom(shard.primary.node)) this.#failNoPrimary(context);
     // Other requests are already waiting, and one of them retries at every tick.
     else if (context.attempt === 1 && this.#isUnreachable(shard)) this.#park(context, shard.id);
-    else if (!this.#awaitsLink(context, shard.primary.node))
+    else if (this.pacer.admit(context, shard.primary.node))
       this.#forward(context, shard, shard.primary.node, now);
-  }
-
-  #awaitsLink(context: RequestContext, to: NodeId): boolean {
-    const mustWait = context.options.awaitsLink?.(to, (error) => {
-      if (error === undefined) this.#dispatch(context, this.#node.clock.now());
-      else this.#finish(context, { ok: false, error });
-    });
-    if (mustWait) extendDeadlines(context);
-    return mustWait === true;
   }
 
   #failsFast(context: RequestContext, shard: Shard | undefined): boolean {
@@ -400,6 +406,7 @@ export class CacheService {
     const { context, epoch, requestedAt, sentWall } = forward;
     const { request } = context;
     const response = outcome.kind === "answered" ? outcome.answer : undefined;
+    this.pacer.poll();
     if (context.forwarded !== forward || context.done) {
       context.earlier?.end(epoch, forward, response);
       if (response === undefined) return;
@@ -496,7 +503,7 @@ export class CacheService {
   }
 
   #resumeWaiting(atTick = false): void {
-    if (this.#forwards.size === 0 && this.#parking.length === 0) return;
+    if (this.#forwards.size === 0 && this.#parking.length === 0 && !this.pacer.isPacing) return;
     const map = this.#node.map();
     const now = this.#node.clock.now();
     const hasMapChanged = map !== this.#lastMap;
@@ -509,6 +516,7 @@ export class CacheService {
       this.#supersede(forwarded);
       this.#dispatch(context, now);
     }
+    if (hasMapChanged) this.pacer.reroute();
     const probed = new Set<ShardId>();
     const ready = this.#parking.take(
       ({ options }, shard) => {
@@ -566,6 +574,7 @@ export class CacheService {
 
   #stop(): void {
     this.#stopped = true;
+    this.pacer.reroute(true);
     const waiting = [...this.#parking.take(), ...this.#newNamespaces.takeAll()];
     for (const context of [...this.#forwards.list(), ...waiting]) {
       this.#refuse(context, "SHUTTING_DOWN", "this node is stopping");

@@ -1,15 +1,20 @@
-// Admits forwarded requests at the speed of the link to their primary (PROTOCOL §C1). A request in
-// the transport's queue delays all later ones and cannot be withdrawn, so that queue is kept short,
-// and large writes wait here instead. Hot path: `npm run bench -- mix`.
+// The one queue in which forwarded writes wait for the link to their primary (PROTOCOL §C1). A
+// request in the transport's queue delays all later ones and cannot be withdrawn, so that queue is
+// kept short, and large writes wait here instead. Hot path: `npm run bench -- mix`.
+//
+// Invariant: a sender's writes of one key are dispatched in the order of their arrival.
 
+import { bytesEqual } from "../base/bytes.js";
 import { getOrCreate } from "../base/maps.js";
 import { after, type Duration, type Instant } from "../base/time.js";
 import { CacheError } from "../model/cache-error.js";
+import { isRead, valueBytesOf } from "../model/data-request.js";
 import type { NodeId, Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
+import { slotOf } from "../model/slot.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import type { DataNode } from "./data-node.js";
-import type { ExecuteOptions } from "./request-context.js";
+import { postponeDeadlines, type RequestContext, type Sender } from "./request-context.js";
 
 /** Requests up to this size never wait. */
 export const smallRequestBytes = 1024;
@@ -21,44 +26,50 @@ const overheadBytes = 64;
 const slowMs: Duration = 250;
 /** With more waiting senders, clients presumably open connections instead of slowing down. */
 const sendersMax = 128;
+/** The share of its timeout that a write may wait. One that times out would be indeterminate. */
+const waitShare = 0.5;
+/** The share if the link stands still, since a paused peer catches up quickly. */
+const stalledWaitShare = 0.9;
 
-export type PacedWrite = {
+type Write = {
+  readonly context: RequestContext;
+  readonly sender: Sender;
+  readonly peer: NodeId;
+  readonly slot: Slot;
   readonly bytes: number;
-  /** When it arrived. Default: now. */
-  readonly since?: Instant;
-  deadline: Instant;
-  /** Replaces the deadline if the link stands still: a paused peer catches up quickly. */
-  readonly stalledDeadline?: Instant;
-  /** Whether it is already late after the default timeout, if too many senders are waiting. */
-  readonly isSheddable?: boolean;
-  /** Called once, when the link has room or the deadline has passed. */
-  readonly resume: (isLate: boolean) => void;
+  readonly since: Instant;
 };
 
 type Backlog = {
   /** Each sender's writes. Senders take turns, in the order of this Map. */
-  readonly senders: Map<object, (PacedWrite & { readonly since: Instant })[]>;
+  readonly senders: Map<Sender, Set<Write>>;
+  /** The size of the writes whose senders cannot be slowed. */
+  bytes: number;
   resumedAt: Instant;
 };
 
-type PacerNode = Pick<DataNode, "self" | "map" | "clock" | "timers" | "onTick" | "onStop">;
+type PacerNode = Pick<DataNode, "self" | "map" | "clock" | "timers" | "onTick">;
+/** Dispatches a write that has waited, or fails it with the error. */
+type Resume = (context: RequestContext, error?: CacheError) => void;
 
 export class ForwardPacer {
   readonly #node: PacerNode;
   readonly #transport: Pick<PeerTransport, "callQueue">;
+  readonly #resume: Resume;
   /** The bytes that each link still accepts in this turn. Batches reach it only at the end. */
   readonly #room = new Map<NodeId, number>();
   readonly #backlogs = new Map<NodeId, Backlog>();
+  readonly #bySlot = new Map<Slot, Set<Write>>();
   #isTurnEnding = false;
 
-  constructor(node: PacerNode, transport: Pick<PeerTransport, "callQueue">) {
+  constructor(node: PacerNode, transport: Pick<PeerTransport, "callQueue">, resume: Resume) {
     this.#node = node;
     this.#transport = transport;
+    this.#resume = resume;
     node.onTick(
       (now) => this.#tick(now),
       () => this.isPacing,
     );
-    node.onStop(() => this.#tick(Number.POSITIVE_INFINITY as Instant));
   }
 
   /** Whether any write is waiting. */
@@ -85,8 +96,10 @@ export class ForwardPacer {
   /** Whether a sender has waited for a quarter of the default timeout. */
   isOverloaded(peer: NodeId): boolean {
     const [next] = this.#backlogs.get(peer)?.senders.values() ?? [];
-    const since = next?.[0]?.since;
-    return since !== undefined && this.#node.clock.now() - since > limits.defaultDeadlineMs / 4;
+    const [first] = next ?? [];
+    return (
+      first !== undefined && this.#node.clock.now() - first.since > limits.defaultDeadlineMs / 4
+    );
   }
 
   /** Counts bytes that are about to be sent. */
@@ -97,44 +110,46 @@ export class ForwardPacer {
     this.#endTurnSoon();
   }
 
-  /** Counts a request that may start now. Returns false if it must {@link wait}. */
-  admit(peer: NodeId, bytes: number): boolean {
-    if (bytes > smallRequestBytes && this.isSaturated(peer)) return false;
+  /** Returns true if the request may be forwarded now. Otherwise it is resumed or failed here. */
+  admit(context: RequestContext, peer: NodeId): boolean {
+    const { request, options } = context;
+    const { sender } = options;
+    if (sender === undefined || options.isRepeated || context.admittedTo === peer) return true;
+    const bytes = valueBytesOf(request);
+    const isSaturated = this.isSaturated(peer);
+    if (isSaturated) sender.onSaturated?.(peer);
+    if (isSaturated && bytes > smallRequestBytes && "key" in request && request.key) {
+      const since = this.#node.clock.now();
+      this.#add({ context, sender, peer, slot: slotOf(request.key), bytes, since });
+      return false;
+    }
+    if (bytes > smallRequestBytes) context.admittedTo = peer;
     this.charge(peer, bytes);
     return true;
   }
 
-  /** Queues a write behind those of its sender. The caller bounds their total size. */
-  wait(peer: NodeId, sender: object, write: PacedWrite): void {
-    const since = this.#node.clock.now();
-    const create = (): Backlog => ({ senders: new Map(), resumedAt: since });
-    const { senders } = getOrCreate(this.#backlogs, peer, create);
-    getOrCreate(senders, sender, () => []).push({ since, ...write });
-    this.#endTurnSoon();
+  /**
+   * Dispatches the waiting writes that this request would otherwise overtake. Callers often do not
+   * await a set, and a delete that overtook it would be undone.
+   */
+  startEarlier({ request, options, startedAt, admittedTo }: RequestContext): void {
+    if (admittedTo !== undefined || isRead(request) || !("key" in request) || !request.key) return;
+    for (const write of [...(this.#bySlot.get(slotOf(request.key)) ?? [])]) {
+      const { request: other, startedAt: otherAt } = write.context;
+      if (write.sender !== options.sender || otherAt > startedAt) continue;
+      if (other.namespace !== request.namespace) continue;
+      if (!("key" in other && other.key && bytesEqual(other.key, request.key))) continue;
+      const peer = this.peerOf(write.slot);
+      // A large write queues behind it.
+      if (peer === write.peer && valueBytesOf(request) > smallRequestBytes) return;
+      this.#start(write, peer ?? this.#node.self);
+    }
   }
 
-  /**
-   * Paces a write again if its primary changes. Otherwise all writes that have waited for a
-   * handover would enter the new primary's queue at once.
-   * @param first the peer for which the caller paces it, if any
-   */
-  afterRerouting(
-    first: NodeId | undefined,
-    sender: object,
-    { bytes, isSheddable }: { readonly bytes: number; readonly isSheddable: boolean },
-  ): ExecuteOptions["awaitsLink"] {
-    const since = this.#node.clock.now();
-    const deadline = after(since, limits.longDeadlineMs - limits.defaultDeadlineMs);
-    let paced = first;
-    return (peer, proceed) => {
-      if (peer === paced) return false;
-      paced = peer;
-      if (this.admit(peer, bytes)) return false;
-      const resume = (isLate: boolean): void =>
-        proceed(isLate && isSheddable ? saturatedError(peer) : undefined);
-      this.wait(peer, sender, { bytes, since, deadline, isSheddable, resume });
-      return true;
-    };
+  /** Dispatches the writes whose primary has changed, or all of them. */
+  reroute(all = false): void {
+    const moved = this.#waiting().filter(({ slot, peer }) => all || this.peerOf(slot) !== peer);
+    for (const write of moved.filter((one) => this.#remove(one))) this.#resume(write.context);
   }
 
   /** Call this after a response: on a fast link, room appears long before the next tick. */
@@ -156,10 +171,10 @@ export class ForwardPacer {
   readonly #endTurn = (): void => {
     this.#isTurnEnding = false;
     this.#room.clear();
-    for (const [peer, backlog] of this.#backlogs) this.#resume(peer, backlog);
+    for (const [peer, backlog] of this.#backlogs) this.#takeTurns(peer, backlog);
   };
 
-  #resume(peer: NodeId, backlog: Backlog): void {
+  #takeTurns(peer: NodeId, backlog: Backlog): void {
     const { clock } = this.#node;
     const { senders } = backlog;
     // Small requests and responses may keep the queue full, and must not starve large writes.
@@ -169,33 +184,80 @@ export class ForwardPacer {
     if (isStarved) this.#room.set(peer, 4 * saturatedBytesMax);
     for (const [sender, writes] of senders) {
       if (this.#roomOf(peer) <= 0) return;
-      const write = writes.shift() as PacedWrite;
       senders.delete(sender);
-      if (writes.length > 0) senders.set(sender, writes);
-      this.charge(peer, write.bytes);
+      senders.set(sender, writes);
       backlog.resumedAt = clock.now();
-      write.resume(false);
+      this.#start(writes.values().next().value as Write, peer);
     }
-    this.#backlogs.delete(peer);
   }
 
   #tick(now: Instant): void {
-    const late: PacedWrite[] = [];
-    for (const { senders, resumedAt } of this.#backlogs.values()) {
-      for (const [sender, writes] of senders) {
-        for (const write of writes.splice(0)) {
-          const isStalled = now - resumedAt > (now - write.since) / 2;
-          if (write.deadline <= now && isStalled) write.deadline = write.stalledDeadline ?? now;
-          const mayShed = write.isSheddable && senders.size > sendersMax;
-          const isShed = mayShed && now - write.since >= limits.defaultDeadlineMs;
-          (isShed || write.deadline <= now ? late : writes).push(write);
-        }
-        if (writes.length === 0) senders.delete(sender);
-      }
-    }
-    for (const write of late) write.resume(true);
+    for (const write of this.#waiting()) if (this.#isLate(write, now)) this.#giveUp(write);
     this.poll();
   }
+
+  #isLate({ context, peer, since }: Write, now: Instant): boolean {
+    const backlog = this.#backlogs.get(peer);
+    if (backlog === undefined) return false;
+    const waitedMs = now - since;
+    const isCrowded = backlog.senders.size > sendersMax && isSheddable(context);
+    if (isCrowded && waitedMs >= limits.defaultDeadlineMs) return true;
+    const { linkDeadline, deadline } = context.options;
+    if (linkDeadline !== undefined) return now >= linkDeadline;
+    const isStalled = now - backlog.resumedAt > waitedMs / 2;
+    return now >= after(since, (deadline - since) * (isStalled ? stalledWaitShare : waitShare));
+  }
+
+  #giveUp(write: Write): void {
+    if (!isSheddable(write.context)) this.#start(write, write.peer);
+    else if (this.#remove(write)) this.#resume(write.context, saturatedError(write.peer));
+  }
+
+  #start(write: Write, peer: NodeId): void {
+    if (!this.#remove(write)) return;
+    write.context.admittedTo = peer;
+    this.charge(peer, write.bytes);
+    this.#resume(write.context);
+  }
+
+  #waiting(): Write[] {
+    return [...this.#bySlot.values()].flatMap((writes) => [...writes]);
+  }
+
+  #add(write: Write): void {
+    const create = (): Backlog => ({ senders: new Map(), bytes: 0, resumedAt: write.since });
+    const backlog = getOrCreate(this.#backlogs, write.peer, create);
+    getOrCreate(backlog.senders, write.sender, () => new Set()).add(write);
+    getOrCreate(this.#bySlot, write.slot, () => new Set()).add(write);
+    this.#endTurnSoon();
+    if (write.sender.onSaturated !== undefined) return;
+    backlog.bytes += write.bytes;
+    if (backlog.bytes > limits.peerQueueBytesMax) this.#giveUp(write);
+  }
+
+  /** Returns false if the write is no longer waiting. */
+  #remove(write: Write): boolean {
+    const { context, sender, peer, slot } = write;
+    const backlog = this.#backlogs.get(peer);
+    if (backlog === undefined || !removeFrom(backlog.senders, sender, write)) return false;
+    removeFrom(this.#bySlot, slot, write);
+    if (sender.onSaturated === undefined) backlog.bytes -= write.bytes;
+    if (backlog.senders.size === 0) this.#backlogs.delete(peer);
+    postponeDeadlines(context, this.#node.clock.now() - write.since);
+    return true;
+  }
+}
+
+function removeFrom<Key>(groups: Map<Key, Set<Write>>, key: Key, write: Write): boolean {
+  const writes = groups.get(key);
+  if (writes?.delete(write) !== true) return false;
+  if (writes.size === 0) groups.delete(key);
+  return true;
+}
+
+/** Any other atomic operation is sent late instead: it may be a delete, or the rest of an MSET. */
+function isSheddable({ request, options }: RequestContext): boolean {
+  return request.kind !== "step" || options.isSheddable === true;
 }
 
 export function saturatedError(peer: NodeId): CacheError {

@@ -23,7 +23,6 @@ import type { ClientCache } from "./client-cache.js";
 import { ClientConnection } from "./client-connection.js";
 import { dataNodeOf } from "./data-node.js";
 import { FastPath } from "./fast-path.js";
-import { ForwardPacer } from "./forward-pacer.js";
 import { ImportGate } from "./import/import-gate.js";
 import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
 import { withMissedFlushes } from "./import/missed-flushes.js";
@@ -38,7 +37,6 @@ import { OrderedRequests } from "./ordered-requests.js";
 import { Flushes } from "./origin/flushes.js";
 import { OriginCache } from "./origin/origin-cache.js";
 import { OriginWorkers, type WorkerView } from "./origin/origin-workers.js";
-import { PacedCache } from "./paced-cache.js";
 import { MeteredCache, meteredInvalidations } from "./traffic/metered-cache.js";
 import { RequestMeter } from "./traffic/request-meter.js";
 
@@ -80,7 +78,7 @@ export function createNodeServices<Worker extends WorkerView>(
     hasKeys: (...request) => hasKeys(keys, ...request),
     links: linkHealth,
   });
-  const shards = new CacheService(dataNode, admin);
+  const shards = new CacheService(dataNode, admin, transport);
   const shardInvalidations = new InvalidationService(dataNode, shards, admin);
   const outgoingLinks = shardInvalidations.subscriptions.links;
   const incomingLinks = new IncomingLinks(dataNode, admin);
@@ -88,8 +86,7 @@ export function createNodeServices<Worker extends WorkerView>(
     linkLagMs: (name) => incomingLinks.lagMs(name),
     forwardsWrites: (name) => dataNode.state.namespaces.get(name)?.config.link === "writes",
   });
-  const pacer = new ForwardPacer(dataNode, transport);
-  const ordered = new OrderedRequests(dataNode, shards, pacer);
+  const ordered = new OrderedRequests(dataNode, shards, shards.pacer);
   const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
   node.onTick(() => withOrigins.tick());
@@ -100,12 +97,11 @@ export function createNodeServices<Worker extends WorkerView>(
   const policies = new Policies({ ...backend, hasKeys: (...query) => hasKeys(keys, ...query) });
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
-  const paced = new PacedCache(cache, { pacer, slots, clock });
   const relayed = importedInvalidations(shardInvalidations, gate);
   const invalidations = withMissedFlushes(relayed, { node, admin, gate });
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));
   return {
-    forwarder: new RunForwarder(dataNode, pacer),
+    forwarder: new RunForwarder(dataNode, shards.pacer),
     slots,
     shards,
     incomingLinks,
@@ -117,7 +113,7 @@ export function createNodeServices<Worker extends WorkerView>(
     connect: (): ClientConnection => new ClientConnection(shards, slots, admin.delays),
     /** `data.cache` and its fast path, with requests counted under the name of a listener. */
     cacheFor: (listener: string): ClientCache =>
-      new MeteredCache(paced, meter.forListener(listener), clock),
+      new MeteredCache(cache, meter.forListener(listener), clock),
     fastPathFor: (listener: string): FastPath =>
       new FastPath(dataNode, meter.forListener(listener)),
     invalidationsFor: (listener: string) =>

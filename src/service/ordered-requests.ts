@@ -21,7 +21,7 @@ import type { Timers } from "../ports/timers.js";
 import type { ClientCache } from "./client-cache.js";
 import type { DataNode } from "./data-node.js";
 import { type CallFormat, formatAt, forwardFormatOf } from "./forward.js";
-import type { ForwardPacer } from "./forward-pacer.js";
+import { type ForwardPacer, saturatedBytesMax } from "./forward-pacer.js";
 import type { ConnectionQueue, ExecuteOptions, QueuedRequest } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, hasPrimaryFailed, resendTimer } from "./resends.js";
@@ -84,7 +84,6 @@ export class OrderedRequests implements ClientCache {
       this.#timers.soon(() => this.#start(queue, this.#node.clock.now()));
       return;
     }
-    if (this.#awaitsLink(queue, this.#remotePrimaryOf(queued), [queued])) return;
     try {
       this.#runFirst(queue, options, now);
     } catch (error) {
@@ -140,35 +139,18 @@ export class OrderedRequests implements ClientCache {
     this.#start(queue, since);
   }
 
-  /** Returns true if the link is saturated. The requests then start later. */
-  #awaitsLink(queue: ConnectionQueue, to: NodeId | undefined, next: QueuedRequest[]): boolean {
-    if (to === undefined) return false;
-    const { clock } = this.#node;
-    const bytes = next.reduce((sum, { request }) => sum + valueBytesOf(request), 0);
-    if (this.#pacer.admit(to, bytes)) return false;
-    const resume = (): void => {
-      if (queue.isClosed) this.#advance(queue, clock.now());
-      else this.#start(queue, clock.now(), next.length);
-    };
-    const deadline = after(clock.now(), limits.longDeadlineMs);
-    this.#pacer.wait(to, queue, { bytes, deadline, resume });
-    return true;
-  }
-
-  /**
-   * Starts the first waiting request, in a batch if possible.
-   * @param admitted the number of requests that have waited for their link
-   */
-  #start(queue: ConnectionQueue, since: Instant, admitted?: number): void {
+  /** Starts the first waiting request, in a batch if possible. */
+  #start(queue: ConnectionQueue, since: Instant): void {
     const [first] = queue.waiting;
     if (first === undefined) return;
     const to = this.#remotePrimaryOf(first);
-    const batch = to === undefined ? [] : this.#batchFor(to, queue.waiting).slice(0, admitted);
-    if (!admitted && this.#awaitsLink(queue, to, batch.length > 0 ? batch : [first])) return;
+    const batch = to === undefined ? [] : this.#batchFor(to, queue.waiting);
     if (to !== undefined && batch.length > 1) this.#send(to, batch, queue);
     else {
-      const deadline = after(this.#node.clock.now(), first.timeoutMs);
-      this.#runFirst(queue, { ...first.options, deadline }, since);
+      const now = this.#node.clock.now();
+      const deadline = after(now, first.timeoutMs);
+      const linkDeadline = after(now, limits.longDeadlineMs);
+      this.#runFirst(queue, { ...first.options, deadline, linkDeadline }, since);
     }
   }
 
@@ -201,11 +183,13 @@ export class OrderedRequests implements ClientCache {
     const { nodes } = this.#node.map();
     const region = nodes.get(to)?.region;
     const isRemote = region !== nodes.get(this.#node.self)?.region;
+    // Only single requests can wait for the link.
+    const bytesMax = this.#pacer.isSaturated(to) ? saturatedBytesMax : batchBytesMax;
     let size = 0;
     const end = waiting.findIndex((one) => {
       const primary = this.#remotePrimaryOf(one);
       size += valueBytesOf(one.request);
-      if (primary === undefined || size > batchBytesMax) return true;
+      if (primary === undefined || size > bytesMax) return true;
       return isRemote ? nodes.get(primary)?.region !== region : primary !== to;
     });
     return waiting.slice(0, end < 0 ? undefined : end);
@@ -221,6 +205,7 @@ export class OrderedRequests implements ClientCache {
     const { method, version } = formatAt(formats, this.#node.state.clusterVersion);
     const requests = batch.map(({ request }) => request);
     const payload = message(batchRequest, undefined, version).encodePooled(requests);
+    this.#pacer.charge(to, payload.length);
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const decode = (encoded: Uint8Array): ShardResult[] =>
       batchResponse.decode(encoded).map(forwardFormatOf(version).responseCodec.decode);

@@ -51,6 +51,14 @@ export class ConnectionQueue {
   }
 }
 
+/** A client's connection. */
+export type Sender = object & {
+  /** Whether its waiting writes should be dropped. */
+  readonly isAborted?: boolean;
+  /** Implemented by connections that stop reading, and so bound their own waiting writes. */
+  onSaturated?(peer: NodeId): void;
+};
+
 export type ExecuteOptions = {
   readonly deadline: Instant;
   /** False for a forwarded request. It is never forwarded twice, but refused with WRONG_OWNER. */
@@ -74,13 +82,12 @@ export type ExecuteOptions = {
   readonly queue?: ConnectionQueue | undefined;
   /** Called once a write has taken effect on a primary of this node, before its response. */
   readonly onApplied?: (() => void) | undefined;
-  /**
-   * Asked before each forward. If it returns true, the request waits until `resume` is called,
-   * which fails it if given an error.
-   */
-  readonly awaitsLink?:
-    | ((peer: NodeId, resume: (error?: CacheError) => void) => boolean)
-    | undefined;
+  /** If present, a large write takes turns with those of other senders on a saturated link. */
+  readonly sender?: Sender | undefined;
+  /** The end of that wait, which then does not count against `deadline`. */
+  readonly linkDeadline?: Instant;
+  /** Whether a step is refused at the end of that wait, like other writes. */
+  readonly isSheddable?: boolean | undefined;
   /** The caller of a step that may block. */
   readonly caller?: DisconnectSignal | undefined;
   /**
@@ -123,7 +130,7 @@ export type RequestContext = {
   readonly respond: Respond;
   /** The deadline for finding a primary. */
   ownerDeadline: Instant;
-  readonly startedAt: Instant;
+  startedAt: Instant;
   /** Incremented to invalidate the callbacks of earlier attempts. */
   attempt: number;
   /** Whether an earlier attempt may have taken effect. */
@@ -133,6 +140,8 @@ export type RequestContext = {
   lastError: CacheError | undefined;
   /** The current attempt, if it was forwarded. */
   forwarded: Forward | undefined;
+  /** The peer for whose link it need not wait again. */
+  admittedTo: NodeId | undefined;
   /** The request's index among the running forwards; −1 if it is not being forwarded. */
   forwardIndex: number;
   /** Whether a replica on another node in this region has been tried. */
@@ -168,6 +177,7 @@ export function requestContextOf(
     earlier: options.earlier,
     lastError: undefined,
     forwarded: undefined,
+    admittedTo: undefined,
     forwardIndex: -1,
     triedNearby: false,
     hasSyncedWithLeader: false,
@@ -226,6 +236,16 @@ export function renewOwnerWait(context: RequestContext, now: Instant): void {
   const { request, options } = context;
   const ms = waitMsOf(request) > 0 ? ownerWaitMs(request, options, now) : reconnectMs;
   context.ownerDeadline = earlier(options.deadline, later(context.ownerDeadline, after(now, ms)));
+}
+
+/** Excludes the time that a request has waited for a link from its timeouts. */
+export function postponeDeadlines(context: RequestContext, waitedMs: number): void {
+  const { options } = context;
+  if (options.linkDeadline !== undefined) {
+    context.options = { ...options, deadline: after(options.deadline, waitedMs) };
+    context.startedAt = after(context.startedAt, waitedMs);
+  }
+  context.ownerDeadline = earlier(context.options.deadline, after(context.ownerDeadline, waitedMs));
 }
 
 /** The deadline of a request if it is a long operation or waits for one. */

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
 import { ForwardPacer } from "../../src/service/forward-pacer.js";
+import { OriginWorkers } from "../../src/service/origin/origin-workers.js";
 import { eventually } from "../eventually.js";
 import { startTwoNodes, type TwoNodes } from "../support/two-nodes.js";
 
@@ -26,9 +27,10 @@ function saturate() {
   const { transport } = nodes.first.running.node.options.ports;
   const queue = vi.spyOn(transport as Required<typeof transport>, "callQueue");
   queue.mockReturnValue({ roomBytes: 0, waitedMs: Number.POSITIVE_INFINITY });
-  const wait = vi.spyOn(ForwardPacer.prototype, "wait");
+  const admit = vi.spyOn(ForwardPacer.prototype, "admit");
+  const waits = () => admit.mock.results.filter(({ value }) => value === false).length;
   onTestFinished(() => void vi.restoreAllMocks());
-  return { waits: () => wait.mock.calls.length, end: () => queue.mockRestore() };
+  return { waits, end: () => queue.mockRestore() };
 }
 
 it("stops reading from a batch job, and serves other connections and primaries", async () => {
@@ -64,4 +66,23 @@ it("refuses an HTTP pipeline before its first command, unless it deletes", async
   link.end();
   expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([200, 200]);
   expect(await nodes.first.client().exists(second)).toBe(0);
+});
+
+it("completes a write-through whose row cannot be cached in time, and leaves no old value", async () => {
+  const [key = ""] = keysOn("n2", "row");
+  const client = nodes.first.client();
+  await client.set(key, "old");
+  await nodes.run("namespace set default write_policy=write_through origin=read_through");
+  const link = saturate();
+  vi.spyOn(OriginWorkers.prototype, "whenWritable").mockImplementation((_, done) =>
+    done(undefined),
+  );
+  const submit = vi.spyOn(OriginWorkers.prototype, "submit");
+  submit.mockImplementation(({ kind }, _, done) => {
+    const row = { value: utf8(kind === "write" ? large : "loaded"), tags: [], ttlMs: undefined };
+    done({ kind: "item", ...row });
+  });
+  expect(await client.set(key, large)).toBe("OK");
+  expect([link.waits(), submit.mock.calls.length]).toEqual([1, 1]);
+  expect(await client.get(key)).toBe("loaded");
 });

@@ -156,15 +156,3 @@ it("does not forward a request that was cancelled before its turn", () => {
   expect(link.calls).toBe(0);
   expect(results).toMatchObject([{ error: { outcome: "refused" } }]);
 });
-
-it("forwards a request only once its link has room", async () => {
-  const { link, results, get, ticks } = setUp();
-  const waiting: (() => void)[] = [];
-  link.isUp = true;
-  get("k", { awaitsLink: (_, resume) => waiting.push(resume) === 1 });
-  await ticks(2);
-  expect(link.calls).toBe(0);
-  waiting[0]?.();
-  await ticks(1);
-  expect([link.calls, results.length]).toEqual([1, 1]);
-});

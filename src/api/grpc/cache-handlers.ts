@@ -153,6 +153,7 @@ function handlerFactory(
         isAwaited,
         waitsForFailover: backend.waitsForFailover,
         readYourWrites,
+        sender: readYourWrites ?? connections,
       };
       const request = withFingerprint(read(message));
       const respond = (executed: ShardResult): void => {
@@ -254,7 +255,8 @@ function runBatch(
     put(at, { error: errorMessage(asCacheError(error)) });
   };
   const { trace, readYourWrites, waitsForFailover } = backend;
-  const options = { deadline, mayForward: true, trace, readYourWrites, waitsForFailover };
+  const sender = readYourWrites ?? backend.leases;
+  const options = { deadline, mayForward: true, trace, readYourWrites, waitsForFailover, sender };
   for (const [at, item] of items.entries()) {
     try {
       const { request: one, epoch } = batchItem(item);

@@ -2,7 +2,7 @@
 // services that they share, and their table format.
 
 import type { Action } from "../../model/access.js";
-import type { Slot } from "../../model/ids.js";
+import type { NodeId, Slot } from "../../model/ids.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import type { ErrorReply, Reply } from "../../protocol/resp/reply.js";
 import type { RespVersion } from "../../protocol/resp/reply-writer.js";
@@ -20,7 +20,7 @@ import type { Caller } from "../admission/guard.js";
 import type { ClusterView } from "./cluster-view.js";
 import type { CommandStats } from "./command-stats.js";
 import type { Completion } from "./completion.js";
-import type { Data, DataClient } from "./data.js";
+import type { Data } from "./data.js";
 import type { Database, Databases } from "./databases.js";
 import type { Keyspace } from "./keyspace.js";
 import type { NodeInfo } from "./node-info.js";
@@ -72,7 +72,8 @@ export type Services = {
 };
 
 export type Client = Subscriber & {
-  saturatedPeer?: DataClient["saturatedPeer"];
+  /** A peer to which the client has sent requests while the link was saturated. */
+  saturatedPeer?: NodeId | undefined;
   readonly id: number;
   readonly kind: "cluster" | "proxy";
   /** The client's and the listener's addresses, as "host:port". */

@@ -322,6 +322,10 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     return false;
   }
 
+  onSaturated(peer: NodeId): void {
+    this.saturatedPeer = peer;
+  }
+
   /** Yields to timers and other clients. */
   #yield(): void {
     if (this.#isYielding) return;

@@ -9,13 +9,12 @@ import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { assertValid, keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
-import {
-  type DataReply,
-  type DataRequest,
-  type ReplyFence,
-  type RequestIdentity,
-  type StepRequest,
-  valueBytesOf,
+import type {
+  DataReply,
+  DataRequest,
+  ReplyFence,
+  RequestIdentity,
+  StepRequest,
 } from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, Slot } from "../../model/ids.js";
@@ -36,11 +35,6 @@ import { itemCommand } from "../../redis/commands/item-commands.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import type { CacheService } from "../../service/cache-service.js";
-import {
-  type ForwardPacer,
-  saturatedError,
-  smallRequestBytes,
-} from "../../service/forward-pacer.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
@@ -86,8 +80,6 @@ export type DataClient = Writer & {
   readonly copiesKeys?: boolean;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
   readonly queue?: ConnectionQueue | undefined;
-  /** A peer to which the client has sent requests while the link was saturated. */
-  saturatedPeer?: NodeId | undefined;
   /** Whether commands that have not started should be dropped. */
   readonly isAborted?: boolean;
 };
@@ -99,7 +91,6 @@ export type DataOptions = {
   readonly cache: Pick<CacheService, "execute">;
   readonly databases: Pick<Databases, "create" | "isUnused" | "configOf">;
   readonly slots: OneSlots;
-  readonly pacer: ForwardPacer;
   readonly imports: ImportGate;
   readonly clock: Clock;
   readonly self: NodeId;
@@ -171,7 +162,7 @@ type SentStep = SentRequest & {
 
 type Routing = Pick<
   ExecuteOptions,
-  "readYourWrites" | "caller" | "queue" | "isRepeated" | "onApplied"
+  "readYourWrites" | "caller" | "queue" | "isRepeated" | "onApplied" | "sender" | "isSheddable"
 >;
 
 const noWatches: readonly Watched[] = [];
@@ -383,13 +374,14 @@ export class Data {
       call,
     };
     const { readYourWrites, queue } = client;
-    const response = this.executePaced(
-      client,
+    const { turn, onApplied, isSheddable } = options;
+    // Retries, holds and imports depend on checks that a wait for the link would make outdated.
+    const sender = client.isImporter || options.hold !== undefined ? undefined : client;
+    const response = this.execute(
       requestOf(client, key, options, call, meta),
       options.repeats === undefined
-        ? { readYourWrites, caller: options.turn?.caller, queue, onApplied: options.onApplied }
+        ? { readYourWrites, caller: turn?.caller, queue, onApplied, sender, isSheddable }
         : { readYourWrites, isRepeated: true },
-      options.isSheddable,
     );
     return andThen(response, (result) => this.#receive(sent, result));
   }
@@ -428,50 +420,13 @@ export class Data {
     return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
-  /** Like {@link execute}, but a large request waits for its link before its timeout starts. */
-  executePaced(
-    client: DataClient,
-    request: DataRequest,
-    routing: Routing,
-    isSheddable: boolean = request.kind === "set",
-  ): MaybeAsync<DataReply | CacheError> {
-    const { pacer, slots, clock } = this.options;
-    // A queue paces itself. Retries, holds and imports depend on checks that would become outdated.
-    const isExempt =
-      routing.queue !== undefined ||
-      routing.isRepeated ||
-      client.isImporter ||
-      (request.kind === "step" && request.hold !== undefined);
-    if (isExempt || !("key" in request) || !request.key) return this.execute(request, routing);
-    const peer = pacer.peerOf(slots.slotsOf(request.namespace)(request.key));
-    const bytes = valueBytesOf(request);
-    const awaitsLink =
-      bytes > smallRequestBytes
-        ? pacer.afterRerouting(peer, client, { bytes, isSheddable })
-        : undefined;
-    if (peer === undefined) return this.execute(request, routing, awaitsLink);
-    if (pacer.isSaturated(peer)) client.saturatedPeer = peer;
-    if (pacer.admit(peer, bytes)) return this.execute(request, routing, awaitsLink);
-    return new Promise((resume) => {
-      const deadline = after(clock.now(), limits.longDeadlineMs);
-      pacer.wait(peer, client, { bytes, deadline, isSheddable, resume });
-    }).then((isLate) => {
-      // Any other request is sent anyway, since it may be a delete, or the rest of an MSET.
-      if (isLate && isSheddable) return saturatedError(peer);
-      if (!client.isAborted) return this.execute(request, routing, awaitsLink);
-      return new CacheError("DEADLINE_EXCEEDED", "the connection was closed");
-    });
-  }
-
   /** Sends a request to the shard that owns its key. */
-  execute(
-    request: DataRequest,
-    routing: Routing = {},
-    awaitsLink?: ExecuteOptions["awaitsLink"],
-  ): MaybeAsync<DataReply | CacheError> {
+  execute(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
     const { cache, clock } = this.options;
+    const now = clock.now();
     const options = {
-      deadline: after(clock.now(), redisTimeoutMs(request)),
+      deadline: after(now, redisTimeoutMs(request)),
+      linkDeadline: after(now, limits.longDeadlineMs),
       mayForward: true,
       epoch: 0,
       // Most Redis clients do not retry errors, so their requests wait out a failover here.
@@ -482,13 +437,13 @@ export class Data {
       queue: routing.queue,
       isRepeated: routing.isRepeated,
       onApplied: routing.onApplied,
-      awaitsLink,
+      sender: routing.sender,
+      isSheddable: routing.isSheddable,
     };
     let response: DataReply | CacheError | undefined;
     let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
     const respond: Respond = (executed) => {
       response = executed.ok ? executed.reply : executed.error;
-      this.options.pacer.poll();
       resolveLater?.(response);
     };
     cache.execute(request, options, (executed) => {

@@ -351,7 +351,6 @@ export class RedisListener {
       slots,
       tracking,
       addressOf: (id) => peers.addressOf(id),
-      pacer: this.#options.forwarder.pacer,
       isThrottled: () => node.isThrottled,
       primaryOf: (slot) => {
         const { shards, slotTable } = map();

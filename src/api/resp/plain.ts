@@ -48,7 +48,8 @@ export function runNative(
   const isForReplicas = request.kind === "get" && request.readMode !== "linearizable";
   const moved = data.checkRedirect(client, key, isForReplicas);
   if (moved !== undefined) return moved;
-  return andThen(data.executePaced(client, request, { readYourWrites, onApplied }), (response) => {
+  const routing = { readYourWrites, onApplied, sender: client };
+  return andThen(data.execute(request, routing), (response) => {
     const reply = nativeReply(response);
     if (reply === undefined) return data.run(client, command, args, { onApplied });
     // After a SET whose condition fails, WAIT covers the value that it found.

@@ -206,7 +206,11 @@ export class WriteThrough {
     const item = outcome.kind === "item" && outcome.ttlMs !== 0 ? outcome : undefined;
     const loaded = outcome.kind === "item" && item === undefined ? "unused" : item;
     const fill = { ...fillRequest(request, lease, loaded, fields), isWrite: true };
-    this.#sendFill(fill, (filled) => {
+    // On a saturated link the fill is refused in time to invalidate the item instead.
+    const { sender, deadline } = write.options;
+    const now = this.#deps.clock.now();
+    const linkDeadline = after(now, Math.min(fillTimeoutMs, (deadline - now) / 2));
+    this.#sendFill(fill, { sender, linkDeadline }, (filled) => {
       const reply = filled.ok && filled.reply.kind === "fill" ? filled.reply : undefined;
       // The lease has ended, so another caller may have loaded and stored the old row ⚑.
       // ⚑ refused-fill-kills
@@ -242,11 +246,12 @@ export class WriteThrough {
   /** Ends a lease, regardless of the caller's deadline. */
   #sendFill(
     request: ReturnType<typeof fillRequest>,
+    pacing: Pick<ExecuteOptions, "sender" | "linkDeadline"> = {},
     done: (executed: ShardResult) => void = () => undefined,
   ): void {
     const { cache, clock } = this.#deps;
     const deadline = after(clock.now(), fillTimeoutMs);
-    cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (filled) => {
+    cache.execute(request, { deadline, mayForward: true, epoch: 0, ...pacing }, (filled) => {
       if (!filled.ok) releaseLease(cache, clock, request);
       done(filled);
     });

@@ -130,7 +130,7 @@ function fill(client: Client, args: Args): MaybeAsync<Reply> {
     throw error;
   }
   if (request.lease === noLease) return 0;
-  return andThen(data.executePaced(client, request, { readYourWrites }), (response): Reply => {
+  return andThen(data.execute(request, { readYourWrites, sender: client }), (response): Reply => {
     if (response instanceof CacheError) return errorOf(response);
     if (response.kind !== "fill") return unexpected;
     if (response.status === "STORED") applyEffects(client, request, response.fence);
