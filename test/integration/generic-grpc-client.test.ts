@@ -181,6 +181,7 @@ describe("a client without the .proto files", () => {
 
   it.skipIf(spawnSync("protoc", ["--version"]).status !== 0).each([
     ["cache.v1.AdminService", "cache.v1.InvalidateResponse"],
+    ["cache.v1.OriginService", "cache.v1.OriginWorker"],
     ["grpc.health.v1.Health", "grpc.health.v1.HealthListResponse"],
   ])("gets descriptors of %s that protoc accepts, maps included", async (service, message) => {
     const files = await descriptorsOf(cluster.addressOf("n1"), service);

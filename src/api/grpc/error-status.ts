@@ -6,6 +6,7 @@ import { cache } from "../../gen/messages.js";
 import { CacheError, errorTable, type Outcome } from "../../model/cache-error.js";
 import type { CloseStatus } from "../../protocol/stream/frame-stream.js";
 import { statusOf } from "../../protocol/stream/grpc-stream.js";
+import { statusText } from "../../protocol/stream/status-text.js";
 import { reportsOutage } from "../../service/request-errors.js";
 import type { ShardRecordView } from "../../service/shard-record.js";
 import type { RetryAfter } from "../admission/rate-limiter.js";
@@ -15,9 +16,15 @@ const outcomes: Readonly<Record<Outcome, cache.v1.Error.Outcome>> = {
   indeterminate: cache.v1.Error.Outcome.INDETERMINATE,
 };
 
+/** With its base64 encoding and the status text, a trailer then stays below 8 KiB. */
+const errorBytesMax = 3 * 1024;
+/** The part of it that lists of names leave for the message. */
+const messageBytesMin = 384;
+
 /** The error as cache.v1.Error, with its shard record or unreached shards, if any. */
 export function errorMessage(error: CacheError): cache.v1.Error.$Properties {
-  const { code, outcome, retryable, message, details } = error;
+  const { code, outcome, retryable, details } = error;
+  const message = statusText(error.message, errorBytesMax);
   const shard = isShardRecordView(details)
     ? { shard: shardMessage(details), cutOff: details.isCutOff === true }
     : {};
@@ -33,8 +40,32 @@ export function errorCloseStatus(error: CacheError): CloseStatus {
   return {
     code: errorTable[error.code].grpcStatus,
     details: `${error.code}: ${error.message}`,
-    error: cache.v1.Error.encode(errorMessage(error)).finish(),
+    error: encodeBounded(error),
   };
+}
+
+/** Every unreached shard stays, since clients take the others for invalidated. */
+function encodeBounded(error: CacheError): Uint8Array {
+  const whole = errorMessage(error);
+  const all = whole.unreached ?? [];
+  const longest = Math.max(0, ...all.map(({ missing }) => missing?.length ?? 0));
+  for (let namesMax = longest; ; namesMax >>= 1) {
+    const unreached = all.map((part) => ({
+      ...part,
+      missing: shortList(part.missing ?? [], namesMax),
+    }));
+    const rest = cache.v1.Error.encode({ ...whole, unreached, message: "" }).finish();
+    const room = errorBytesMax - rest.length;
+    if (room < messageBytesMin && namesMax > 0) continue;
+    const message = statusText(error.message, Math.max(room, messageBytesMin));
+    return cache.v1.Error.encode({ ...whole, unreached, message }).finish();
+  }
+}
+
+/** The last entry keeps a shortened list from being mistaken for a complete or an empty one. */
+function shortList(names: string[], countMax: number): string[] {
+  if (names.length <= countMax) return names;
+  return [...names.slice(0, countMax), `(${names.length - countMax} more)`];
 }
 
 export function errorStatus(error: CacheError): StatusObject {

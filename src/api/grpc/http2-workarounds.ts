@@ -1,7 +1,7 @@
-// Works around two bugs in how grpc-js accepts a call. Interceptors run too late for both, so this
-// needs its private HTTP/2 servers.
+// Works around bugs in how grpc-js accepts a call and closes a connection. Interceptors cannot, so
+// this needs its private HTTP/2 servers.
 
-import type { Http2Server, IncomingHttpHeaders } from "node:http2";
+import type { Http2Server, Http2Session, IncomingHttpHeaders } from "node:http2";
 import type { Server } from "@grpc/grpc-js";
 
 /** Just below 2³¹ milliseconds. */
@@ -9,10 +9,26 @@ const secondsMax = 2_147_000;
 /** A timeout has at most eight digits, so the smaller units cannot overflow. */
 const unitSeconds: Readonly<Record<string, number>> = { H: 3600, M: 60, S: 1 };
 
+function http2ServersOf(server: Server): Iterable<Http2Server> {
+  const { http2Servers } = server as unknown as { http2Servers?: Map<Http2Server, unknown> };
+  return http2Servers?.keys() ?? [];
+}
+
+/** The server's connections, kept up to date. Call this once its connection injector exists. */
+export function trackSessions(server: Server): ReadonlySet<Http2Session> {
+  const sessions = new Set<Http2Session>();
+  for (const http2Server of http2ServersOf(server)) {
+    http2Server.on("session", (session) => {
+      sessions.add(session);
+      session.once("close", () => sessions.delete(session));
+    });
+  }
+  return sessions;
+}
+
 /** Call this once the server's connection injector exists. */
 export function guardHttp2Streams(server: Server): void {
-  const { http2Servers } = server as unknown as { http2Servers?: Map<Http2Server, unknown> };
-  for (const http2Server of http2Servers?.keys() ?? []) {
+  for (const http2Server of http2ServersOf(server)) {
     const handlers = http2Server.listeners("stream");
     http2Server.removeAllListeners("stream");
     http2Server.on("stream", (stream, headers, ...rest) => {

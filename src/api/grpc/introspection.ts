@@ -29,7 +29,7 @@ const services = [
 /** The name for clients that accept stale values, which a partitioned node still serves. */
 const staleReads = "cache.v1.CacheService.stale";
 
-const protoFiles = ["cache/v1/cache.proto", "cache/v1/admin.proto", "cache/v1/peer.proto"];
+const protoFiles = ["cache", "admin", "origin", "peer"].map((name) => `cache/v1/${name}.proto`);
 
 /** Shared by the nodes of a process, since parsing the files dominates a node's startup. */
 let reflection: ReflectionService | undefined;

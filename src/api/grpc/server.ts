@@ -1,6 +1,8 @@
 // A node's gRPC server, with all services on one port. The two high-volume streams, Session and
 // Exchange, are also served on that port as raw frames without HTTP/2.
 
+import type { Http2Session } from "node:http2";
+import { setTimeout as delay } from "node:timers/promises";
 import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import {
   adminServiceDefinition,
@@ -20,12 +22,13 @@ import type { ApiService } from "./api-calls.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
 import { withCountedMessages } from "./counted-messages.js";
 import { callerOf, certifiedNodeOf, guardHandlers } from "./guarded.js";
-import { guardHttp2Streams } from "./http2-workarounds.js";
+import { guardHttp2Streams, trackSessions } from "./http2-workarounds.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
 import { linkHandlers } from "./link-handlers.js";
 import { NodeRelay, type RelayBackend } from "./node-relay.js";
+import { OpenCalls } from "./open-calls.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
 import { FrameListener, type StreamHandler } from "./session/frame-listener.js";
 import { RequestStreams } from "./session/request-streams.js";
@@ -55,12 +58,13 @@ function guardServer(
   server: Server,
   guard: AccessGuard,
   relay: NodeRelay,
+  calls: OpenCalls,
 ): Pick<Server, "addService"> {
   return {
     addService: (definition, handlers) =>
       server.addService(
         withCountedMessages(definition),
-        guardHandlers(guard, definition, relay.wrap(definition, handlers)),
+        calls.wrap(definition, guardHandlers(guard, definition, relay.wrap(definition, handlers))),
       ),
   };
 }
@@ -103,6 +107,14 @@ const exchangeMethod = withFrames(peerServiceDefinition.exchange);
 
 /** The grace period for open calls at shutdown. */
 const drainMs = 1000;
+/** The time for the last statuses to reach their clients. */
+const flushMs = 250;
+const pollMs = 5;
+
+async function waitUntil(isDone: () => boolean, msMax: number): Promise<void> {
+  const deadline = performance.now() + msMax;
+  while (!isDone() && performance.now() < deadline) await delay(pollMs);
+}
 
 export class GrpcServer {
   readonly health: HealthService;
@@ -116,6 +128,8 @@ export class GrpcServer {
   readonly #origins: OriginStreams;
   readonly #imports: ImportStreams;
   readonly #relay: NodeRelay;
+  readonly #calls = new OpenCalls();
+  readonly #sessions: ReadonlySet<Http2Session>;
 
   constructor(options: GrpcServerOptions) {
     const { context, transport, services } = options;
@@ -133,7 +147,7 @@ export class GrpcServer {
     this.#imports = new ImportStreams(context, options.imports);
     this.#server = new Server(serverOptions);
     this.#relay = new NodeRelay(options.relay);
-    const server = guardServer(this.#server, context.guard, this.#relay);
+    const server = guardServer(this.#server, context.guard, this.#relay, this.#calls);
     const unaryBackend = {
       ...options.cache,
       cache: services.cacheFor("grpc"),
@@ -184,6 +198,7 @@ export class GrpcServer {
     const callOptions = { guard: context.guard, clusterId: options.relay.clusterId };
     this.#frames = new FrameListener({ ...callOptions, handlers, frameBytesMax: receivedBytesMax });
     this.#port = sharePort(this.#server, this.#frames);
+    this.#sessions = trackSessions(this.#server);
   }
 
   /**
@@ -195,25 +210,23 @@ export class GrpcServer {
     return this.#port.listen(address, tls);
   }
 
-  /** Stops the server. Open calls get a short grace period, and are then cancelled. */
-  close(): Promise<void> {
+  /** Stops the server. Open calls get a short grace period, and then end with UNAVAILABLE. */
+  async close(): Promise<void> {
     this.#port.close();
+    // This sends GOAWAY, after which clients start their calls elsewhere.
+    for (const session of this.#sessions) session.close();
     this.#requestStreams.finish();
     this.#subscribers.closeAll();
+    this.#frames.dropUnopened();
+    const isIdle = () => !this.#calls.isBusy && this.#requestStreams.isEmpty;
+    await waitUntil(() => isIdle() && this.#frames.isEmpty, drainMs);
+    // Open calls may have needed the workers until now.
     this.#origins.closeAll();
     this.#imports.closeAll();
+    this.#calls.endAll();
     this.#relay.closeAll();
-    return new Promise((resolve) => {
-      const forceTimer = setTimeout(() => {
-        this.#server.forceShutdown();
-        this.#frames.destroy();
-        resolve();
-      }, drainMs);
-      const calls = new Promise((done) => this.#server.tryShutdown(done));
-      void Promise.all([calls, this.#frames.drain()]).then(() => {
-        clearTimeout(forceTimer);
-        resolve();
-      });
-    });
+    this.#frames.destroy();
+    await waitUntil(() => this.#sessions.size === 0, flushMs);
+    this.#server.forceShutdown();
   }
 }

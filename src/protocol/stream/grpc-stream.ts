@@ -14,7 +14,10 @@ import {
 } from "@grpc/grpc-js";
 import type { DialSecurity } from "./dialed-stream.js";
 import type { CloseStatus, FrameListener, FrameStream } from "./frame-stream.js";
+import { statusText } from "./status-text.js";
 
+/** Percent-encoding may triple this. */
+const detailsBytesMax = 1024;
 /** The trailer with the encoded cache.v1.Error. */
 const errorTrailer = "holdfast-error-bin";
 
@@ -82,7 +85,7 @@ export function acceptCall(call: ServerDuplexStream<Buffer, Buffer>): FrameStrea
 export function statusOf({ code, details, error }: CloseStatus): StatusObject {
   const metadata = new Metadata();
   if (error !== undefined) metadata.set(errorTrailer, Buffer.from(error));
-  return { code, details, metadata };
+  return { code, details: statusText(details, detailsBytesMax), metadata };
 }
 
 export function closeStatusOf({ code, details, message, metadata }: ServiceError): CloseStatus {

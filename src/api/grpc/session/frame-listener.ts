@@ -40,7 +40,6 @@ export class FrameListener {
   readonly #options: FrameListenerOptions;
   /** All streams, and whether each has been given to a handler. */
   readonly #streams = new Map<SocketStream, boolean>();
-  #onEmpty: (() => void) | undefined;
 
   constructor(options: FrameListenerOptions) {
     this.#options = options;
@@ -58,7 +57,6 @@ export class FrameListener {
     socket.once("close", () => {
       clearTimeout(handshakeTimer);
       this.#streams.delete(stream);
-      if (this.#streams.size === 0) this.#onEmpty?.();
     });
     stream.listen({
       frame: (bytes) => {
@@ -69,13 +67,12 @@ export class FrameListener {
     });
   }
 
-  /** Drops the streams that have not opened yet. Resolves when all others have ended, too. */
-  drain(): Promise<void> {
+  get isEmpty(): boolean {
+    return this.#streams.size === 0;
+  }
+
+  dropUnopened(): void {
     for (const [stream, isOpen] of this.#streams) if (!isOpen) stream.destroy();
-    return new Promise((resolve) => {
-      this.#onEmpty = resolve;
-      if (this.#streams.size === 0) resolve();
-    });
   }
 
   /** Drops all streams at once. */

@@ -29,6 +29,10 @@ export class RequestStreams {
     this.#streams.add(requests);
   }
 
+  get isEmpty(): boolean {
+    return this.#streams.size === 0;
+  }
+
   /** Closes each stream once its running operations have completed. */
   finish(): void {
     for (const stream of this.#streams) stream.finish();
