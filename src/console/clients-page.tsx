@@ -1,5 +1,4 @@
-// The console's Clients page: rejected requests, the slow log and the Redis connections of all
-// nodes.
+// The console's Clients page: rejected requests, the slow log and the connections of all nodes.
 
 import { useCallback } from "preact/hooks";
 import type { ClientsView } from "../api/console/view.js";
@@ -34,7 +33,7 @@ export function ClientsPage({ query }: { readonly query: Query }) {
       <section class="card" aria-labelledby="slow">
         <h2 id="slow">Slow log</h2>
         <p class="quiet">
-          {slow.length === 0 ? "No" : "These"} Redis commands took longer than{" "}
+          {slow.length === 0 ? "No" : "These"} requests took longer than{" "}
           <code>slowlog-log-slower-than</code> in the namespaces that you may read.
         </p>
         {slow.length > 0 && (
@@ -52,30 +51,34 @@ export function ClientsPage({ query }: { readonly query: Query }) {
         )}
       </section>
       <section class="card" aria-labelledby="clients">
-        <h2 id="clients">Redis clients</h2>
+        <h2 id="clients">Connections</h2>
         <p class="quiet">
           {plural(clientCount, "connection")}
-          {clients.length < clientCount && `; showing ${clients.length}`}.
+          {clients.length < clientCount && `; showing the busiest ${clients.length}`}.
         </p>
         {clients.length > 0 && (
           <TextTable
             heads={[
               "Address",
+              "Protocol",
               "Name",
               "User",
               "Namespace",
-              "Library",
+              "User agent",
               "Age",
+              "Requests",
               "Last command",
               "Node",
             ]}
             rows={clients.map((one) => [
               one.address,
+              one.protocol,
               one.name,
               one.user,
               one.namespace,
               one.library,
               durationText(one.ageMs),
+              one.protocol === "" ? "" : String(one.requests),
               one.command,
               one.node,
             ])}

@@ -105,6 +105,7 @@ export const methods = [
   "data-batch-10",
   "ordered-10",
   "near-read-10",
+  "client-activity",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

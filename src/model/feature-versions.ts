@@ -180,6 +180,8 @@ export const introducedIn = {
   // The next release
   /** A third node notes what a shard's last backup misses, so that it can still be promoted. */
   standbys: 10,
+  /** Nodes report the protocol and request count of their clients to the console. */
+  clientProtocols: 10,
   /** A Redis listener asks the leader whether a node that it has lost is alive. */
   listenerProbes: 10,
   /** Heartbeats name the backups that a primary cannot reach, and the leader replaces them. */

@@ -1,7 +1,7 @@
 // The state and options of an in-flight data request.
 
 import { after, earlier, type Instant, later } from "../base/time.js";
-import type { Respond } from "../driver/shard/shard-call.js";
+import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import type { CacheError } from "../model/cache-error.js";
 import { isLockCall } from "../model/coordination/coordinate.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
@@ -57,6 +57,8 @@ export type Sender = object & {
   readonly isAborted?: boolean;
   /** Implemented by connections that stop reading, and so bound their own waiting writes. */
   onSaturated?(peer: NodeId): void;
+  /** Called by the meter of its listener. */
+  onComplete?(request: DataRequest, executed: ShardResult, ms: number): void;
 };
 
 export type ExecuteOptions = {

@@ -9,9 +9,9 @@ import { TrafficHistory } from "../../service/traffic/traffic-history.js";
 import type { AccessGuard } from "../admission/guard.js";
 import type { AdminBackend } from "../grpc/admin/admin-handlers.js";
 import type { RedisListener } from "../resp/listener.js";
+import { ClientActivity } from "./client-activity.js";
 import { Console } from "./console.js";
 import { KeyBrowser, type KeyBrowserDeps } from "./key-browser.js";
-import { RedisActivity } from "./redis-activity.js";
 import { NodeConsole } from "./source.js";
 
 export function createConsole(deps: {
@@ -28,7 +28,7 @@ export function createConsole(deps: {
   const history = new TrafficHistory(node, meter);
   const watch = new ClusterWatch({ ...backend, node, history });
   const keys = new KeyBrowser(deps.items, systemClock);
-  const activity = new RedisActivity(node, deps.redis);
+  const activity = new ClientActivity(node, deps.redis);
   const release = releaseVersion();
   return new Console(
     new NodeConsole({ release, isSecure, clock: systemClock, watch, backend, keys, activity }),

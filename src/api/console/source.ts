@@ -10,8 +10,8 @@ import type { ClusterWatch } from "../../service/admin/cluster-watch.js";
 import type { MemoryRequest } from "../../service/memory/memory-reports.js";
 import { type AdminBackend, nodeStateCommand } from "../grpc/admin/admin-handlers.js";
 import { nodeStateNumber } from "../grpc/topology-messages.js";
+import type { ClientActivity } from "./client-activity.js";
 import type { KeyBrowser } from "./key-browser.js";
-import type { RedisActivity } from "./redis-activity.js";
 import { consoleUrl, type NodeAddresses } from "./site.js";
 import type { Action, ClientsView, ItemAction, Views } from "./view.js";
 import type { Viewer } from "./viewer.js";
@@ -55,7 +55,7 @@ type Parts = {
   readonly isSecure: boolean;
   readonly clock: Clock;
   readonly keys: KeyBrowser;
-  readonly activity: RedisActivity;
+  readonly activity: ClientActivity;
   readonly watch: ClusterWatch;
   readonly backend: Pick<AdminBackend, "admin" | "memory" | "resharding" | "self" | "state">;
 };

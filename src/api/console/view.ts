@@ -210,7 +210,7 @@ export type ItemView = {
   readonly shard: number;
 };
 
-/** The Redis connections and slow commands of all nodes, filtered by the user's permissions. */
+/** The connections and slow requests of all nodes, filtered by the user's permissions. */
 export type ClientsView = {
   /** May exceed the number of listed clients. */
   readonly clientCount: number;
@@ -220,7 +220,11 @@ export type ClientsView = {
     readonly name: string;
     readonly user: string;
     readonly namespace: string;
+    /** The Redis library or the user agent. */
     readonly library: string;
+    /** Empty, with a request count of 0, for other nodes' clients below cluster version 10. */
+    readonly protocol: string;
+    readonly requests: number;
     readonly ageMs: number;
     readonly command: string;
   }[];

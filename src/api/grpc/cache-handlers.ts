@@ -153,7 +153,7 @@ function handlerFactory(
         isAwaited,
         waitsForFailover: backend.waitsForFailover,
         readYourWrites,
-        sender: readYourWrites ?? connections,
+        sender: reply.client,
       };
       const request = withFingerprint(read(message));
       const respond = (executed: ShardResult): void => {
@@ -183,7 +183,8 @@ function invalidateHandler(
     context,
     (request, deadline, reply, _caller, trace) => {
       const { waitsForFailover } = backend;
-      const call = { deadline, trace, waitsForFailover, isAwaited: reply.isAwaited };
+      const { isAwaited, client } = reply;
+      const call = { deadline, trace, waitsForFailover, isAwaited, client };
       runInvalidation(backend.invalidations, request, call, (result, parts) => {
         connections.forPeer(reply.peer, context.clock.now())?.recordAll(parts);
         if (result instanceof CacheError) reply.fail(result);
@@ -211,7 +212,11 @@ function scanHandler(
       const namespace = namespaceName(request.namespace);
       const { waitsForFailover } = backend;
       const query = { namespace, cursor, prefix, pattern, headBytes: 0, waitsForFailover };
+      const startedAt = context.clock.now();
       backend.keys.scan({ ...query, count: count || defaultScanCount }, deadline, (response) => {
+        const ms = context.clock.now() - startedAt;
+        if (reply.client?.isSlow(ms))
+          reply.client.logSlow(namespace, ["scan", prefix, pattern], ms);
         if (response instanceof CacheError) reply.fail(response);
         else reply.ok({ keys: response.entries.map(({ key }) => key), cursor: response.cursor });
       });
@@ -255,7 +260,7 @@ function runBatch(
     put(at, { error: errorMessage(asCacheError(error)) });
   };
   const { trace, readYourWrites, waitsForFailover } = backend;
-  const sender = readYourWrites ?? backend.leases;
+  const sender = reply.client;
   const options = { deadline, mayForward: true, trace, readYourWrites, waitsForFailover, sender };
   for (const [at, item] of items.entries()) {
     try {

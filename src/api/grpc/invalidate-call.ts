@@ -9,6 +9,7 @@ import type {
   InvalidationService,
 } from "../../service/invalidation/invalidation.js";
 import { reportsOutage } from "../../service/request-errors.js";
+import type { ConnectedClient } from "../admission/connected-clients.js";
 import { invalidateResponse, parseInvalidation, unreachedParts } from "./invalidate-translation.js";
 
 export type Invalidations = Pick<InvalidationService, "invalidate">;
@@ -27,7 +28,12 @@ const emptyReceipt: InvalidationReceipt = {
 export function runInvalidation(
   invalidations: Invalidations,
   request: cache.v1.InvalidateRequest,
-  call: Parameters<typeof parseInvalidation>[1],
+  {
+    client,
+    ...call
+  }: Parameters<typeof parseInvalidation>[1] & {
+    readonly client?: ConnectedClient | undefined;
+  },
   done: (result: InvalidationReceipt | CacheError, parts: InvalidationReceipt["parts"]) => void,
 ): void {
   const requested = parseInvalidation(request, call);
@@ -35,7 +41,13 @@ export function runInvalidation(
     done(emptyReceipt, []);
     return;
   }
+  const startedAt = performance.now();
   invalidations.invalidate(requested, (result) => {
+    const ms = performance.now() - startedAt;
+    if (client?.isSlow(ms)) {
+      const { namespace, namespaces, tags, keys } = requested;
+      client.logSlow(namespaces ? undefined : namespace, ["invalidate", ...tags, ...keys], ms);
+    }
     if (!result.ok) return done(result.error, []);
     const { receipt } = result;
     // A part for each key would fill the flow control window of a distant caller.

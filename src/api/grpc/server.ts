@@ -14,12 +14,15 @@ import { limits } from "../../model/limits.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import type { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
 import type { TlsListener } from "../../platform/tls-listener.js";
+import type { FrameStream } from "../../protocol/stream/frame-stream.js";
 import { acceptCall, withFrames } from "../../protocol/stream/grpc-stream.js";
 import type { NodeServices } from "../../service/node-services.js";
-import type { AccessGuard } from "../admission/guard.js";
+import type { ConnectedClients } from "../admission/connected-clients.js";
+import type { Caller } from "../admission/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
 import type { ApiService } from "./api-calls.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
+import { clientOf, withClients } from "./call-clients.js";
 import { withCountedMessages } from "./counted-messages.js";
 import { callerOf, certifiedNodeOf, guardHandlers } from "./guarded.js";
 import { guardHttp2Streams, trackSessions } from "./http2-workarounds.js";
@@ -40,6 +43,7 @@ import { type CallContext, withLenientDecoding } from "./unary.js";
 
 export type GrpcServerOptions = {
   readonly context: CallContext;
+  readonly clients: ConnectedClients;
   readonly cache: Pick<CacheBackend, "keys" | "region" | "map">;
   readonly services: Pick<
     NodeServices,
@@ -56,26 +60,27 @@ export type GrpcServerOptions = {
 /** Wraps a server so that every service added to it has access checks. */
 function guardServer(
   server: Server,
-  guard: AccessGuard,
+  { context: { guard }, clients }: GrpcServerOptions,
   relay: NodeRelay,
   calls: OpenCalls,
 ): Pick<Server, "addService"> {
   return {
-    addService: (definition, handlers) =>
-      server.addService(
-        withCountedMessages(definition),
-        calls.wrap(definition, guardHandlers(guard, definition, relay.wrap(definition, handlers))),
-      ),
+    addService: (definition, handlers) => {
+      const counted = withClients(clients, definition, relay.wrap(definition, handlers));
+      const guarded = guardHandlers(guard, definition, counted);
+      server.addService(withCountedMessages(definition), calls.wrap(definition, guarded));
+    },
   };
 }
 
 function apiService(
-  guard: AccessGuard,
+  { context: { guard }, clients }: GrpcServerOptions,
   definition: ApiService["definition"],
   handlers: ApiService["handlers"],
 ): ApiService {
   const served = withLenientDecoding(definition);
-  return { definition: served, handlers: guardHandlers(guard, served, handlers) };
+  const counted = withClients(clients, served, handlers);
+  return { definition: served, handlers: guardHandlers(guard, served, counted) };
 }
 
 function sharePort(server: Server, frames: FrameListener): SharedPort {
@@ -147,7 +152,7 @@ export class GrpcServer {
     this.#imports = new ImportStreams(context, options.imports);
     this.#server = new Server(serverOptions);
     this.#relay = new NodeRelay(options.relay);
-    const server = guardServer(this.#server, context.guard, this.#relay, this.#calls);
+    const server = guardServer(this.#server, options, this.#relay, this.#calls);
     const unaryBackend = {
       ...options.cache,
       cache: services.cacheFor("grpc"),
@@ -155,13 +160,17 @@ export class GrpcServer {
       negativeMsOf: (name: string) =>
         options.admin.state().namespaces.get(name)?.config.ttlNegativeMs,
     };
-    const serveRequests: StreamHandler = (stream, caller) =>
-      this.#requestStreams.accept(stream, caller);
-    const servePeer: StreamHandler = (stream, caller) =>
+    const serveRequests: StreamHandler = (stream, caller, socket, agent) => {
+      const client = options.clients.of(socket, () => ({ protocol: "sdk", socket, agent }));
+      client.caller = caller;
+      this.#requestStreams.accept(stream, caller, client);
+    };
+    const servePeer = (stream: FrameStream, caller: Caller): void =>
       transport.accept(stream, certifiedNodeOf(caller));
     server.addService(withLenientDecoding({ ...cacheServiceDefinition, session: sessionMethod }), {
       ...cacheHandlers(context, { ...unaryBackend, waitsForFailover: true }),
-      session: (call: StreamCall) => serveRequests(acceptCall(call), callerOf(call)),
+      session: (call: StreamCall) =>
+        this.#requestStreams.accept(acceptCall(call), callerOf(call), clientOf(call)),
     });
     server.addService(
       withLenientDecoding(topologyServiceWithFrames),
@@ -172,8 +181,8 @@ export class GrpcServer {
     const items = cacheHandlers(context, { ...unaryBackend, cache: services.cacheFor("http") });
     const { listNamespaces } = adminServiceDefinition;
     this.httpServices = [
-      apiService(context.guard, cacheServiceDefinition, items),
-      apiService(context.guard, { listNamespaces }, admin),
+      apiService(options, cacheServiceDefinition, items),
+      apiService(options, { listNamespaces }, admin),
     ];
     server.addService(invalidationServiceWithFrames, {
       subscribe: this.#subscribers.accept,
@@ -191,7 +200,7 @@ export class GrpcServer {
     server.addService({ exchange: exchangeMethod }, { exchange });
     this.health = new HealthService(server);
     addReflection(server);
-    const handlers = new Map([
+    const handlers = new Map<string, StreamHandler>([
       [sessionMethod.path, serveRequests],
       [exchangeMethod.path, servePeer],
     ]);

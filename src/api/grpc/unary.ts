@@ -17,9 +17,11 @@ import { type TraceContext, traceContextOf } from "../../model/trace-context.js"
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
+import type { ConnectedClient } from "../admission/connected-clients.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { RequestQueue } from "../admission/request-queue.js";
+import { clientOf } from "./call-clients.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { MalformedRequest } from "./malformed-request.js";
@@ -51,6 +53,8 @@ export type Reply<Response> = {
   isAwaited(): boolean;
   /** The address and port of the caller's connection. */
   readonly peer: string;
+  /** Undefined if the connection has closed. */
+  readonly client: ConnectedClient | undefined;
 };
 
 /** Handles one unary call. It must respond through `reply` by the deadline. */
@@ -129,7 +133,7 @@ function directHandler<Request, Response>(
       const deadline = deadlineOf(call, context.clock);
       const isAwaited = (): boolean => !call.cancelled;
       const ok = (response: Response): void => send(null, response);
-      const reply = { ok, fail, isAwaited, peer: call.getPeer() };
+      const reply = { ok, fail, isAwaited, peer: call.getPeer(), client: clientOf(call) };
       const caller = callerOf(call);
       if (call.getPath().startsWith(dataPath)) {
         context.limiters?.forAddress(reply.peer, caller.name)?.take(requestCount(call.request));

@@ -9,6 +9,7 @@ import { limits } from "../../model/limits.js";
 import { CommandError } from "../../redis/types/args.js";
 import { smallRequestBytes } from "../../service/forward-pacer.js";
 import { authenticateRequest } from "../admission/caller.js";
+import type { ConnectedClients } from "../admission/connected-clients.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { RequestQueue } from "../admission/request-queue.js";
@@ -34,6 +35,7 @@ export type RestApiOptions = {
     RedisListener,
     "open" | "database" | "memory" | "hasCommand" | "isReadNearby" | "isPacing" | "checkLinks"
   >;
+  readonly clients: ConnectedClients;
   readonly guard: AccessGuard;
   readonly limiters: RateLimiters;
   readonly queue: RequestQueue;
@@ -89,6 +91,9 @@ export class RestApi {
       }
       const isStream = /\btext\/event-stream\b/.test(request.headers.accept ?? "");
       const requested = await readCommands(url, body, isStream);
+      const { socket, headers } = request;
+      const origin = { protocol: "http", socket, agent: headers["user-agent"] } as const;
+      this.#options.clients.of(socket, () => origin).recordRequest(caller, requested.form);
       const encoded = await encodeRequest(requested);
       const run = (): void => {
         if (!response.destroyed) this.#run(request, response, caller, { ...requested, encoded });

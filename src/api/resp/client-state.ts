@@ -23,6 +23,7 @@ export class ClientState {
   readonly readYourWrites = new ReadYourWrites();
   readonly written = new WrittenShards();
   lastCommand = "";
+  requests = 0;
   replyMode: Client["replyMode"] = "yes";
   subscribedBytes = 0;
   #subscribed: Followed | undefined;

@@ -16,6 +16,7 @@ import type { Watched } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { ConnectionQueue } from "../../service/request-context.js";
+import type { ConnectedClients } from "../admission/connected-clients.js";
 import type { Caller } from "../admission/guard.js";
 import type { ClusterView } from "./cluster-view.js";
 import type { CommandStats } from "./command-stats.js";
@@ -69,6 +70,8 @@ export type Services = {
   readonly commands: readonly Command[];
   /** The connected clients, by id. */
   readonly clients: ReadonlyMap<number, Client>;
+  /** The clients of the other protocols. */
+  readonly otherClients: ConnectedClients;
 };
 
 export type Client = Subscriber & {
@@ -124,6 +127,7 @@ export type Client = Subscriber & {
   slotsGeneration: number;
   /** The last command, for CLIENT LIST. */
   lastCommand: string;
+  requests: number;
   /** Records a completed write, for WAIT and read-your-writes. @param map the map's version */
   recordWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** Authenticates the client. Returns the error, if any. */

@@ -5,6 +5,7 @@ import { performance } from "node:perf_hooks";
 import type { ErrorReply, Reply } from "../../protocol/resp/reply.js";
 import type { CommandInfo } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
+import type { SlowRequest } from "../admission/connected-clients.js";
 import type { Database } from "./databases.js";
 import { isSecret, Monitors } from "./monitors.js";
 import type { Rejections } from "./rejections.js";
@@ -116,11 +117,21 @@ export class CommandStats {
     // If the client has no role in the selected database, hide the entry from that database's
     // users.
     const namespace = client.may("read", selected) ? selected : undefined;
+    const isHidden = (at: number): boolean => isSecret(command.name, args, at);
+    this.logSlow({ args, address, name, namespace }, ms, isHidden);
+  }
+
+  /** Adds a request of any protocol to the slow log. */
+  logSlow(
+    { args, address, name, namespace }: SlowRequest,
+    ms: number,
+    isHidden?: (at: number) => boolean,
+  ): void {
     this.slowLog.unshift({
       id: this.#nextId++,
       time: Math.floor(Date.now() / 1000),
       us: Math.round(1000 * ms),
-      args: loggedArgs(command, args),
+      args: loggedArgs(args, isHidden),
       address,
       name,
       namespace,
@@ -179,10 +190,11 @@ export function callName({ name, parts }: CommandInfo, args: Args): string {
 }
 
 /** Returns truncated copies of the arguments for the log, omitting possible secrets. */
-function loggedArgs({ name }: CommandInfo, args: Args): string[] {
+function loggedArgs(args: SlowRequest["args"], isHidden?: (at: number) => boolean): string[] {
   const count = args.length > argsMax ? argsMax - 1 : args.length;
-  const retained = args.slice(0, count).map((arg, at) => {
-    if (isSecret(name, args, at)) return "(redacted)";
+  const retained = args.slice(0, count).map((given, at) => {
+    if (isHidden?.(at)) return "(redacted)";
+    const arg = typeof given === "string" ? Buffer.from(given) : given;
     const more = arg.length - argBytesMax;
     const head = textOf(more > 0 ? arg.subarray(0, argBytesMax) : arg);
     return more > 0 ? `${head}... (${more} more bytes)` : head;

@@ -414,6 +414,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     if (creation !== "ready") return creation === "failed";
     if (queue === undefined && this.#scripts?.mustDelay(this, command, args)) return false;
     this.lastCommand = callName(command, args);
+    this.requests++;
     const { database } = queue?.selected ?? this;
     const [startedAt, isQueued] = [performance.now(), queue !== undefined];
     this.#call = { command, args, client: this, namespace, database, startedAt, isQueued };

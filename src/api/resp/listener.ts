@@ -27,6 +27,7 @@ import type { ImportGate } from "../../service/import/import-gate.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import type { KeyScan } from "../../service/key-scan.js";
 import type { OneSlots } from "../../service/one-slots.js";
+import { ConnectedClients } from "../admission/connected-clients.js";
 import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import { TurnBudget } from "../admission/turn-budget.js";
@@ -36,11 +37,10 @@ import { CommandBatch } from "./batch/command-batch.js";
 import { DeferredReplies } from "./batch/deferred-replies.js";
 import { JoinedWrites } from "./batch/joined-writes.js";
 import type { Client, Services } from "./client.js";
+import { clientLines } from "./client-list.js";
 import { ClientMemory } from "./client-memory.js";
-import { isVisible } from "./client-visibility.js";
 import { ClusterView } from "./cluster-view.js";
 import { CommandStats } from "./command-stats.js";
-import { clientInfoLine } from "./commands/client.js";
 import { Completion } from "./completion.js";
 import { Connection } from "./connection.js";
 import type { SharedDeps } from "./connection-options.js";
@@ -203,7 +203,10 @@ export class RedisListener {
   }
 
   /** For the console and `cachectl`, which inspect items, clients and the slow log. */
-  get services(): Pick<Services, "clients" | "data" | "databases" | "pubsub" | "stats"> {
+  get services(): Pick<
+    Services,
+    "clients" | "otherClients" | "data" | "databases" | "pubsub" | "stats"
+  > {
     return this.#services;
   }
 
@@ -308,8 +311,10 @@ export class RedisListener {
           return this.#rejections.recent().map(([name, count]) => ({ name: bytesOf(name), count }));
         }
         if (of !== "client") return this.#services.pubsub.rows(of, names, viewer);
-        const visible = [...this.#clients.values()].filter((one) => isVisible(one, viewer));
-        return visible.map((one) => ({ name: bytesOf(clientInfoLine(one)), count: 1 }));
+        return clientLines(this.#services, viewer).map((line) => ({
+          name: bytesOf(line),
+          count: 1,
+        }));
       },
     });
   }
@@ -376,6 +381,7 @@ export class RedisListener {
       settings: new Settings(liveSettings(stats, tracking)),
       commands: allCommands,
       clients: this.#clients as ReadonlyMap<number, Client>,
+      otherClients: new ConnectedClients(stats, () => ++this.#lastId),
     };
   }
 

@@ -125,25 +125,31 @@ export type Opening = {
   readonly path: string;
   /** The value of the `authorization` header. */
   readonly authorization?: string | undefined;
+  /** The value of the `user-agent` header. Earlier releases ignore it. */
+  readonly agent?: string | undefined;
 };
 
-// Openings, acceptances and close statuses are protobuf: field 1 is a number, fields 2 and 3 are
+// Openings, acceptances and close statuses are protobuf: field 1 is a number, fields 2 to 4 are
 // bytes.
 const numberKey = 0x08;
 const firstKey = 0x12;
 const secondKey = 0x1a;
+const thirdKey = 0x22;
 
-export function encodeOpening({ path, authorization }: Opening): Buffer {
+export function encodeOpening({ path, authorization, agent }: Opening): Buffer {
   const writer = new FrameWriter(256);
   writer.text(firstKey, path);
   if (authorization !== undefined) writer.text(secondKey, authorization);
+  if (agent !== undefined) writer.text(thirdKey, agent);
   return writer.written;
 }
 
 /** Returns undefined if the bytes are malformed. */
 export function decodeOpening(bytes: Buffer): Opening | undefined {
   const fields = fieldsOf(bytes);
-  return fields && { path: String(fields.first ?? ""), authorization: fields.second?.toString() };
+  if (fields === undefined) return undefined;
+  const { first = "", second, third } = fields;
+  return { path: String(first), authorization: second?.toString(), agent: third?.toString() };
 }
 
 /** The accepting side's first frame. Earlier releases send it empty, and ignore its bytes. */
@@ -174,7 +180,7 @@ export function decodeCloseStatus(bytes: Buffer): CloseStatus | undefined {
   );
 }
 
-type Fields = { number: number; first?: Buffer; second?: Buffer };
+type Fields = { number: number; first?: Buffer; second?: Buffer; third?: Buffer };
 
 function fieldsOf(bytes: Buffer): Fields | undefined {
   const reader = new FrameReader();
@@ -184,9 +190,10 @@ function fieldsOf(bytes: Buffer): Fields | undefined {
     while (reader.at < bytes.length) {
       const key = reader.varint();
       if (key === numberKey) fields.number = reader.varint();
-      else if (key === firstKey || key === secondKey) {
+      else if (key === firstKey || key === secondKey || key === thirdKey) {
         const end = reader.end(bytes.length);
-        fields[key === firstKey ? "first" : "second"] = bytes.subarray(reader.at, end);
+        const name = key === firstKey ? "first" : key === secondKey ? "second" : "third";
+        fields[name] = bytes.subarray(reader.at, end);
         reader.at = end;
       } else reader.skip(key, bytes.length);
     }

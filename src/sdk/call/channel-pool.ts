@@ -13,6 +13,7 @@ import { directChannelOptions, targetOf } from "../../protocol/stream/dialing.js
 import type { FrameStream } from "../../protocol/stream/frame-stream.js";
 import { openCall } from "../../protocol/stream/grpc-stream.js";
 import { connectCopying } from "../../protocol/stream/read-buffer.js";
+import { userAgent } from "../user-agent.js";
 import { abortableScheme, abortOptions } from "./abortable-resolver.js";
 import { NodeHealth } from "./node-health.js";
 import { type BackoffOptions, backoffDelay } from "./retry-policy.js";
@@ -24,6 +25,7 @@ const failedChannelMs = 60_000;
 
 const channelOptions = {
   ...directChannelOptions,
+  "grpc.primary_user_agent": userAgent,
   "grpc.client_idle_timeout_ms": dayMs,
   "grpc.keepalive_time_ms": 2000,
   "grpc.keepalive_timeout_ms": 1500,
@@ -193,6 +195,7 @@ export class ChannelPool {
     try {
       return new DialedStream({
         ...socket(address),
+        agent: userAgent,
         address,
         path,
         verify,

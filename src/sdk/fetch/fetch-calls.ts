@@ -6,6 +6,7 @@ import type { ErrorCode } from "../../model/cache-error.js";
 import { duplicateWriteText } from "../../model/released-texts.js";
 import type { CallOptions } from "../call-options.js";
 import { type HttpTarget, httpTargetOf } from "../http-target.js";
+import { userAgent } from "../user-agent.js";
 import { CacheError, invalid } from "./fetch-error.js";
 import { type FetchOutage, outageOf, probeTimeoutMs, Witnesses } from "./fetch-outage.js";
 import { OwnWrites } from "./own-writes.js";
@@ -264,6 +265,7 @@ export class FetchCalls {
         headers: {
           authorization: target?.authorization ?? `Bearer ${token ?? "none"}`,
           "content-type": "application/proto",
+          "user-agent": userAgent,
           "x-timeout-ms": `${Math.max(1, Math.ceil(remainingMs))}`,
         },
         body,

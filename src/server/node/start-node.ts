@@ -194,6 +194,7 @@ async function compose(
   const grpc = new GrpcServer({
     context: { ...common, clock: systemClock, errors: node.errors, queue: queueOf(backend.admin) },
     transport,
+    clients: redis.services.otherClients,
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
     topology: topologyOf(node),
@@ -282,7 +283,8 @@ function restApiOf(
 ): RestApi {
   const nodes = () => [...node.state.nodes.values()].filter(({ state }) => state !== "GONE");
   const queue = queueOf(admin, parts.redis.share);
-  return new RestApi({ ...parts, nodes, queue, calls: new ApiCalls(grpc.httpServices) });
+  const clients = parts.redis.services.otherClients;
+  return new RestApi({ ...parts, clients, nodes, queue, calls: new ApiCalls(grpc.httpServices) });
 }
 
 function relayOf(

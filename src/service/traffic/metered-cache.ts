@@ -25,7 +25,9 @@ export class MeteredCache implements ClientCache {
     const { kind, namespace } = request;
     this.#cache.execute(request, options, (executed) => {
       const code = executed.ok ? undefined : executed.error.code;
-      this.#meter.rowFor(kind, namespace).add(this.#clock.now() - startedAt, code);
+      const ms = this.#clock.now() - startedAt;
+      this.#meter.rowFor(kind, namespace).add(ms, code);
+      options.sender?.onComplete?.(request, executed, ms);
       respond(executed);
     });
   }

@@ -14,7 +14,12 @@ import { asCacheError, errorCloseStatus } from "../error-status.js";
 import { authorizeStream } from "../guarded.js";
 
 /** Serves a stream whose caller has been authorized. */
-export type StreamHandler = (stream: FrameStream, caller: Caller) => void;
+export type StreamHandler = (
+  stream: FrameStream,
+  caller: Caller,
+  socket: Socket,
+  agent: string | undefined,
+) => void;
 
 export type FrameListenerOptions = {
   readonly guard: AccessGuard;
@@ -108,6 +113,6 @@ export class FrameListener {
     this.#streams.set(stream, true);
     stream.frameBytesMax = frameBytesMax;
     stream.write(encodeAcceptance(clusterId()), () => undefined);
-    handle(stream, caller);
+    handle(stream, caller, socket, handshake.agent);
   }
 }

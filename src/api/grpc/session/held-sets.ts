@@ -8,8 +8,10 @@ import type { Waiter } from "../../../driver/shard/held-replies.js";
 import type { CacheError } from "../../../model/cache-error.js";
 import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { MeteredRequests } from "../../../service/traffic/request-meter.js";
+import type { ConnectedClient } from "../../admission/connected-clients.js";
 
 export type HeldSetsDeps = {
+  readonly client?: ConnectedClient | undefined;
   readonly now: () => Instant;
   /** @param achieved the number of replicas that have the write */
   readonly onStored: (tag: number, version: Sequence, achieved: number) => void;
@@ -82,10 +84,12 @@ export class HeldSets implements Waiter {
 
   /** Records a set's metrics, removes it, and returns its tag. */
   #complete(ticket: number, error: CacheError | undefined): number {
-    this.#meters[ticket]?.add(
-      this.#deps.now() - (this.#startedAt[ticket] ?? distantPast),
-      error?.code,
-    );
+    const { client, now } = this.#deps;
+    const ms = now() - (this.#startedAt[ticket] ?? distantPast);
+    const meter = this.#meters[ticket];
+    meter?.add(ms, error?.code);
+    // Retaining the key would cost an allocation for every set.
+    if (client?.isSlow(ms)) client.logSlow(meter?.namespace || undefined, ["set"], ms);
     const tag = this.#tags[ticket] ?? noTag;
     this.#tags[ticket] = noTag;
     // A stream may outlive the replica of a shard.

@@ -2,6 +2,7 @@
 // budget and can be drained at shutdown.
 
 import type { FrameStream } from "../../../protocol/stream/frame-stream.js";
+import type { ConnectedClient } from "../../admission/connected-clients.js";
 import type { Caller } from "../../admission/guard.js";
 import { TurnBudget } from "../../admission/turn-budget.js";
 import type { CallContext } from "../unary.js";
@@ -18,8 +19,9 @@ export class RequestStreams {
     this.#backend = backend;
   }
 
-  accept(stream: FrameStream, caller: Caller): void {
+  accept(stream: FrameStream, caller: Caller, client: ConnectedClient | undefined): void {
     const requests: RequestStream = new RequestStream(stream, caller, {
+      client,
       context: this.#context,
       backend: this.#backend,
       defer: (work) => process.nextTick(work),

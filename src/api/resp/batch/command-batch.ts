@@ -103,6 +103,7 @@ export class CommandBatch {
       limiter?.charge(batch.now, operation.cost);
       client.lastCommand =
         operation.candidate.form === "transaction" ? "exec" : operation.candidate.name;
+      client.requests++;
       at = operation.end;
       if (!operation.isRead && executor.shard !== undefined) writesEnd = at;
       weight += operation.isPlain ? 1 : Math.max(commandWeight, operation.cost);

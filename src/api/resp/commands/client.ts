@@ -11,6 +11,7 @@ import {
   upper,
 } from "../../../redis/types/args.js";
 import { type Client, clientCommands } from "../client.js";
+import { clientInfoLine, clientLines } from "../client-list.js";
 import { isVisible, mayControl, viewerOf } from "../client-visibility.js";
 import { setCaching, setTracking, trackingInfo } from "./client-tracking.js";
 
@@ -26,63 +27,6 @@ export function parseClientName(arg: Uint8Array | undefined): string {
   throw new CommandError("ERR Client names cannot contain spaces, newlines or special characters.");
 }
 
-function flagsOf({ subscribed, transaction, tracker, waits, isNoTouch }: Client): string {
-  const { channel, pattern, shard } = subscribed;
-  const flags = [
-    channel.size + pattern.size + shard.size > 0 ? "P" : "",
-    transaction === undefined ? "" : "x",
-    waits.isWaiting ? "b" : "",
-    tracker === undefined ? "" : "t",
-    tracker?.mode === "bcast" ? "B" : "",
-    isNoTouch ? "T" : "",
-  ];
-  return flags.join("") || "N";
-}
-
-/** Formats the fields in Redis's order, since tools parse them. Buffer fields are always 0. */
-export function clientInfoLine(client: Client): string {
-  const { id, address, localAddress, name, since, database, subscribed, lastCommand, version } =
-    client;
-  const seconds = Math.floor((Date.now() - since) / 1000);
-  const { channel, pattern, shard } = subscribed;
-  const fields = {
-    id,
-    addr: address,
-    laddr: localAddress,
-    fd: id,
-    name,
-    age: seconds,
-    idle: 0,
-    flags: flagsOf(client),
-    db: database,
-    sub: channel.size,
-    psub: pattern.size,
-    ssub: shard.size,
-    multi: client.transaction?.queued.length ?? -1,
-    watch: client.watched.length,
-    qbuf: 0,
-    "qbuf-free": 0,
-    "argv-mem": 0,
-    "multi-mem": 0,
-    rbs: 0,
-    rbp: 0,
-    obl: 0,
-    oll: 0,
-    omem: 0,
-    "tot-mem": 0,
-    events: "r",
-    cmd: lastCommand || "NULL",
-    user: client.caller?.name ?? "default",
-    redir: client.tracker?.redirect ?? -1,
-    resp: version,
-    "lib-name": client.library.name,
-    "lib-ver": client.library.version,
-  };
-  return Object.entries(fields)
-    .map(([field, value]) => `${field}=${value}`)
-    .join(" ");
-}
-
 function setInfo({ library }: Client, args: Args): Reply {
   const value = textOf(args[3] ?? none);
   const option = upper(args[2]);
@@ -93,9 +37,15 @@ function setInfo({ library }: Client, args: Args): Reply {
   return ok;
 }
 
+function clientType(value: string): string {
+  const type = value.toLowerCase();
+  if (["normal", "pubsub", "master", "replica", "slave"].includes(type)) return type;
+  throw new CommandError(`ERR Unknown client type '${value}'`);
+}
+
 type Filter = (one: Client) => boolean;
 
-/** The filter of CLIENT KILL and CLIENT LIST with this name. */
+/** The filter of CLIENT KILL with this name. */
 function filterFor(self: Client, option: string, value: string): Filter {
   switch (option) {
     case "ID":
@@ -110,10 +60,7 @@ function filterFor(self: Client, option: string, value: string): Filter {
     case "USER":
       return ({ caller }) => (caller?.name ?? "default") === value;
     case "TYPE": {
-      const type = value.toLowerCase();
-      if (!["normal", "pubsub", "master", "replica", "slave"].includes(type)) {
-        throw new CommandError(`ERR Unknown client type '${value}'`);
-      }
+      const type = clientType(value);
       return ({ subscribed: { channel, pattern, shard } }) =>
         type === (channel.size + pattern.size + shard.size > 0 ? "pubsub" : "normal");
     }
@@ -166,23 +113,19 @@ async function list(self: Client, args: Args): Promise<Reply> {
   if (option === "ID" && values.some((value) => !/^[1-9]\d{0,15}$/.test(value))) {
     return errorReply("ERR Invalid client ID");
   }
-  const filters = values.map((value) => filterFor(self, option, value));
-  const { clients, pubsub } = self.services;
+  const types = option === "TYPE" ? values.map((value) => clientType(value)) : [];
+  const ids = option === "ID" ? values : [];
   const viewer = viewerOf(self);
-  if (option !== "ID" && self.kind === "proxy") {
-    const types = values.map((value) => value.toLowerCase());
-    const lines = (await pubsub.clients(viewer))
-      .map(({ name }) => `${textOf(name)}\n`)
-      .filter(
-        (line) => types.length === 0 || types.includes(/ flags=P/.test(line) ? "pubsub" : "normal"),
-      );
-    return { kind: "text", text: lines.join("") };
-  }
-  const matches = [...clients.values()].filter(
-    (one) =>
-      isVisible(one, viewer) && (filters.length === 0 || filters.some((filter) => filter(one))),
+  const all =
+    option !== "ID" && self.kind === "proxy"
+      ? (await self.services.pubsub.clients(viewer)).map(({ name }) => textOf(name))
+      : clientLines(self.services, viewer);
+  const lines = all.filter(
+    (line) =>
+      (ids.length === 0 || ids.some((id) => line.startsWith(`id=${id} `))) &&
+      (types.length === 0 || types.includes(/ flags=P/.test(line) ? "pubsub" : "normal")),
   );
-  return { kind: "text", text: matches.map((one) => `${clientInfoLine(one)}\n`).join("") };
+  return { kind: "text", text: lines.map((line) => `${line}\n`).join("") };
 }
 
 const modes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;

@@ -1,14 +1,17 @@
-// Collects the Redis connections and slow logs of all nodes for the console. Each node filters its
-// own by the rules of CLIENT LIST and SLOWLOG.
+// Collects the connections and slow logs of all nodes for the console. Each node filters its own by
+// the rules of CLIENT LIST and SLOWLOG.
 
 import { utf8 } from "../../base/bytes.js";
-import { counter, flag, list, message, struct, text } from "../../base/shape.js";
+import { counter, flag, list, message, since, struct, text } from "../../base/shape.js";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
+import type { CallMethod } from "../../driver/peer-calls.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { remedyFor } from "../../model/redis-rejections.js";
 import { bytesOf } from "../../redis/types/args.js";
 import { queryNodes } from "../../service/admin/query-nodes.js";
-import { isVisible } from "../resp/client-visibility.js";
+import type { Client } from "../resp/client.js";
+import { visibleClients } from "../resp/client-list.js";
 import type { RedisListener } from "../resp/listener.js";
 import type { ClientsView } from "./view.js";
 import type { Viewer } from "./viewer.js";
@@ -26,13 +29,19 @@ const client = struct({
   user: text(),
   library: text(),
   ageMs: counter(),
+  protocol: since(introducedIn.clientProtocols, text(), ""),
+  requests: since(introducedIn.clientProtocols, counter(), 0),
 });
 const slowCommand = struct({ ...common, client: text(), time: counter(), us: counter() });
-const report = message(
-  struct({ clientCount: counter(), clients: list(client), slow: list(slowCommand) }),
-);
+const report = struct({ clientCount: counter(), clients: list(client), slow: list(slowCommand) });
+const formatOf = (method: CallMethod, version: number) => ({
+  method,
+  codec: message(report, undefined, version),
+});
+const older = formatOf("redis-activity", introducedIn.clientProtocols - 1);
+const current = formatOf("client-activity", introducedIn.clientProtocols);
+type Report = ReturnType<typeof current.codec.decode>;
 
-const method = "redis-activity";
 /** Older nodes do not support the method. */
 const versionNeeded = 4;
 const timeoutMs = 1000;
@@ -40,16 +49,18 @@ const clientsPerNodeMax = 500;
 const slowCommandsMax = 128;
 const nameLengthMax = 200;
 
-export class RedisActivity {
+export class ClientActivity {
   readonly #node: NodeDriver;
   readonly #redis: Pick<RedisListener, "services" | "rejections">;
 
   constructor(node: NodeDriver, redis: Pick<RedisListener, "services" | "rejections">) {
     this.#node = node;
     this.#redis = redis;
-    node.calls.serve(method, ({ payload, reply }) => {
-      reply(report.encode(this.#report(request.decode(payload))));
-    });
+    for (const { method, codec } of [older, current]) {
+      node.calls.serve(method, ({ payload, reply }) => {
+        reply(codec.encode(this.#report(request.decode(payload))));
+      });
+    }
   }
 
   async view({ name: user = "", mayOperate, readsAll, canRead }: Viewer): Promise<ClientsView> {
@@ -61,11 +72,12 @@ export class RedisActivity {
       .filter((node) => node.id !== self && node.state !== "GONE")
       .map(({ id }) => id);
     const deadline = after(options.ports.clock.now(), timeoutMs);
+    const { method, codec } = state.clusterVersion < introducedIn.clientProtocols ? older : current;
     const call = {
       method,
       payload: request.encode(access),
       deadline,
-      decode: report.decode,
+      decode: codec.decode,
     } as const;
     const counts = this.#redis.rejections();
     const silentNodes = await new Promise<readonly string[]>((done) => {
@@ -86,27 +98,26 @@ export class RedisActivity {
     };
   }
 
-  #report(access: ReturnType<typeof request.decode>): ReturnType<typeof report.decode> {
+  #report(access: ReturnType<typeof request.decode>): Report {
     const { self: node } = this.#node;
-    const { clients, stats } = this.#redis.services;
-    const visible = [...clients.values()].filter(
-      (one) => access.mayOperate || isVisible(one, access),
-    );
+    const { services } = this.#redis;
+    const visible = visibleClients(services, access.mayOperate ? undefined : access);
     // Slow commands contain keys and values, which the operator role does not allow reading.
-    const slow = stats.slowLog.filter(
+    const slow = services.stats.slowLog.filter(
       ({ namespace = "" }) => access.readsAll || access.namespaces.includes(namespace),
     );
     return {
       clientCount: visible.length,
-      clients: visible.slice(0, clientsPerNodeMax).map((one) => ({
+      clients: busiest(visible).map((one) => ({
         node,
-        namespace: one.namespace,
         command: one.lastCommand,
         address: one.address,
-        name: one.name.slice(0, nameLengthMax),
         user: one.caller?.name ?? "",
-        library: `${one.library.name} ${one.library.version}`.trim().slice(0, nameLengthMax),
         ageMs: Math.max(0, Date.now() - one.since),
+        requests: one.requests,
+        ...("protocol" in one
+          ? { protocol: one.protocol, namespace: "", name: "", library: one.agent }
+          : redisFields(one)),
       })),
       slow: slow.slice(0, slowCommandsMax).map(({ namespace = "", time, us, ...entry }) => ({
         node,
@@ -118,4 +129,19 @@ export class RedisActivity {
       })),
     };
   }
+}
+
+/** Idle pools of one protocol must not hide the clients of another. */
+function busiest<One extends { readonly requests: number }>(clients: One[]): One[] {
+  if (clients.length <= clientsPerNodeMax) return clients;
+  return clients.sort((a, b) => b.requests - a.requests).slice(0, clientsPerNodeMax);
+}
+
+function redisFields({ namespace, name, library }: Client) {
+  return {
+    protocol: "redis",
+    namespace,
+    name: name.slice(0, nameLengthMax),
+    library: `${library.name} ${library.version}`.trim().slice(0, nameLengthMax),
+  };
 }
