@@ -71,7 +71,7 @@ it("logs the slow requests of every protocol, but not a wait for a load", async 
   await stock.call(methods.get, item("slow"));
   await stock.call(methods.scan, { namespace: "default", prefix: Buffer.from("p") } as never);
   await stock.call(methods.invalidate, { namespace: "default", tags: ["t"] } as never);
-  const load = { ...(item("load") as object), lease: 2, waitMs: 50 } as never;
+  const load = { ...(item("load") as object), lease: 1, waitMs: 50 } as never;
   for (let at = 0; at < 2; at++) await stock.call(methods.get, load);
   await post(methods.delete.path, methods.delete.requestSerialize(item("gone")));
   const items = nodes.cache.namespace("default");

@@ -120,7 +120,7 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
     }
     await using page = await openAs("reader", "clients");
     await page.getByText(`HGET key-of-shop ${markup}`).waitFor();
-    await page.getByRole("region", { name: "Redis clients" }).getByText("worker-of-shop").waitFor();
+    await page.getByRole("region", { name: "Connections" }).getByText("worker-of-shop").waitFor();
     expect(await page.textContent("body")).not.toContain("-of-pay");
   });
 });

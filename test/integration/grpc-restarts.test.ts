@@ -9,10 +9,11 @@ import { cache } from "../../src/gen/messages.js";
 import { cacheServiceDefinition as methods } from "../../src/gen/services.js";
 import { eventually } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
-import { RealCluster } from "../support/real-cluster.js";
+import { sharedCluster } from "../support/real-cluster.js";
 
-/** `THOROUGH=1` restarts every node ten times. */
-const rounds = process.env["THOROUGH"] === "1" ? 10 : 1;
+/** Each round restarts every node once. */
+const rounds = Array.from({ length: process.env["THOROUGH"] === "1" ? 10 : 1 }, (_, at) => at + 1);
+const running = sharedCluster();
 const config = join(repoRoot, "docs/examples/get-or-load/service-config.json");
 
 function isRunning(pid: number): boolean {
@@ -23,8 +24,8 @@ function isRunning(pid: number): boolean {
   }
 }
 
-it("serves reads, writes and waiting loads through rolling restarts", async () => {
-  await using cluster = await RealCluster.start();
+it.each(rounds)("serves reads, writes and waiting loads through rolling restart %i", async () => {
+  const cluster = running();
   const client = new Client(`ipv4:${cluster.endpoints.join(",")}`, credentials.createInsecure(), {
     "grpc.service_config": readFileSync(config, "utf8"),
     "grpc.max_reconnect_backoff_ms": 1000,
@@ -56,8 +57,7 @@ it("serves reads, writes and waiting loads through rolling restarts", async () =
     repeat(() => call(methods.get, { ...item(`load${caller + 2}`), ...load } as never)),
   ]);
   try {
-    for (let restart = 0; restart < 3 * rounds; restart++) {
-      const node = `n${(restart % 3) + 1}`;
+    for (const node of ["n1", "n2", "n3"]) {
       const pid = cluster.pidOf(node);
       await delay(500);
       cluster.signal(node, "SIGTERM");
@@ -72,4 +72,4 @@ it("serves reads, writes and waiting loads through rolling restarts", async () =
   }
   expect(errors).toEqual([]);
   expect(Math.min(...counts.values())).toBeGreaterThan(100);
-}, 900_000);
+});

@@ -160,11 +160,6 @@ export class GrpcServer {
       negativeMsOf: (name: string) =>
         options.admin.state().namespaces.get(name)?.config.ttlNegativeMs,
     };
-    const serveRequests: StreamHandler = (stream, caller, socket, agent) => {
-      const client = options.clients.of(socket, () => ({ protocol: "sdk", socket, agent }));
-      client.caller = caller;
-      this.#requestStreams.accept(stream, caller, client);
-    };
     const servePeer = (stream: FrameStream, caller: Caller): void =>
       transport.accept(stream, certifiedNodeOf(caller));
     server.addService(withLenientDecoding({ ...cacheServiceDefinition, session: sessionMethod }), {
@@ -201,13 +196,21 @@ export class GrpcServer {
     this.health = new HealthService(server);
     addReflection(server);
     const handlers = new Map<string, StreamHandler>([
-      [sessionMethod.path, serveRequests],
+      [sessionMethod.path, this.#rawSessionHandler(options.clients)],
       [exchangeMethod.path, servePeer],
     ]);
     const callOptions = { guard: context.guard, clusterId: options.relay.clusterId };
     this.#frames = new FrameListener({ ...callOptions, handlers, frameBytesMax: receivedBytesMax });
     this.#port = sharePort(this.#server, this.#frames);
     this.#sessions = trackSessions(this.#server);
+  }
+
+  #rawSessionHandler(clients: ConnectedClients): StreamHandler {
+    return (stream, caller, socket, agent) => {
+      const client = clients.of(socket, () => ({ protocol: "sdk", socket, agent }));
+      client.caller = caller;
+      this.#requestStreams.accept(stream, caller, client);
+    };
   }
 
   /**

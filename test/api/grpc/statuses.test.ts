@@ -109,7 +109,7 @@ it("answers any text in any request field with a status of its own", async () =>
     }
   }
   expect(errors).toBeGreaterThan(100);
-}, 120_000);
+});
 
 function attempt<T>(work: () => T): T | undefined {
   try {

@@ -71,7 +71,7 @@ it("refuses another protocol at its first wrong byte, and a long packet at its h
 it("keeps the encoding of open and close packets, and skips unknown fields", () => {
   const opening = encodeOpening({ path: "/a/B", authorization: "Bearer t" });
   expect(opening.toString("latin1")).toBe("\x12\x04/a/B\x1a\x08Bearer t");
-  expect(decodeOpening(Buffer.concat([opening, Buffer.of(0x22, 1, 7)]))).toEqual({
+  expect(decodeOpening(Buffer.concat([opening, Buffer.of(0x2a, 1, 7)]))).toEqual({
     path: "/a/B",
     authorization: "Bearer t",
   });
