@@ -14710,7 +14710,10 @@ export namespace cache {
             /** InvalidatedShard outcome. */
             outcome: cache.v1.InvalidatedShard.Outcome;
 
-            /** For REGION and ALL: the nodes and near caches that have not confirmed it. */
+            /**
+             * For REGION and ALL: the nodes and near caches that have not confirmed it. In an error, a long
+             * list is shortened, and ends with an entry such as "(12 more)".
+             */
             missing: string[];
 
             /**
@@ -14763,7 +14766,10 @@ export namespace cache {
                 /** InvalidatedShard outcome */
                 outcome?: (cache.v1.InvalidatedShard.Outcome|null)|undefined;
 
-                /** For REGION and ALL: the nodes and near caches that have not confirmed it. */
+                /**
+                 * For REGION and ALL: the nodes and near caches that have not confirmed it. In an error, a long
+                 * list is shortened, and ends with an entry such as "(12 more)".
+                 */
                 missing?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
