@@ -47,7 +47,7 @@ const longFiles = {
     "test/redis/differential/*.test.ts",
     "test/redis/lua/differential.test.ts",
     "test/simulation/live-{smoke,protocols,maintenance}.test.ts",
-    "test/simulation/live-origins.test.ts",
+    "test/simulation/live-{origins,linked}.test.ts",
     "test/compat/{stores,surfaces}.test.ts",
     "test/cli/{load,output}.test.ts",
     "test/console/{keys,page}.test.ts",

@@ -12,6 +12,7 @@ import { HistoryFileError } from "./history-file.js";
 import { defaultScenario, simScenarios, type World } from "./scenarios/registry.js";
 import {
   isLive,
+  linkedScenario,
   protocolScenario,
   scenarioOf,
   scenarios,
@@ -66,6 +67,10 @@ async function run(options: Options): Promise<number> {
     const { workersCommand } = await import("./command/workers-command.js");
     return finish(await workersCommand(options, workerScenario), options.json);
   }
+  if (options.world === "live" && scenario === linkedScenario.name) {
+    const { linkedCommand } = await import("./command/workers-command.js");
+    return finish(await linkedCommand(options), options.json);
+  }
   if (options.world === "live") {
     const { liveCommand } = await import("./command/live-command.js");
     return liveCommand(options, scenario);
@@ -94,7 +99,7 @@ type Listed = { readonly name: string; readonly summary: string };
 
 function scenariosOf(world: World): readonly Listed[] {
   if (world === "sim") return simScenarios();
-  return [...scenarios.filter(isLive), protocolScenario, ...workerScenarios];
+  return [...scenarios.filter(isLive), protocolScenario, linkedScenario, ...workerScenarios];
 }
 
 function listText(rows: readonly Listed[]): string {

@@ -3,7 +3,7 @@
 import { type ParseArgsConfig, parseArgs } from "node:util";
 import { faultNames } from "../scenarios/redis-clients/faults.js";
 import { type World, worlds } from "../scenarios/registry.js";
-import { protocolScenario, seedsPerCycle } from "../scenarios/scenarios.js";
+import { linkedScenario, protocolScenario, seedsPerCycle } from "../scenarios/scenarios.js";
 import { workerScenarioOf } from "../workers/scenarios.js";
 import { defaultBasePort, portsOfRuns } from "../world/live/reserved-ports.js";
 
@@ -106,7 +106,9 @@ const config = {
 export function readOptions(args: readonly string[]): Options {
   const values = parse(args);
   const { history, report, trace, json, scenario } = values;
-  const hasRounds = scenario === protocolScenario.name || workerScenarioOf(scenario) !== undefined;
+  const isLinked = values.world === "live" && scenario === linkedScenario.name;
+  const hasRounds =
+    isLinked || scenario === protocolScenario.name || workerScenarioOf(scenario) !== undefined;
   const bothWorlds = Object.entries(values).every(
     ([name, value]) => !isGiven(value) || ["json", "verbose", "base-port"].includes(name),
   );

@@ -1,10 +1,12 @@
 // `npm run chaos` with a worker scenario: runs its seeds against real processes, one after another.
 
 import { takeCheckCounts } from "../invariants/violation.js";
+import { linkedFaultNames, runLinkedSeed } from "../linked/run-seed.js";
+import { linkedScenario } from "../scenarios/scenarios.js";
 import { counted, hasPassed, type RunOutcome, sumOf } from "../verdict.js";
 import type { WorkerScenario } from "../workers/model.js";
 import { faultNamesOf, faultsOfSeed } from "../workers/plan.js";
-import { runWorkerSeed } from "../workers/run-seed.js";
+import { runWorkerSeed, type SeedOptions, type WorkerReport } from "../workers/run-seed.js";
 import { type Options, seedsFrom, UsageError } from "./options.js";
 import { type CommandResult, faultLines, guaranteeLines, replayLines } from "./print.js";
 
@@ -15,12 +17,32 @@ type Failure = {
   readonly replay: string;
 };
 
-export async function workersCommand(
-  options: Options,
-  scenario: WorkerScenario,
-): Promise<CommandResult> {
+/** A scenario that runs one round for each fault. */
+type Rounds = {
+  readonly name: string;
+  readonly faultNames: readonly string[];
+  readonly faultsOf: (seed: number) => readonly string[];
+  readonly run: (options: SeedOptions) => Promise<WorkerReport>;
+};
+
+export function workersCommand(options: Options, scenario: WorkerScenario): Promise<CommandResult> {
+  return roundsCommand(options, {
+    name: scenario.name,
+    faultNames: faultNamesOf(scenario),
+    faultsOf: (seed) => faultsOfSeed(scenario, seed),
+    run: (seedOptions) => runWorkerSeed(scenario, seedOptions),
+  });
+}
+
+export function linkedCommand(options: Options): Promise<CommandResult> {
+  const [faultNames, run] = [linkedFaultNames, runLinkedSeed];
+  const faultsOf = (): readonly string[] => faultNames;
+  return roundsCommand(options, { name: linkedScenario.name, faultNames, faultsOf, run });
+}
+
+async function roundsCommand(options: Options, scenario: Rounds): Promise<CommandResult> {
   const { firstSeed, minutes = Number.POSITIVE_INFINITY, basePort, json, verbose } = options;
-  checkFaultNames(scenario, options.faults ?? []);
+  checkFaultNames(scenario.faultNames, options.faults ?? []);
   const log = (line: string): void => void process[json ? "stderr" : "stdout"].write(`${line}\n`);
   const start = performance.now();
   const failures: Failure[] = [];
@@ -30,16 +52,16 @@ export async function workersCommand(
   takeCheckCounts();
   for (const seed of seedsFrom(firstSeed, options.seeds)) {
     if (performance.now() - start > minutes * 60_000) break;
-    const planned = options.faults ?? faultsOfSeed(scenario, seed);
+    const planned = options.faults ?? scenario.faultsOf(seed);
     seeds++;
     log(`seed ${seed}: ${planned.join(", ")}`);
     try {
-      const report = await runWorkerSeed(scenario, { seed, faults: planned, basePort, log });
+      const report = await scenario.run({ seed, faults: planned, basePort, log });
       operations += report.requests;
       for (const name of report.injected) faults[name] = (faults[name] ?? 0) + 1;
       if (report.violation === undefined) continue;
       const { invariant, message } = report.violation;
-      const flags = `--scenario ${scenario.name} --seed ${seed} --faults ${planned}`;
+      const flags = `--world live --scenario ${scenario.name} --seed ${seed} --faults ${planned}`;
       const replay = `npm run chaos -- ${flags}`;
       failures.push({ seed, invariant, message, replay });
       log(`seed ${seed} failed by ${message}`);
@@ -63,8 +85,7 @@ export async function workersCommand(
   return { code: hasPassed(outcome) ? 0 : 1, summary, outcome };
 }
 
-function checkFaultNames(scenario: WorkerScenario, names: readonly string[]): void {
-  const known = faultNamesOf(scenario);
+function checkFaultNames(known: readonly string[], names: readonly string[]): void {
   const unknown = names.find((name) => !known.includes(name));
   if (unknown === undefined) return;
   throw new UsageError(`--faults must be of ${known.join(", ")}, not "${unknown}"`);

@@ -110,6 +110,7 @@ const invariants: Readonly<Record<string, readonly [name: string, statement: str
     "surviving replica",
     "a stall before a crash loses only the items that changed meanwhile, if a third node is healthy",
   ],
+  I61: ["link writes", "a link's repeats remove no write that nothing has invalidated"],
 };
 
 /** The statement of each checker and invariant, by its identifier. */

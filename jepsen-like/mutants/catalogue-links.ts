@@ -31,7 +31,6 @@ const rows: Readonly<Record<string, Row>> = {
     "link-in-flight",
     "a name that arrives during its own delivery is sent again",
   ],
-  "link-drops-failed": ["link-retries", dropped, "link-partition", "a failed request is retried"],
   "link-drops-rejected": [
     "link-keeps-rejected",
     dropped,

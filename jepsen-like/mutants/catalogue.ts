@@ -14,6 +14,7 @@ import { identityMutants } from "./catalogue-identity.js";
 import { importMutants } from "./catalogue-imports.js";
 import { leaseMutants } from "./catalogue-lease.js";
 import { leaseChangeMutants } from "./catalogue-lease-changes.js";
+import { linkRepeatMutants } from "./catalogue-link-repeats.js";
 import { linkMutants } from "./catalogue-links.js";
 import { loadMutants } from "./catalogue-loads.js";
 import { memoryMutants } from "./catalogue-memory.js";
@@ -74,6 +75,7 @@ export const catalogue: readonly Mutant[] = [
   ...originMutants,
   ...importMutants,
   ...linkMutants,
+  ...linkRepeatMutants,
   ...regionFailoverMutants,
   ...writeBehindMutants,
   ...controlPlaneMutants,

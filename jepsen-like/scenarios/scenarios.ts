@@ -231,3 +231,9 @@ export function faultGaps(name: string, faults: Readonly<Record<string, number>>
 export function scenarioOf(name: string): Scenario | undefined {
   return scenarios.find((scenario) => scenario.name === (otherNames[name] ?? name));
 }
+
+/** The live form of the simulated scenario of this name. */
+export const linkedScenario = {
+  name: "linked",
+  summary: "two linked clusters with nested loads, a lagging database and a client that fails over",
+} as const;

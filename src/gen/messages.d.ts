@@ -14534,6 +14534,15 @@ export namespace cache {
              */
             gap: boolean;
 
+            /** With `local`: a link repeats an invalidation, so that no link has to repeat it again. */
+            repeat: boolean;
+
+            /**
+             * With `repeat` and keys: the original was a write. From cluster version 10, a namespace with
+             * link=writes then loses only loaded values.
+             */
+            ofWrite: boolean;
+
             /**
              * Creates a new InvalidateRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -14608,6 +14617,15 @@ export namespace cache {
                  * cluster version 5, it spares the items that a volatile eviction policy cannot evict.
                  */
                 gap?: (boolean|null)|undefined;
+
+                /** With `local`: a link repeats an invalidation, so that no link has to repeat it again. */
+                repeat?: (boolean|null)|undefined;
+
+                /**
+                 * With `repeat` and keys: the original was a write. From cluster version 10, a namespace with
+                 * link=writes then loses only loaded values.
+                 */
+                ofWrite?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -16852,6 +16870,9 @@ export namespace cache {
             /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
             linkFromStart: boolean;
 
+            /** With `link`: also send local invalidations. Needs cluster version 10. */
+            linkReadsLocal: boolean;
+
             /**
              * First request only: of `namespaces`, send only those that `add_namespaces` has named, and no
              * heartbeats. Nodes before 0.6.0 ignore this and the next two fields, and so send more.
@@ -16967,6 +16988,9 @@ export namespace cache {
 
                 /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
                 linkFromStart?: (boolean|null)|undefined;
+
+                /** With `link`: also send local invalidations. Needs cluster version 10. */
+                linkReadsLocal?: (boolean|null)|undefined;
 
                 /**
                  * First request only: of `namespaces`, send only those that `add_namespaces` has named, and no
@@ -17278,6 +17302,9 @@ export namespace cache {
                 /** Only for links: it replaces unknown invalidations; see InvalidateRequest. */
                 gap: boolean;
 
+                /** Only for links: "write" if the key was written, "local" if it must stay in this cluster. */
+                cause: string;
+
                 /** Event target. */
                 target?: ("key"|"tag"|"wholeNamespace"|"lostAfter")|undefined;
 
@@ -17343,6 +17370,9 @@ export namespace cache {
                     /** Only for links: it replaces unknown invalidations; see InvalidateRequest. */
                     gap?: (boolean|null)|undefined;
 
+                    /** Only for links: "write" if the key was written, "local" if it must stay in this cluster. */
+                    cause?: (string|null)|undefined;
+
                     /** Event target */
                     target?: ("key"|"tag"|"wholeNamespace"|"lostAfter")|undefined;
 
@@ -17360,6 +17390,7 @@ export namespace cache {
                   sequence?: number|null|undefined;
                   soft?: boolean|null|undefined;
                   gap?: boolean|null|undefined;
+                  cause?: string|null|undefined;
                   $unknowns?: Uint8Array[];
                 } & (
                   ({ target?: undefined; key?: null; tag?: null; wholeNamespace?: null; lostAfter?: null }|{ target?: "key"; key: Uint8Array; tag?: null; wholeNamespace?: null; lostAfter?: null }|{ target?: "tag"; key?: null; tag: string; wholeNamespace?: null; lostAfter?: null }|{ target?: "wholeNamespace"; key?: null; tag?: null; wholeNamespace: boolean; lostAfter?: null }|{ target?: "lostAfter"; key?: null; tag?: null; wholeNamespace?: null; lostAfter: number })

@@ -21252,6 +21252,8 @@ export const cache = $root.cache = (() => {
             InvalidateRequest.prototype.slots = $util.emptyArray;
             InvalidateRequest.prototype.fromLink = false;
             InvalidateRequest.prototype.gap = false;
+            InvalidateRequest.prototype.repeat = false;
+            InvalidateRequest.prototype.ofWrite = false;
 
             InvalidateRequest.create = function(properties) {
                 return new InvalidateRequest(properties);
@@ -21292,6 +21294,10 @@ export const cache = $root.cache = (() => {
                     writer.uint32(160).bool(message.fromLink);
                 if (message.gap != null && $Object.hasOwnProperty.call(message, "gap") && message.gap !== false)
                     writer.uint32(168).bool(message.gap);
+                if (message.repeat != null && $Object.hasOwnProperty.call(message, "repeat") && message.repeat !== false)
+                    writer.uint32(176).bool(message.repeat);
+                if (message.ofWrite != null && $Object.hasOwnProperty.call(message, "ofWrite") && message.ofWrite !== false)
+                    writer.uint32(184).bool(message.ofWrite);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -21427,6 +21433,24 @@ export const cache = $root.cache = (() => {
                                 message.gap = value;
                             else
                                 delete message.gap;
+                            continue;
+                        }
+                    case 22: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.repeat = value;
+                            else
+                                delete message.repeat;
+                            continue;
+                        }
+                    case 23: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.ofWrite = value;
+                            else
+                                delete message.ofWrite;
                             continue;
                         }
                     }
@@ -24655,6 +24679,7 @@ export const cache = $root.cache = (() => {
             SubscribeRequest.prototype.report = null;
             SubscribeRequest.prototype.linkClusterId = "";
             SubscribeRequest.prototype.linkFromStart = false;
+            SubscribeRequest.prototype.linkReadsLocal = false;
             SubscribeRequest.prototype.onDemand = false;
             SubscribeRequest.prototype.addNamespaces = $util.emptyArray;
             SubscribeRequest.prototype.maxBacklog = 0;
@@ -24706,6 +24731,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(186).string(message.addNamespaces[i]);
                 if (message.maxBacklog != null && $Object.hasOwnProperty.call(message, "maxBacklog") && message.maxBacklog !== 0)
                     writer.uint32(192).uint32(message.maxBacklog);
+                if (message.linkReadsLocal != null && $Object.hasOwnProperty.call(message, "linkReadsLocal") && message.linkReadsLocal !== false)
+                    writer.uint32(200).bool(message.linkReadsLocal);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -24848,6 +24875,15 @@ export const cache = $root.cache = (() => {
                                 message.linkFromStart = value;
                             else
                                 delete message.linkFromStart;
+                            continue;
+                        }
+                    case 25: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.linkReadsLocal = value;
+                            else
+                                delete message.linkReadsLocal;
                             continue;
                         }
                     case 22: {
@@ -25268,6 +25304,7 @@ export const cache = $root.cache = (() => {
                 Event.prototype.sequence = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
                 Event.prototype.soft = false;
                 Event.prototype.gap = false;
+                Event.prototype.cause = "";
 
                 let $oneOfFields;
 
@@ -25303,6 +25340,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(56).bool(message.soft);
                     if (message.gap != null && $Object.hasOwnProperty.call(message, "gap") && message.gap !== false)
                         writer.uint32(160).bool(message.gap);
+                    if (message.cause != null && $Object.hasOwnProperty.call(message, "cause") && message.cause !== "")
+                        writer.uint32(170).string(message.cause);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -25398,6 +25437,15 @@ export const cache = $root.cache = (() => {
                                     message.gap = value;
                                 else
                                     delete message.gap;
+                                continue;
+                            }
+                        case 21: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.cause = value;
+                                else
+                                    delete message.cause;
                                 continue;
                             }
                         }

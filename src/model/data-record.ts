@@ -245,7 +245,12 @@ export const linkInvalidation = struct({
   keys: list(bytes),
   tags: list(text()),
 });
-export type LinkInvalidation = ValueOf<typeof linkInvalidation>;
+export type LinkInvalidation = ValueOf<typeof linkInvalidation> & {
+  readonly cause?: LinkCause | undefined;
+};
+/** A `write` has stored its keys. A `local` invalidation must not reach other clusters. */
+export const linkCause = enumOf(["write", "local"]);
+export type LinkCause = ValueOf<typeof linkCause>;
 
 /** Append new kinds: the log and messages encode each as its index. */
 export const dataRecord = union({
@@ -398,6 +403,8 @@ export const dataRecord = union({
   "settle-flushes": struct({ namespace }),
   /** Like `distrust-loaded`, but also for items with a TTL. Used since cluster version 10. */
   "distrust-expiring": struct({ namespaces: list(counter<NamespaceId>()) }),
+  /** Like `link`, for anything but a plain invalidation. Used since cluster version 10. */
+  "link-cause": joined(linkInvalidation, struct({ retainedBytes: counter(), cause: linkCause })),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;
@@ -416,7 +423,7 @@ export type InvalidateTagRecord = RecordOf<"invalidate-tag">;
 export type LeaseEndRecord = RecordOf<"lease-end">;
 export type LeaseRecord = RecordOf<"lease">;
 export type LeasesEndRecord = RecordOf<"leases-end">;
-export type LinkRecord = RecordOf<"link">;
+export type LinkRecord = RecordOf<"link" | "link-cause">;
 export type SetRecord = RecordOf<"set">;
 export type SoftenKeyRecord = RecordOf<"soften-key">;
 export type SoftenRecord = RecordOf<"soften">;

@@ -163,15 +163,22 @@ export const readMode = optional(enumOf<ReadMode>(["linearizable", "session", "b
 /** The last fields of most writes. */
 const writeFields = { writeConcern, identity: optional(identity) };
 
-/** Encoded like a flag, with a third value that is sent only from cluster version 5. */
-const locality = encodedAs<boolean | "gap", "no" | "yes" | "gap">(enumOf(["no", "yes", "gap"]), {
-  to: (value) => (value === "gap" ? value : value ? "yes" : "no"),
-  from: (sent) => (sent === "gap" ? sent : sent === "yes"),
-});
 /**
- * Whether an invalidation is withheld from linked clusters. With `gap`, it also replaces
- * invalidations that a link has missed, and spares unevictable items.
+ * Whether an invalidation is withheld from linked clusters. The other values imply that it is:
+ * - `gap` replaces invalidations that a link has missed, and spares unevictable items.
+ * - `repeat` is a link's repeat in its own cluster, which must not be repeated in turn.
+ * - `write-repeat` is the repeat of a write, which spares all but loaded values.
  */
+export type Locality = boolean | "gap" | "repeat" | "write-repeat";
+
+/** Encoded like a flag. `gap` is sent from cluster version 5, and the repeats from 10. */
+const locality = encodedAs<Locality, "no" | "yes" | Exclude<Locality, boolean>>(
+  enumOf(["no", "yes", "gap", "repeat", "write-repeat"]),
+  {
+    to: (value) => (value === true ? "yes" : value || "no"),
+    from: (sent) => (sent === "no" ? false : sent === "yes" || sent),
+  },
+);
 const local = omittable(since(4, optional(locality), undefined), undefined);
 
 /** A round of tag invalidations. It is never acknowledged if it takes longer than its lifetime. */

@@ -200,4 +200,6 @@ export const introducedIn = {
   keyMappings: 10,
   /** A load gives up its origin permit while it waits for nested loads. */
   pausedLoads: 10,
+  /** Link logs tell writes and local invalidations from others, and requests can be repeats. */
+  linkRepeats: 10,
 } as const;

@@ -98,7 +98,10 @@ export type SharedOptions = InvalidateOptions & {
 };
 
 export type LinkInvalidateOptions = InvalidateOptions & {
-  readonly [linkFields]?: { readonly fromLink: true; readonly gap: boolean };
+  readonly [linkFields]?: { readonly fromLink: true } & Pick<
+    cache.v1.InvalidateRequest.$Properties,
+    "gap" | "repeat" | "ofWrite"
+  >;
 };
 
 /** @throws {CacheError} INVALID_ARGUMENT naming the invalid option */

@@ -173,6 +173,15 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
       retainedBytes: count(),
     }),
     fc.record({
+      kind: kind("link-cause"),
+      name: tag(),
+      soft: fc.boolean(),
+      keys: fc.array(key(), { maxLength: 3 }),
+      tags: fc.array(tag(), { maxLength: 3 }),
+      retainedBytes: count(),
+      cause: fc.constantFrom("write" as const, "local" as const),
+    }),
+    fc.record({
       kind: kind("clean"),
       namespace: namespace(),
       items: fc.array(fc.record({ key: key(), version: stamp() }), { maxLength: 4 }),

@@ -28,11 +28,22 @@ export type Announcement = {
   readonly by: "delete" | "set" | "key" | "tag" | "namespace";
   readonly wait?: "IN_SYNC" | "REGION" | "ALL";
   readonly soft?: boolean;
+  readonly local?: boolean;
+};
+
+/** Gives undefined if the load has failed. */
+type Loader = (give: (value: string | undefined) => void) => void;
+type Fill = {
+  readonly key: string;
+  readonly lease: NonNullable<GetReply["lease"]>;
+  readonly value: string | undefined;
 };
 
 const namespace = "linked";
 /** The value of an application's set, which is correct until the next change. */
 const written = "written";
+/** Ends a value that a failed-over client has loaded. */
+const foreign = " from another region";
 const requestMs = 1500;
 const settleMsMax = 40_000;
 
@@ -101,16 +112,26 @@ export class LinkStage {
     const row = this.world.database.commit(key);
     this.#keys.add(key);
     this.#unannounced++;
-    const attempt = (terms: Announcement, report: typeof done): void => {
-      this.#announce(at, key, terms, (isComplete) => {
-        if (isComplete) this.#promise(at, { key, row }, terms);
-        report?.(isComplete);
-        if (isComplete) this.#unannounced--;
-        // An application need not repeat a wait that timed out. Delivery is then left to the link.
-        else this.world.scheduler.after(50, () => attempt({ ...how, wait: "IN_SYNC" }, undefined));
-      });
-    };
-    attempt(how, done);
+    this.announce(at, key, how, (isComplete) => {
+      const finish = (terms: Announcement): void => {
+        this.#promise(at, { key, row }, terms);
+        this.#unannounced--;
+      };
+      // An application need not repeat a wait that timed out. Delivery is then left to the link.
+      const retry = { ...how, wait: "IN_SYNC" } as const;
+      if (isComplete) finish(how);
+      else
+        this.world.scheduler.after(50, () => this.invalidate(at, key, retry, () => finish(retry)));
+      done?.(isComplete);
+    });
+  }
+
+  /** Announces a change until the region's cluster has acknowledged that. */
+  invalidate(at: Region, key: string, how: Announcement, done: () => void): void {
+    this.announce(at, key, how, (isComplete) => {
+      if (isComplete) done();
+      else this.world.scheduler.after(50, () => this.invalidate(at, key, how, done));
+    });
   }
 
   /** Like {@link change}, but waits and returns whether the first attempt was complete. */
@@ -118,18 +139,37 @@ export class LinkStage {
     return this.#await<boolean>("an invalidation", (done) => this.change(at, key, how, done));
   }
 
-  /** `getOrLoad`. Calls `done` with the cached value, or undefined after a load or an error. */
-  read(at: Region, key: string, done: (hit: string | undefined) => void = () => undefined): void {
+  /**
+   * Reads a row through the cache. Calls `done` as {@link getOrLoad} does.
+   * @param from the region whose database replicas the client reads
+   */
+  read(at: Region, key: string, done?: (hit: string | undefined) => void, from = at): void {
+    const { database, random } = this.world;
     this.#keys.add(key);
     const promised = this.#promised.get(`${at.name} ${key}`) ?? 0;
+    const onEnd = (value: string | undefined): void => {
+      // Such a value stays until the replica that it came from has caught up.
+      const isExempt = value === undefined || value === written || value.endsWith(foreign);
+      const text = `${at.name} returns row ${value} of ${key} after a receipt for row ${promised}`;
+      this.#stage.demand(isExempt || Number(value) >= promised, "I49", text);
+      done?.(value);
+    };
+    this.getOrLoad(at, key, onEnd, (give) => {
+      const position = from.replicas.length === 0 ? undefined : random.pick(from.replicas).replayed;
+      give(`${database.read(key, position)}${from === at ? "" : foreign}`);
+    });
+  }
+
+  /** Calls `done` with the cached value, or undefined after a load or an error. */
+  getOrLoad(at: Region, key: string, done: (hit: string | undefined) => void, load: Loader): void {
     const terms = { lease: "if-miss", leaseMs: 1000, waitMs: 0, acceptStale: false } as const;
     this.#request(at, { kind: "load", namespace, key: utf8(key), near: false, ...terms }, (end) => {
       const reply = end.kind === "reply" && end.reply.kind === "get" ? end.reply : undefined;
-      if (reply?.status !== "HIT") return this.#load(at, key, reply?.lease, () => done(undefined));
-      const value = fromUtf8(reply.value);
-      const text = `${at.name} returns row ${value} of ${key} after a receipt for row ${promised}`;
-      this.#stage.demand(value === written || Number(value) >= promised, "I49", text);
-      return done(value);
+      if (reply?.status === "HIT") return done(fromUtf8(reply.value));
+      const lease = reply?.lease;
+      if (lease === undefined) return done(undefined);
+      this.#loads++;
+      return load((value) => this.#fill(at, { key, lease, value }, () => done(undefined)));
     });
   }
 
@@ -155,7 +195,7 @@ export class LinkStage {
   /** Stores an item without a database row. It expires only if the namespace has a `ttl_max`. */
   setOther(at: Region, key: string): void {
     const isSet = this.#await<boolean>("a set", (done) =>
-      this.#announce(at, key, { by: "set" }, done),
+      this.announce(at, key, { by: "set" }, done),
     );
     this.#stage.assume(isSet, "an item can be stored");
   }
@@ -190,9 +230,8 @@ export class LinkStage {
     this.#await<Attempt>("a delete", (done) => this.#request(at, request, done));
   }
 
-  /** Ends all faults. Then every region must converge (I50) and become idle (I52). */
-  finish({ allowsGaps }: { readonly allowsGaps: boolean }): void {
-    const stage = this.#stage;
+  /** Ends all faults. */
+  heal(): void {
     for (const region of this.regions) {
       region.isPartitioned = false;
       for (const replica of region.replicas) replica.isStalled = false;
@@ -202,6 +241,12 @@ export class LinkStage {
       one.cluster.bootAll();
       return one.stage.isHealthy();
     });
+  }
+
+  /** Ends all faults. Then every region must converge (I50) and become idle (I52). */
+  finish({ allowsGaps }: { readonly allowsGaps: boolean }): void {
+    const stage = this.#stage;
+    this.heal();
     this.settle();
     const before = this.#requests();
     for (const region of this.regions) for (const key of this.#keys) this.#checkFinal(region, key);
@@ -221,7 +266,7 @@ export class LinkStage {
   #checkFinal(region: Region, key: string): void {
     const [value, row] = [this.cache(region, key), this.world.database.read(key)];
     const text = `${region.name} keeps row ${value} of ${key}, which is now ${row}`;
-    this.#stage.demand(value === written || Number(value) === row, "I50", text);
+    this.#stage.demand(value === written || Number.parseInt(value, 10) === row, "I50", text);
   }
 
   /** Waits until all invalidations are delivered, and stay so. */
@@ -265,22 +310,20 @@ export class LinkStage {
     this.world.send(at, { kind: "data", request, epoch: 0 }, requestMs, done);
   }
 
-  #load(at: Region, key: string, lease: GetReply["lease"], done: () => void): void {
-    const { database, random, scheduler } = this.world;
-    if (lease === undefined) {
-      done();
-      return;
-    }
-    this.#loads++;
-    const position = at.replicas.length === 0 ? undefined : random.pick(at.replicas).replayed;
-    const loaded = { kind: "value", value: utf8(`${database.read(key, position)}`) } as const;
+  #fill(at: Region, { key, lease, value }: Fill, done: () => void): void {
+    const { random, scheduler } = this.world;
+    const loaded =
+      value === undefined
+        ? ({ kind: "failed" } as const)
+        : ({ kind: "value", value: utf8(value) } as const);
     const fill = { ...itemOf(key), kind: "fill", lease: lease.stamp, loaded } as const;
     const loadMs = random.chance(0.1) ? random.float() * 300 : 1;
     scheduler.after(loadMs, () => this.#request(at, fill, done));
   }
 
-  #announce(at: Region, key: string, how: Announcement, done: (isOk: boolean) => void): void {
-    const { by, wait = "IN_SYNC", soft = false } = how;
+  /** One attempt to announce a change. */
+  announce(at: Region, key: string, how: Announcement, done: (isOk: boolean) => void): void {
+    const { by, wait = "IN_SYNC", soft = false, local = false } = how;
     const replied = (end: Attempt): void => done(end.kind === "reply");
     if (by === "delete") this.#request(at, { kind: "delete", namespace, key: utf8(key) }, replied);
     else if (by === "set") {
@@ -290,7 +333,7 @@ export class LinkStage {
       const keys = by === "key" ? [utf8(key)] : [];
       const tags = by === "tag" ? itemOf(key).tags : [];
       const what = { namespace, keys, tags, wholeNamespace: by === "namespace" };
-      this.world.invalidate(at, { ...what, soft, wait }, done);
+      this.world.invalidate(at, { ...what, soft, wait, local }, done);
     }
   }
 
@@ -305,7 +348,7 @@ export class LinkStage {
 
 function itemOf(key: string) {
   const unset = { ttlJitterPct: undefined, graceMs: undefined, writeConcern: undefined };
-  const tags = [`tag-${key.charCodeAt(key.length - 1) % 3}`];
+  const tags = [key.endsWith(" page") ? "pages" : `tag-${key.charCodeAt(key.length - 1) % 3}`];
   return {
     namespace,
     key: utf8(key),

@@ -5,6 +5,7 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import { SimLinkWorker } from "../../world/sim/link/sim-link-worker.js";
 import type { Directed } from "./directed.js";
+import { LinkApplication } from "./link-application.js";
 import { type Announcement, LinkStage, type Region } from "./link-stage.js";
 import type { Stage } from "./stage.js";
 
@@ -13,6 +14,11 @@ type Fault = (links: LinkStage, region: Region) => (() => void) | undefined;
 
 const faultsMs = 6000;
 const keys = ["a", "b", "c", "d", "e", "f"];
+const products = ["product 1", "product 2"];
+const cdcKey = "row of CDC";
+
+/** Runs work in random regions, at this mean interval, until the faults end. */
+type Repeat = (meanMs: number, work: (region: Region) => void) => void;
 
 const anyNode = ({ world }: LinkStage, { stage }: Region) => world.random.pick(stage.others());
 const anyShard = ({ world }: LinkStage, { cluster }: Region) =>
@@ -97,12 +103,11 @@ function run(stage: Stage): void {
     { nodes: random.pick([1, 3]), replicas: 2 },
     { replicas: random.pick([0, 1]) },
   ];
-  const links = new LinkStage(stage, plans, {
-    link,
-    bytesMax: random.chance(0.5) ? 200 : undefined,
-  });
+  const bytesMax = random.chance(0.4) ? 200 : undefined;
+  const flushes = random.chance(0.5);
+  const links = new LinkStage(stage, plans, { link, bytesMax });
   const end = stage.now + faultsMs;
-  const repeat = (meanMs: number, work: (region: Region) => void): void => {
+  const repeat: Repeat = (meanMs, work) => {
     scheduler.after(random.float() * 2 * meanMs, () => {
       if (stage.now >= end) return;
       work(random.pick(links.regions));
@@ -112,8 +117,9 @@ function run(stage: Stage): void {
   repeat(12, (region) => links.read(region, random.pick(keys)));
   repeat(random.pick([60, 250]), (region) => {
     if (!links.world.canReach(region, links.world.home)) return;
-    links.change(region, random.pick(keys), announcement(stage, link));
+    links.change(region, random.pick(keys), announcement(stage, link, flushes));
   });
+  const application = startApplication(stage, links, repeat);
   const busy = new Set<Region>();
   let open = 0;
   repeat(random.pick([250, 600]), (region) => {
@@ -135,13 +141,42 @@ function run(stage: Stage): void {
   });
   stage.runFor(faultsMs);
   stage.until("the end of all faults", () => open === 0);
-  links.finish({ allowsGaps: isLossy });
+  const mayLose = isLossy || flushes || bytesMax !== undefined;
+  application.finish({ allowsGaps: isLossy, mayLose });
 }
 
-function announcement({ cluster: { random } }: Stage, link: string): Announcement {
+/** Adds pages, CDC and writes, and in half of the seeds a client that fails over to the first region. */
+function startApplication(stage: Stage, links: LinkStage, repeat: Repeat): LinkApplication {
+  const { random, home } = links.world;
+  const application = new LinkApplication(stage, links);
+  const [host, lagging] = [links.region(0), links.region(1)];
+  const announce = application.failOver(host);
+  const failoverAt = stage.now + random.float() * 2 * faultsMs;
+  repeat(15, (region) => {
+    const hasFailedOver = region === lagging && stage.now >= failoverAt;
+    const at = hasFailedOver ? host : region;
+    if (hasFailedOver) announce();
+    if (random.chance(0.6)) application.readPage(at, random.pick(products), region);
+    else links.read(at, random.pick([...keys, cdcKey]), undefined, region);
+  });
+  repeat(600, (region) => {
+    if (links.world.canReach(region, home))
+      application.changeProduct(region, random.pick(products));
+  });
+  repeat(800, () => application.changeByCdc(cdcKey));
+  repeat(500, (region) => application.write(region));
+  return application;
+}
+
+function announcement(
+  { cluster: { random } }: Stage,
+  link: string,
+  flushes: boolean,
+): Announcement {
   if (random.chance(0.25))
     return { by: link === "writes" && random.chance(0.6) ? "set" : "delete" };
-  const by = random.chance(0.04) ? "namespace" : random.pick(["key", "key", "tag"] as const);
+  const by =
+    flushes && random.chance(0.08) ? "namespace" : random.pick(["key", "key", "tag"] as const);
   const wait = random.pick(["ALL", "ALL", "ALL", "REGION", "IN_SYNC"] as const);
   return { by, wait, soft: random.chance(0.2) };
 }

@@ -3,6 +3,7 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import { hasMember } from "../../../src/model/shard-map.js";
 import type { Directed } from "./directed.js";
+import { linkRepeatScenarios } from "./link-repeats.js";
 import { LinkStage, pair } from "./link-stage.js";
 import { linkStateScenarios } from "./link-state.js";
 import { linkedClusters } from "./linked-clusters.js";
@@ -293,5 +294,5 @@ const scripts: readonly Directed[] = [
 
 export const linkScenarios: readonly Directed[] = [
   linkedClusters,
-  ...[...scripts, ...linkStateScenarios].map((one) => ({ knobs, ...one })),
+  ...[...scripts, ...linkStateScenarios, ...linkRepeatScenarios].map((one) => ({ knobs, ...one })),
 ];

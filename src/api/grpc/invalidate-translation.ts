@@ -3,6 +3,7 @@
 
 import { cache } from "../../gen/messages.js";
 import { assertValid, countProblem } from "../../model/argument-check.js";
+import type { Locality } from "../../model/data-request.js";
 import { slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -47,13 +48,19 @@ export function parseInvalidation(
     slots: message.slots.length === 0 ? undefined : slotsOf(message),
     wait: parseWait(message.wait),
     region: message.region,
-    local: message.gap ? "gap" : message.local,
+    local: localityOf(message),
     fromLink: message.fromLink,
     deadline: call.deadline,
     trace: call.trace,
     waitsForFailover: call.waitsForFailover,
     isAwaited: call.isAwaited,
   };
+}
+
+function localityOf({ local, gap, repeat, ofWrite, keys }: cache.v1.InvalidateRequest): Locality {
+  if (gap) return "gap";
+  if (!local || !repeat) return local;
+  return ofWrite && keys.length > 0 ? "write-repeat" : "repeat";
 }
 
 function slotsOf({ slots }: cache.v1.InvalidateRequest): SlotRange[] {

@@ -161,9 +161,10 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
     throw requestError(`${text}; at most ${limits.clientIdMax} are allowed`);
   }
   const { link: name, linkClusterId: clusterId, linkFromStart: isFromStart } = request;
+  const readsLocal = request.linkReadsLocal;
   return {
     name: clientId,
-    link: name === "" ? undefined : { name, clusterId, isFromStart },
+    link: name === "" ? undefined : { name, clusterId, isFromStart, readsLocal },
     neverLapses,
     ignoresKeys,
     isOnDemand: request.onDemand,
@@ -246,13 +247,21 @@ function encodeRun(run: EventRun): Uint8Array {
 function eventMessage(event: InvalidationEvent): cache.v1.ShardNews.Event.$Shape {
   const { sequence: at } = event;
   if (event.kind === "lost") return { target: "lostAfter", lostAfter: event.after, sequence: at };
-  const { namespace, soft = false, gap = false } = event;
+  const { namespace, soft = false, gap = false, cause = "" } = event;
   switch (event.kind) {
     case "key":
-      return { namespace, target: "key", key: event.key, sequence: at, soft };
+      return { namespace, target: "key", key: event.key, sequence: at, soft, cause };
     case "tag":
-      return { namespace, target: "tag", tag: event.tag, sequence: at, soft };
+      return { namespace, target: "tag", tag: event.tag, sequence: at, soft, cause };
     case "namespace":
-      return { namespace, target: "wholeNamespace", wholeNamespace: true, sequence: at, soft, gap };
+      return {
+        namespace,
+        target: "wholeNamespace",
+        wholeNamespace: true,
+        sequence: at,
+        soft,
+        gap,
+        cause,
+      };
   }
 }

@@ -132,6 +132,7 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
       applyLease(state.leases, record, sequence);
       return;
     case "link":
+    case "link-cause":
       state.links.add(sequence, record);
       return;
     case "link-positions":

@@ -29,3 +29,15 @@ export function isClientCopy(state: ShardState, namespace: Namespace, item: Hand
   if (item === none || !marksClientCopies(state, namespace)) return false;
   return state.items.optionalFields(item).isLoaded === true;
 }
+
+/** With `link=writes`, the repeat of a write must tell loaded values from written ones. */
+export function marksAllLoads({ rules }: ShardState, { settings }: Namespace): boolean {
+  if (rules.clusterVersion < introducedIn.linkRepeats) return false;
+  return rules.forwardsWrites?.(settings.name) === true;
+}
+
+/** Whether it is certain that a write stored this item, and not a load. */
+export function isWritten(state: ShardState, namespace: Namespace, item: Handle): boolean {
+  if (item === none || !marksAllLoads(state, namespace)) return false;
+  return state.items.optionalFields(item).isLoaded !== true;
+}

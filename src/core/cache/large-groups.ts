@@ -39,6 +39,7 @@ const keyedKinds: ReadonlySet<DataRecord["kind"]> = new Set<DataRecord["kind"]>(
   "time",
   "outcome",
   "link",
+  "link-cause",
   "link-positions",
   "lease",
   "lease-end",

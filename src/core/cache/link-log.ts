@@ -19,6 +19,7 @@ import {
 import {
   type LinkInvalidation,
   type LinkRecord,
+  linkCause,
   linkInvalidation,
 } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
@@ -42,7 +43,11 @@ export const noLinkTables: LinkTables = {
   floors: [],
 };
 
-const namesMessage = message(linkInvalidation);
+const plainEntry = message(linkInvalidation);
+/** It begins with an empty string, where a plain entry has its namespace. */
+const entryWithCause = message(
+  struct({ marker: text(), cause: linkCause, names: linkInvalidation }),
+);
 /** Entries are packed into blocks, since an object for each would be most of their memory. */
 type Block = {
   readonly view: DataView;
@@ -106,13 +111,14 @@ export class LinkLog implements LinkLogView {
    * Applies a record. The record sets the size limit, so that all replicas drop the same entries.
    */
   add(sequence: Sequence, record: LinkRecord): void {
-    this.#push(sequence, namesMessage.encode(record));
+    this.#push(sequence, encodeEntry(record));
     while (this.#bytes > record.retainedBytes) {
       const block = this.#blocks.at(0);
       if (block === undefined) return;
       // ⚑ link-log-has-a-floor
       this.#floor = sequenceAt(block, block.start);
-      if (this.#positions !== undefined) this.#raiseFloorOf(nameAt(block, block.start));
+      const name = this.#positions && forwardedNameAt(block, block.start);
+      if (name !== undefined) this.#raiseFloorOf(name);
       const size = sizeAt(block, block.start);
       this.#bytes -= size;
       block.start += size;
@@ -122,7 +128,7 @@ export class LinkLog implements LinkLogView {
 
   *after(position: Sequence): Iterable<{ sequence: Sequence; names: LinkInvalidation }> {
     for (const { sequence, encoded } of this.#entriesAfter(position)) {
-      yield { sequence, names: namesMessage.decode(encoded) };
+      yield { sequence, names: decodeEntry(encoded) };
     }
   }
 
@@ -182,9 +188,23 @@ function sequenceAt({ view }: Block, offset: number): Sequence {
   return view.getFloat64(offset) as Sequence;
 }
 
-/** The namespace is the first field of an entry. */
-function nameAt({ view }: Block, offset: number): string {
-  return new Reader(new Uint8Array(view.buffer, offset + headerBytes)).string();
+function encodeEntry(record: LinkRecord): Uint8Array {
+  if (record.kind === "link") return plainEntry.encode(record);
+  return entryWithCause.encode({ marker: "", cause: record.cause, names: record });
+}
+
+function decodeEntry(encoded: Uint8Array): LinkInvalidation {
+  if (encoded[0] !== 0) return plainEntry.decode(encoded);
+  const { cause, names } = entryWithCause.decode(encoded);
+  return { cause, ...names };
+}
+
+/** An entry's namespace; undefined for a local one, whose loss is no gap for other clusters. */
+function forwardedNameAt({ view }: Block, offset: number): string | undefined {
+  const reader = new Reader(new Uint8Array(view.buffer, offset + headerBytes));
+  const name = reader.string();
+  if (name !== "") return name;
+  return linkCause.read(reader) === "local" ? undefined : reader.string();
 }
 
 function sizeAt({ view }: Block, offset: number): number {

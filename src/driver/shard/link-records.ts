@@ -2,6 +2,7 @@
 // (PROTOCOL §20). Everything that a primary logs passes through here, so no command or protocol
 // needs to know about links.
 
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import {
@@ -28,6 +29,8 @@ type LinkedNamespace = {
 };
 type LinkedNamespaces = ReadonlyMap<NamespaceId, LinkedNamespace>;
 
+type OpenRecord = LinkRecord & LinkInvalidation & { keys: Uint8Array[]; tags: string[] };
+
 /** The request that produced the records. */
 export type WriteCause = {
   readonly request: MutationRequest;
@@ -41,6 +44,8 @@ const retainedBytesMin = 256 * 1024;
 const retainedBytesMax = 4 * 1024 * 1024;
 /** A record ends after this many bytes of keys. */
 const keyBytesMax = 32 * 1024;
+/** Long enough for a worker to restart, or to find a new primary. */
+const localLoggingMs = 5000;
 
 const linkedCache = new WeakMap<ControlState["namespaces"], LinkedNamespaces>();
 
@@ -63,6 +68,8 @@ export class LinkRecords {
   #linked: LinkedNamespaces = new Map();
   #retainedBytes = retainedBytesMin;
   #hasLinkState = false;
+  #hasCauses = false;
+  #logsLocalUntil: Instant = distantPast;
 
   constructor(store: Pick<ShardStore, "configOf" | "resolve" | "links">) {
     this.#store = store;
@@ -72,8 +79,14 @@ export class LinkRecords {
   reconfigure({ namespaces, clusterVersion }: ControlState, { lo, hi }: SlotRange): void {
     this.#linked = linkedNamespaces(namespaces);
     this.#hasLinkState = clusterVersion >= introducedIn.linkState;
+    this.#hasCauses = clusterVersion >= introducedIn.linkRepeats;
     const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));
     this.#retainedBytes = Math.min(retainedBytesMax, Math.max(retainedBytesMin, share));
+  }
+
+  /** Logs local invalidations for a while. Unless a worker reads them, they only take space. */
+  logLocal(now: Instant): void {
+    this.#logsLocalUntil = after(now, localLoggingMs);
   }
 
   sendsWrites(namespace: NamespaceId): boolean {
@@ -84,10 +97,16 @@ export class LinkRecords {
    * The records, preceded by their link records: a replica that has a change then also has the
    * invalidation for it.
    */
-  prependTo(records: readonly DataRecord[], cause?: WriteCause): readonly DataRecord[] {
+  prependTo(
+    records: readonly DataRecord[],
+    now: Instant,
+    cause?: WriteCause,
+  ): readonly DataRecord[] {
     if (this.#linked.size === 0) return records;
     const targets =
-      cause === undefined ? this.#targetsOfRecords(records) : this.#targetsOfWrite(cause, records);
+      cause === undefined
+        ? this.#targetsOfRecords(records)
+        : this.#targetsOfWrite(cause, records, now);
     if (targets.length === 0) return records;
     const all = [...this.#recordsOf(targets), ...records];
     // From this record on, the link log tracks the namespaces of the entries that it drops.
@@ -107,11 +126,12 @@ export class LinkRecords {
   #targetsOfWrite(
     { request, recreated = [] }: WriteCause,
     records: readonly DataRecord[],
+    now: Instant,
   ): LinkInvalidation[] {
     const id = this.#store.resolve(request.namespace)?.id;
     if (id === undefined || !this.#linked.has(id)) return [];
     // ⚑ link-no-echo
-    if ("local" in request && request.local) return [];
+    if ("local" in request && request.local) return this.#localTargets(request, records, now);
     if (
       (request.kind === "fill" && request.isWrite) ||
       (request.kind === "delete" && request.linksOnly)
@@ -124,10 +144,24 @@ export class LinkRecords {
     // Each region counts its own rate limits. An invalidation would reset the others' counters.
     const call = request.kind === "step" ? request.call : undefined;
     if (call instanceof Uint8Array && isCoordination(call)) return [];
-    const isNetDeletes = this.#linked.get(id)?.mode === "net-deletes";
-    const deleted =
-      isNetDeletes || recreated.length === 0 ? [] : this.#targets(id, { keys: recreated });
+    // With `writes`, a recreated key is among the records, and the repeat of a delete would drop it.
+    const sendsRecreated = this.#linked.get(id)?.mode === "deletes" && recreated.length > 0;
+    const deleted = sendsRecreated ? this.#targets(id, { keys: recreated }) : [];
     return [...deleted, ...this.#targetsOfRecords(records)];
+  }
+
+  /** What a worker may have to repeat here for failed-over clients, such as the changes of CDC. */
+  #localTargets(
+    request: MutationRequest,
+    records: readonly DataRecord[],
+    now: Instant,
+  ): LinkInvalidation[] {
+    if (!this.#hasCauses || now > this.#logsLocalUntil) return [];
+    if (request.kind !== "delete" && request.kind !== "invalidate") return [];
+    // ⚑ link-repeat-is-not-logged
+    if (request.local !== true || request.copyOnly) return [];
+    // ⚑ link-logs-local
+    return this.#targetsOfRecords(records).map((target) => ({ ...target, cause: "local" }));
   }
 
   #targetsOfRecords(records: readonly DataRecord[]): LinkInvalidation[] {
@@ -139,7 +173,10 @@ export class LinkRecords {
       case "set":
         // ⚑ link-sends-writes
         if (!this.sendsWrites(record.namespace)) return [];
-        return this.#targets(record.namespace, { keys: [record.key] });
+        return this.#targets(record.namespace, {
+          keys: [record.key],
+          cause: this.#hasCauses ? "write" : undefined,
+        });
       case "delete":
         return this.#targets(record.namespace, { keys: [record.key] });
       case "soften-key":
@@ -163,28 +200,35 @@ export class LinkRecords {
     }
   }
 
-  #targets(id: NamespaceId, { keys = [], tags = [], soft = false }: Partial<LinkInvalidation>) {
+  #targets(
+    id: NamespaceId,
+    { keys = [], tags = [], soft = false, cause }: Partial<LinkInvalidation>,
+  ): LinkInvalidation[] {
     const linked = this.#linked.get(id);
     if (linked === undefined) return [];
     const unprefixed = keys.map((key) => key.subarray(linked.prefixLength));
-    return [{ name: linked.name, soft, keys: unprefixed, tags }];
+    return [{ name: linked.name, soft, keys: unprefixed, tags, cause }];
   }
 
   /** Coalesces adjacent entries of the same kind, so that a large command needs few records. */
   #recordsOf(all: readonly LinkInvalidation[]): LinkRecord[] {
-    const records: (LinkRecord & { keys: Uint8Array[]; tags: string[] })[] = [];
+    const records: OpenRecord[] = [];
     let bytes = 0;
-    for (const { name, soft, keys, tags } of all) {
+    for (const { name, soft, keys, tags, cause } of all) {
       const begin = () => {
         bytes = 0;
-        const retainedBytes = this.#retainedBytes;
-        const record = { kind: "link" as const, name, soft, keys: [], tags: [], retainedBytes };
+        const fields = { name, soft, keys: [], tags: [], retainedBytes: this.#retainedBytes };
+        const record: OpenRecord =
+          cause === undefined
+            ? { kind: "link", ...fields }
+            : { kind: "link-cause", cause, ...fields };
         records.push(record);
         return record;
       };
       const last = records.at(-1);
-      const isSameKind = last?.name === name && last.soft === soft && !isNamespaceWide(last);
-      let open = isSameKind && !isNamespaceWide({ keys, tags }) ? last : begin();
+      const isSameKind = last?.name === name && last.soft === soft && last.cause === cause;
+      const isJoined = isSameKind && !isNamespaceWide(last) && !isNamespaceWide({ keys, tags });
+      let open = isJoined ? last : begin();
       open.tags.push(...tags);
       for (const key of keys) {
         if (bytes >= keyBytesMax) open = begin();

@@ -15,7 +15,7 @@ type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "clear"> & {
 type StreamEvent = Pick<
   cache.v1.ShardNews.Event,
   "namespace" | "key" | "tag" | "lostAfter" | "sequence" | "soft"
-> & { readonly gap?: boolean };
+> & { readonly gap?: boolean; readonly cause?: string };
 
 export type StreamUpdate = Pick<
   cache.v1.ShardNews,
@@ -242,9 +242,11 @@ function updateOf(update: StreamUpdate): NearUpdate {
 function eventOf(event: StreamEvent): NearUpdate["events"][number] {
   const { namespace, key, sequence: at, soft } = event;
   const gap = event.gap === true;
-  if (key) return { kind: "key", namespace, key, sequence: at, soft, gap };
+  const cause = event.cause ?? "";
+  if (key) return { kind: "key", namespace, key, sequence: at, soft, gap, cause };
   const { tag, lostAfter } = event;
-  if (tag) return { kind: "tag", namespace, tag, sequence: at, soft, gap };
-  if (namespace === "") return { kind: "lost", after: lostAfter ?? 0, sequence: at, soft, gap };
-  return { kind: "namespace", namespace, sequence: at, soft, gap };
+  if (tag) return { kind: "tag", namespace, tag, sequence: at, soft, gap, cause };
+  if (namespace === "")
+    return { kind: "lost", after: lostAfter ?? 0, sequence: at, soft, gap, cause };
+  return { kind: "namespace", namespace, sequence: at, soft, gap, cause };
 }

@@ -27,6 +27,7 @@ export type NearUpdate = {
     readonly sequence: number;
     readonly soft?: boolean;
     readonly gap?: boolean;
+    readonly cause?: string;
   })[];
 };
 

@@ -61,7 +61,7 @@ const wireRequest = struct({
   tags: list(text()),
   /**
    * Bit 0 = soft. From cluster version 4, 1 = local. From 5, 2 = gap, 3 = skip, 4 = barrier. From
-   * 7, 5 = copies only.
+   * 7, 5 = copies only. From 10, 6 = repeat.
    */
   flags: bits8,
   wait: enumOf(["PRIMARY", "IN_SYNC"]),
@@ -80,12 +80,13 @@ const fanOutRequest = encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wire
   }) {
     const skips = maySkip ? 8 | (isBarrier ? 16 : 0) : 0;
     const mode = (soft ? 1 : 0) | (copyOnly ? 32 : 0);
-    const flags = mode | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | skips;
+    const scope = (local ? 2 : 0) | (local === "gap" ? 4 : 0) | (local === "repeat" ? 64 : 0);
+    const flags = mode | scope | skips;
     return { namespace, tags, flags, wait, parts, round, closed };
   },
   from({ parts, flags, namespace, tags, wait, round, closed }) {
     const plain = { kind: "invalidate", namespace, tags, wait, soft: (flags & 1) !== 0 } as const;
-    const local = flags & 4 ? "gap" : true;
+    const local = flags & 4 ? "gap" : flags & 64 ? "repeat" : true;
     const scoped: SharedRequest = flags & 2 ? { local, ...plain } : plain;
     const request = flags & 32 ? { copyOnly: true, ...scoped } : scoped;
     const maySkip = (flags & 8) !== 0;

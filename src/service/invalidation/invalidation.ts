@@ -331,7 +331,8 @@ export class InvalidationService {
   #scope({ local }: Invalidation): Pick<Invalidation, "local"> {
     const { clusterVersion } = this.#node.state;
     if (!local || clusterVersion < introducedIn.localInvalidations) return {};
-    return { local: clusterVersion >= introducedIn.linkState ? local : true };
+    const since = local === "gap" ? introducedIn.linkState : introducedIn.linkRepeats;
+    return { local: clusterVersion >= since ? local : true };
   }
 }
 

@@ -4,7 +4,7 @@
 import type { StreamEntry } from "../../core/replication/replication-log.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { AllowedNamespaces } from "../../model/access.js";
-import type { DataRecord } from "../../model/data-record.js";
+import type { DataRecord, LinkCause } from "../../model/data-record.js";
 import { flattenRecord } from "../../model/data-record.js";
 import type { Epoch, NamespaceId, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -27,6 +27,8 @@ type EventFields = {
   readonly soft?: boolean;
   /** Only for links: whether it replaces unknown invalidations. */
   readonly gap?: boolean;
+  /** Only for links. */
+  readonly cause?: LinkCause | undefined;
 };
 
 /** Consecutive events of one namespace. Updates share runs, so that each is encoded once. */

@@ -22,6 +22,8 @@ export type LinkReader = {
   readonly clusterId: string;
   /** Whether it knows of no earlier cluster whose invalidations the target may lack. */
   readonly isFromStart: boolean;
+  /** Whether it needs local invalidations, to repeat them for failed-over clients. */
+  readonly readsLocal: boolean;
 };
 
 export type LinkUpdate = {
@@ -85,6 +87,7 @@ export function linkUpdate(
   )) {
     if (sequence > end) break;
     if (sequence <= positionIn(stored, names.name)) continue;
+    if (names.cause === "local" && !reader.readsLocal) continue;
     for (const event of eventsOf(names, sequence)) {
       events.push(event);
       bytes += eventOverheadBytes + (event.kind === "key" ? event.key.length : 0);
@@ -116,10 +119,10 @@ function lostThrough(
 }
 
 function eventsOf(
-  { name, soft, keys, tags }: LinkInvalidation,
+  { name, soft, keys, tags, cause }: LinkInvalidation,
   sequence: Sequence,
 ): InvalidationEvent[] {
-  const common = { namespace: name, sequence, soft };
+  const common = { namespace: name, sequence, soft, cause };
   // ⚑ link-outage-is-gap
   if (tags[0] === gapTag) return [{ kind: "namespace", gap: true, ...common }];
   if (keys.length + tags.length === 0) return [{ kind: "namespace", ...common }];

@@ -57,11 +57,18 @@ const namesSchema = z.object({
   kind: z.enum(["keys", "tags", "whole", "gap"]),
   soft: z.boolean(),
   names: z.array(z.string()),
+  write: z.enum(["first", "repeat"]).optional(),
+});
+
+const linkSchema = z.object({
+  read: positionsSchema,
+  backlog: z.array(namesSchema),
+  repeats: z.array(namesSchema).optional(),
 });
 
 const stateSchema: z.ZodType<WorkerState> = z.object({
   clusterId: z.string(),
-  links: z.record(z.string(), z.object({ read: positionsSchema, backlog: z.array(namesSchema) })),
+  links: z.record(z.string(), linkSchema),
 });
 
 export class LinkWorker implements AsyncDisposable {
@@ -155,12 +162,13 @@ export class LinkWorker implements AsyncDisposable {
     const { name } = settings;
     const target = new TargetCluster(settings, this.#cache);
     this.#connections.push(target);
+    const own = new TargetCluster({ ...settings, name: selfLink, wait: "in-sync" }, this.#cache);
     const positions = await openDatabasePositions(settings, database);
     this.#connections.push(positions);
     const counts = { delivered: 0, gaps: 0 };
     const replaces = state.clusterId === this.#cache.map.clusterId ? "" : state.clusterId;
-    const { read = {}, backlog = [] } = state.links[name] ?? {};
-    const saved = { read: replaces === "" ? read : {}, backlog };
+    const { read = {}, backlog = [], repeats } = state.links[name] ?? {};
+    const saved = replaces === "" ? { read, backlog, repeats } : { read: {}, backlog };
     const options = {
       name,
       saved,
@@ -179,6 +187,7 @@ export class LinkWorker implements AsyncDisposable {
           (error: unknown) => done(asError(error)),
         );
       },
+      repeat: (names, done) => void own.invalidate(names).catch(asError).then(done),
       heartbeat: (beat, done) => void target.heartbeat(beat).catch(asError).then(done),
       position: (done) => void positions.position().catch(asError).then(done),
       replayed: (replica, done) => void positions.replayed(replica).catch(asError).then(done),

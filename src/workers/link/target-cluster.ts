@@ -112,15 +112,17 @@ export class TargetCluster {
     );
   }
 
-  async #send({ namespace, kind, names, soft }: Names): Promise<Delivery> {
+  async #send({ namespace, kind, names, soft, write }: Names): Promise<Delivery> {
     const items = copyClient(this.#client.namespace(namespace));
     const gap = kind === "gap";
+    const ofWrite = write === "repeat";
+    const repeat = ofWrite || this.#client === this.#source;
     const options: LinkInvalidateOptions = {
       soft,
       local: true,
       wait: this.#settings.wait,
       timeoutMs,
-      [linkFields]: { fromLink: true, gap },
+      [linkFields]: { fromLink: true, gap, repeat, ofWrite },
     };
     const delivery = gap ? await this.#checkGap(namespace) : "complete";
     if (gap || kind === "whole") {

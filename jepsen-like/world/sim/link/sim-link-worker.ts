@@ -153,6 +153,11 @@ export class SimLinkWorker {
         this.requests++;
         call<Delivery | Error>(target, (reply) => this.#deliver(target, names, reply), done);
       },
+      repeat: (names, done) => {
+        this.requests++;
+        const own = this.#region;
+        call<Delivery | Error>(own, (reply) => this.#deliver(own, names, reply), done);
+      },
       heartbeat: (beat, done) => {
         call<HeartbeatReply | Error>(
           target,
@@ -197,7 +202,8 @@ export class SimLinkWorker {
     }
     const keys = kind === "keys" ? names.map((name) => Buffer.from(name, "latin1")) : [];
     const tags = kind === "tags" ? names : [];
-    const local = kind === "gap" ? kind : true;
+    const repeat = sent.write === "repeat" ? "write-repeat" : target !== this.#region || "repeat";
+    const local = kind === "gap" ? kind : repeat;
     const what = {
       namespace,
       keys,

@@ -7,7 +7,7 @@ import { deleteOutcome } from "../../../model/delete-outcome.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { ShardTime } from "../../../model/ids.js";
 import type { Evaluation } from "../../../model/shard-store.js";
-import { isOnlyCopy, mayHaveOnlyCopies } from "../copies.js";
+import { isOnlyCopy, isWritten, mayHaveOnlyCopies } from "../copies.js";
 import { none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
@@ -31,6 +31,10 @@ export function decideDelete(
   // ⚑ cleanup-spares-only-copy
   if (copyOnly && isOnlyCopy(state, namespace, present)) {
     return refuse("INVALID_ARGUMENT", "the item was kept, since it is unevictable or unflushed");
+  }
+  // ⚑ link-repeat-spares-writes
+  if (request.local === "write-repeat" && isWritten(state, namespace, live)) {
+    return decision.conditionFailed(target, true);
   }
   const version = claim?.ifVersion;
   // An invalidation here would make the conditions of competing writers fail too.

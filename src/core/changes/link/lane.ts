@@ -1,12 +1,15 @@
 // Delivers one cluster's invalidations to the cluster of another region (PROTOCOL §20).
-// Invalidations can be repeated and reordered, so many requests are in flight and a failed one
-// simply rejoins the pending set. Pure: the caller performs the tasks that `ready` returns, and
-// reports each result once.
+// Invalidations can be repeated, so many requests are in flight and a failed one simply rejoins
+// the pending set. Pure: the caller performs the tasks that `ready` returns, and reports each result
+// once.
 
 import { after, distantFuture, distantPast, type Instant } from "../../../base/time.js";
 import type { LogPosition } from "../log-position.js";
+import { BacklogRepeats } from "./backlog-repeats.js";
+import { FailedOverClients } from "./failed-over-clients.js";
 import {
   type Arrival,
+  asRepeat,
   type Batch,
   bytesIn,
   earlierArrival,
@@ -20,6 +23,8 @@ export type LaneOptions = {
   readonly replicas: number;
   /** Whether the target is the source, which needs nothing before its replicas have caught up. */
   readonly isSelf: boolean;
+  /** With `isSelf`: the replicas are another region's, and matter only after a client's failover. */
+  readonly isForFailover?: boolean;
   /** The memory limit of a set of names. Default: 32 MiB. */
   readonly bytesMax?: number | undefined;
 };
@@ -45,6 +50,8 @@ const namesInFlightMax = 8192;
  */
 const windowBytes = { min: 128 * 1024, max: 4 * 1024 * 1024 };
 const slowMs = 1000;
+/** A delay of this length may reorder invalidations that the application made in order. */
+const reorderMs = 150;
 const pollMs = 10;
 const backoffMsMin = 50;
 const backoffMsMax = 500;
@@ -52,11 +59,15 @@ const backoffMsMax = 500;
 /** A database query that is repeated while it is needed. */
 type Poll = { isRunning: boolean; notBefore: Instant };
 
+type Request = { readonly sentAt: Instant; readonly isRepeat: boolean };
+
 export class Lane {
   readonly #isSelf: boolean;
   readonly #pending: NameSet;
-  /** The batches in flight, with their send times. */
-  readonly #inFlight = new Map<Batch, Instant>();
+  /** The batches in flight, oldest first. */
+  readonly #inFlight = new Map<Batch, Request>();
+  readonly #repeats: BacklogRepeats;
+  readonly #clients: FailedOverClients | undefined;
   readonly #gate: ReplicaGate | undefined;
   readonly #replicaPolls: readonly Poll[];
   #positionAt: Instant = distantPast;
@@ -67,9 +78,13 @@ export class Lane {
   #sendAt: Instant = distantPast;
   /** 0 while requests succeed. */
   #backoffMs = 0;
+  /** The response time without a delay. It rises slowly, in case the route has changed. */
+  #usualMs = Number.POSITIVE_INFINITY;
 
-  constructor({ replicas, isSelf, bytesMax = 32 * 1024 * 1024 }: LaneOptions) {
+  constructor({ replicas, isSelf, isForFailover, bytesMax = 32 * 1024 * 1024 }: LaneOptions) {
     this.#isSelf = isSelf;
+    this.#repeats = new BacklogRepeats(bytesMax, () => this.#firstRequests().map(([one]) => one));
+    this.#clients = isForFailover ? new FailedOverClients(bytesMax) : undefined;
     this.#pending = new NameSet(bytesMax);
     this.#gate = replicas === 0 ? undefined : new ReplicaGate({ replicas, bytesMax });
     this.#replicaPolls = Array.from({ length: replicas }, () => {
@@ -113,9 +128,21 @@ export class Lane {
     // ⚑ link-sends-again
     const batch = { ...names, oldest: { ticket: ++this.#received, at: now } };
     // ⚑ link-replicas-gate
-    this.#gate?.add(batch);
+    this.#gate?.add(asRepeat(batch));
     // Sent at once as well, so that a slow or unreachable database only delays the confirmation.
     if (!this.#isSelf) this.#pending.add(batch);
+  }
+
+  /** See {@link BacklogRepeats.onSourceLate}. */
+  onSourceLate(since: Instant | undefined, now: Instant): void {
+    this.#repeats.onSourceLate(since, now);
+  }
+
+  /** Reports that a client has failed over to the source. */
+  onAnnouncement(now: Instant): void {
+    const batches = this.#clients?.onAnnouncement(now) ?? [];
+    if (batches.length > 0) this.#repeats.onBacklog(now);
+    for (const batch of batches) this.#pending.add(batch);
   }
 
   /** The tasks to start now. Call this after every input, and at {@link wakeAt}. */
@@ -124,7 +151,11 @@ export class Lane {
     if (now >= this.#sendAt && this.#canSend()) {
       this.#sendAt = after(now, this.#backoffMs || roundIntervalMs);
       while (this.#canSend()) tasks.push(...this.#send(now));
+      // ⚑ link-notices-backlog
+      if (!this.#pending.isEmpty) this.#repeats.onBacklog(now);
     }
+    if (this.#pending.isEmpty)
+      this.#repeats.onAllSent(() => this.#firstRequests()[0]?.[1].sentAt, now);
     if (this.#gate?.needsPosition && now >= this.#positionAt) {
       this.#gate.close();
       this.#positionAt = after(now, roundIntervalMs);
@@ -152,10 +183,14 @@ export class Lane {
   /** @param isConfirmed false means that it failed, or its outcome is unknown */
   onSent(batch: Batch, isConfirmed: boolean, now: Instant): void {
     const bytes = bytesIn(batch);
-    const tookMs = now - (this.#inFlight.get(batch) ?? now);
+    const { sentAt = now, isRepeat = false } = this.#inFlight.get(batch) ?? {};
+    const tookMs = now - sentAt;
+    const isDelayed = !isConfirmed || tookMs > this.#usualMs + reorderMs;
+    // ⚑ link-notices-delay
+    if (isDelayed && !isRepeat) this.#repeats.onBacklog(sentAt);
     // The window that the current rate would deliver in `slowMs`, approached a request at a time.
     const growth = bytes * (Math.min(4, slowMs / Math.max(1, tookMs)) - 1);
-    const isLimiting = 2 * this.#bytesInFlight >= this.#window || !this.#pending.isEmpty;
+    const isLimiting = 2 * this.#bytesInFlight >= this.#window || this.#hasUnsent();
     const window = isConfirmed ? this.#window + (isLimiting ? growth : 0) : 0;
     this.#window = Math.min(windowBytes.max, Math.max(windowBytes.min, window));
     this.#bytesInFlight -= bytes;
@@ -164,10 +199,12 @@ export class Lane {
     if (isConfirmed) {
       if (this.#backoffMs > 0) this.#sendAt = now;
       this.#backoffMs = 0;
+      this.#usualMs = Math.min(tookMs, this.#usualMs + (isDelayed ? 1 : 0));
+      if (!isRepeat) this.#repeats.onConfirmed(batch, now);
       return;
     }
     // ⚑ link-retries
-    this.#pending.add(batch);
+    (isRepeat ? this.#repeats.due : this.#pending).add(batch);
     this.#backoffMs = Math.min(backoffMsMax, Math.max(backoffMsMin, 2 * this.#backoffMs));
     this.#sendAt = after(now, this.#backoffMs);
   }
@@ -185,21 +222,36 @@ export class Lane {
     poll.isRunning = false;
     poll.notBefore = after(now, position === undefined ? backoffMsMax : pollMs);
     if (position === undefined) return;
-    for (const batch of this.#gate?.release(replica, position) ?? []) this.#pending.add(batch);
+    const { batches = [], spanMs = 0 } = this.#gate?.release(replica, position) ?? {};
+    const needed = batches.filter((batch) => this.#clients?.needsRepeat(batch, now) ?? true);
+    // ⚑ link-release-is-backlog
+    if (needed.length > 0 && spanMs > reorderMs) this.#repeats.onBacklog(now);
+    for (const batch of needed) this.#pending.addRepeat(batch);
   }
 
   /** A failing target gets one request at a time. */
   #canSend(): boolean {
     const hasCapacity = this.#inFlight.size < (this.#backoffMs > 0 ? 1 : inFlightMax);
     const isOpen = this.#namesInFlight < namesInFlightMax && this.#bytesInFlight < this.#window;
-    return hasCapacity && isOpen && !this.#pending.isEmpty;
+    return hasCapacity && isOpen && this.#hasUnsent();
+  }
+
+  #hasUnsent(): boolean {
+    return !this.#pending.isEmpty || !this.#repeats.due.isEmpty;
+  }
+
+  #firstRequests(): [Batch, Request][] {
+    return [...this.#inFlight].filter(([, { isRepeat }]) => !isRepeat);
   }
 
   /** The names leave the pending set, so one that arrives again meanwhile is sent again. */
   #send(now: Instant): LaneTask[] {
-    const batch = this.#pending.take(requestMax);
+    // Repeats wait, so that they delay no invalidation that the target has yet to get.
+    const isRepeat = this.#pending.isEmpty;
+    const batch = (isRepeat ? this.#repeats.due : this.#pending).take(requestMax);
     if (batch === undefined) return [];
-    this.#inFlight.set(batch, now);
+    if (!isRepeat) this.#repeats.onSend(batch);
+    this.#inFlight.set(batch, { sentAt: now, isRepeat });
     this.#bytesInFlight += bytesIn(batch);
     this.#namesInFlight += Math.max(1, batch.names.length);
     return [{ kind: "send", batch }];
@@ -210,11 +262,12 @@ export class Lane {
   }
 
   #sets(): NameSet[] {
-    return [this.#pending, ...(this.#gate?.sets() ?? [])];
+    return [this.#pending, ...this.#repeats.sets(), ...(this.#gate?.sets() ?? [])];
   }
 
   #oldest(): Arrival | undefined {
     let oldest = earlierArrival(this.#pending.oldest, this.#gate?.oldest);
+    oldest = earlierArrival(oldest, this.#repeats.oldest);
     // ⚑ link-confirms-after-receipt
     for (const batch of this.#inFlight.keys()) oldest = earlierArrival(oldest, batch.oldest);
     return oldest;

@@ -11,7 +11,14 @@ export type Names = {
   readonly soft: boolean;
   /** Keys are encoded as one character per byte. */
   readonly names: readonly string[];
+  /** Set if the keys were written. Unlike the `first` delivery, a `repeat` spares written values. */
+  readonly write?: "first" | "repeat" | undefined;
 };
+
+/** The batch as it is sent a second time. */
+export function asRepeat(batch: Batch): Batch {
+  return batch.write === "first" ? { ...batch, write: "repeat" } : batch;
+}
 
 /** The oldest invalidation in a set: its number in the lane, and when it arrived. */
 export type Arrival = { readonly ticket: number; readonly at: Instant };
@@ -62,6 +69,14 @@ export class NameSet {
     return oldest;
   }
 
+  /** Like {@link add}, but omits the repeats of writes whose first delivery is still to come. */
+  addRepeat(batch: Batch): void {
+    const first = batch.write && this.#groups.get(idOf({ ...batch, write: "first" }));
+    if (first) first.oldest = earlierArrival(first.oldest, batch.oldest) ?? batch.oldest;
+    const names = first ? batch.names.filter((name) => !first.names.has(name)) : batch.names;
+    if (!first || names.length > 0) this.add({ ...batch, names });
+  }
+
   add(batch: Batch): void {
     // A pending flush does not cover later names: a target that is importing ignores flushes.
     const group = this.#groupOf(batch);
@@ -77,8 +92,8 @@ export class NameSet {
 
   /** Returns all contents without removing them. */
   batches(): Batch[] {
-    return [...this.#groups.values()].map(({ namespace, kind, soft, names, oldest }) => {
-      return { namespace, kind, soft, oldest, names: [...names] };
+    return [...this.#groups.values()].map(({ namespace, kind, soft, write, names, oldest }) => {
+      return { namespace, kind, soft, write, oldest, names: [...names] };
     });
   }
 
@@ -98,16 +113,17 @@ export class NameSet {
     this.#bytes -= bytes;
     this.#groups.delete(idOf(group));
     if (group.names.size > 0) this.#groups.set(idOf(group), group);
-    const { namespace, kind, soft, oldest } = group;
-    return { namespace, kind, soft, oldest, names };
+    const { namespace, kind, soft, write, oldest } = group;
+    return { namespace, kind, soft, write, oldest, names };
   }
 
-  #groupOf({ namespace, kind, soft, oldest }: Batch): Group {
-    const id = idOf({ namespace, kind, soft });
+  #groupOf({ namespace, kind, soft, write, oldest }: Batch): Group {
+    const id = idOf({ namespace, kind, soft, write });
     const group = this.#groups.get(id) ?? {
       namespace,
       kind,
       soft,
+      write,
       oldest,
       names: new Set(),
       bytes: 0,
@@ -121,12 +137,12 @@ export class NameSet {
     this.#groups.delete(idOf(largest));
     this.#bytes -= largest.bytes;
     // ⚑ link-overflow-is-whole
-    this.add({ ...largest, kind: "gap", names: [] });
+    this.add({ ...largest, kind: "gap", write: undefined, names: [] });
   }
 }
 
-function idOf({ namespace, kind, soft }: Omit<Names, "names">): string {
-  return `${kind} ${soft} ${namespace}`;
+function idOf({ namespace, kind, soft, write }: Omit<Names, "names">): string {
+  return `${kind} ${soft} ${write} ${namespace}`;
 }
 
 export function bytesIn({ names }: Names): number {

@@ -144,6 +144,7 @@ function invalidationsOf(record: DataRecord): readonly Invalidation[] {
     case "lease-end":
     case "leases-end":
     case "link":
+    case "link-cause":
     case "link-positions":
     case "tag-floor":
       return [];

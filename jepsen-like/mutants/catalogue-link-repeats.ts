@@ -1,0 +1,109 @@
+// Mutation tests for the invalidations that links repeat (PROTOCOL §20).
+
+import { alwaysFalse, alwaysTrue, type Change, dropped, replaced, valued } from "./change.js";
+import type { Mutant } from "./mutant.js";
+
+type Row = readonly [at: string, change: Change, proof: string, rule: string];
+
+const laneTest = "test/workers/link/lane.test.ts";
+
+const rows: Readonly<Record<string, Row>> = {
+  "link-drops-failed": ["link-retries", dropped, laneTest, "a failed request is retried"],
+  "link-repeats-too-early": [
+    "link-repeats-after-backlog",
+    dropped,
+    laneTest,
+    "a backlog is repeated only after it has drained",
+  ],
+  "link-confirms-before-repeat": [
+    "link-confirms-after-repeat",
+    valued("undefined"),
+    "link-order-partition",
+    "a backlog is confirmed only after its repeat",
+  ],
+  "link-ignores-backlog": [
+    "link-notices-backlog",
+    dropped,
+    "link-order-burst",
+    "invalidations that wait to be sent are a backlog",
+  ],
+  "link-ignores-delay": [
+    "link-notices-delay",
+    dropped,
+    "link-order-partition",
+    "a request that fails or is delayed begins a backlog",
+  ],
+  "link-ignores-release": [
+    "link-release-is-backlog",
+    dropped,
+    laneTest,
+    "invalidations that a replica releases together are a backlog",
+  ],
+  "link-ignores-late-source": [
+    "link-notices-late-source",
+    valued("undefined"),
+    "link-order-restart",
+    "logs that are read late are a backlog",
+  ],
+  "link-ignores-failover": [
+    "link-repeats-for-failover",
+    dropped,
+    "link-failover-lag",
+    "a cluster repeats its invalidations for failed-over clients",
+  ],
+  "link-always-repeats": [
+    "link-repeats-on-demand",
+    alwaysTrue,
+    "link-no-failover",
+    "it repeats nothing without such a client",
+  ],
+  "failover-unannounced": [
+    "failover-is-announced",
+    alwaysTrue,
+    "link-failover-lag",
+    "a failed-over client announces itself",
+  ],
+  "link-trusts-announcement-order": [
+    "link-repeats-before-announcement",
+    valued("[]"),
+    "link-failover-late",
+    "an announcement covers the invalidations just before it",
+  ],
+  "link-omits-local": [
+    "link-logs-local",
+    valued("[]"),
+    "link-failover-cdc",
+    "local invalidations are logged for the repeats",
+  ],
+  "link-forgets-repeats": [
+    "link-resumes-repeats",
+    dropped,
+    "link-failover-cdc",
+    "a restarted worker makes its predecessor's repeats",
+  ],
+  "link-repeats-repeats": [
+    "link-repeat-is-not-logged",
+    replaced("request.local !== true", "false"),
+    "link-failover-lag",
+    "a repeat is not repeated",
+  ],
+  "link-repeat-drops-write": [
+    "link-repeat-spares-writes",
+    alwaysFalse,
+    "link-own-writes",
+    "the repeat of a write spares written values",
+  ],
+  "link-repeat-spares-load": [
+    "link-marks-loads",
+    dropped,
+    "link-own-writes",
+    "the repeat of a write drops loaded values, with or without tags",
+  ],
+};
+
+export const linkRepeatMutants: readonly Mutant[] = Object.entries(rows).map(
+  ([name, [at, change, proof, rule]]) => {
+    const killedBy = proof === laneTest ? { test: proof } : { scenarios: [proof], seedsMax: 8 };
+    return { name, rule: `§20 ${rule}`, at, change, ...killedBy };
+  },
+);
