@@ -1,5 +1,5 @@
-// A short run of the scenario `linked` with real clusters and link workers. The nightly job runs all
-// its faults.
+// A short run of the scenario `linked` with real clusters and link workers. The nightly job runs
+// all its faults.
 import { expect, it } from "vitest";
 import { runLinkedSeed } from "../../jepsen-like/linked/run-seed.js";
 

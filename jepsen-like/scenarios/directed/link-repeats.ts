@@ -1,5 +1,5 @@
-// Scenarios for the invalidations that links repeat (PROTOCOL §20): after a backlog, for failed-over
-// clients, and for writes.
+// Scenarios for the invalidations that links repeat (PROTOCOL §20): after a backlog, for
+// failed-over clients, and for writes.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Directed } from "./directed.js";
@@ -146,7 +146,7 @@ export const linkRepeatScenarios: readonly Directed[] = [
   },
   {
     name: "link-failover-late",
-    rule: "§20 it repeats them even if the client's announcement arrives after the replica's change",
+    rule: "§20 it repeats them even if the announcement arrives after the replica's change",
     script(stage) {
       const { home, application, announce } = failover(stage, (app, at) => {
         app.changeProduct(at, "row");

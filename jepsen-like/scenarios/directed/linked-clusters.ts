@@ -145,7 +145,7 @@ function run(stage: Stage): void {
   application.finish({ allowsGaps: isLossy, mayLose });
 }
 
-/** Adds pages, CDC and writes, and in half of the seeds a client that fails over to the first region. */
+/** Adds pages, CDC and writes, and in half of the seeds a client that fails over. */
 function startApplication(stage: Stage, links: LinkStage, repeat: Repeat): LinkApplication {
   const { random, home } = links.world;
   const application = new LinkApplication(stage, links);

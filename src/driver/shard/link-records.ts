@@ -144,7 +144,7 @@ export class LinkRecords {
     // Each region counts its own rate limits. An invalidation would reset the others' counters.
     const call = request.kind === "step" ? request.call : undefined;
     if (call instanceof Uint8Array && isCoordination(call)) return [];
-    // With `writes`, a recreated key is among the records, and the repeat of a delete would drop it.
+    // With `writes`, it counts as written, since the repeat of a delete would remove it.
     const sendsRecreated = this.#linked.get(id)?.mode === "deletes" && recreated.length > 0;
     const deleted = sendsRecreated ? this.#targets(id, { keys: recreated }) : [];
     return [...deleted, ...this.#targetsOfRecords(records)];

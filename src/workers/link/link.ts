@@ -77,7 +77,7 @@ type Checkpoint = {
 
 /** Beyond this many pending checkpoints, new ones are merged into the last. */
 const checkpointsMax = 1024;
-/** A shard's log is confirmed to be read at every tick. After this long, it is behind the others. */
+/** Every tick proves that a shard's log is read. After this long, it is behind the others. */
 const sourceLateMs = 500;
 
 /** Errors that last until an operator acts, and may concern only one namespace. */
@@ -309,6 +309,7 @@ export class Link {
     for (const task of this.#rejected.ready(this.#now())) {
       if (task.kind === "send") this.#retry(task.batch);
     }
+    if (this.#rejected.size === 0) this.#errors.delete("rejected");
     this.#confirm();
     for (const { wakeAt } of this.#lanes) this.#scheduleWake(wakeAt);
   }
@@ -334,7 +335,7 @@ export class Link {
     });
   }
 
-  /** The source rejects only a namespace that is no longer linked, which no client fails over to. */
+  /** The source rejects only a namespace that is no longer linked, and so does not fail over. */
   #repeat(batch: Batch, done: (result: true | Error) => void): void {
     this.#ports.repeat(batch, (result) => {
       done(result instanceof Error && !isRejection(result) ? result : true);
@@ -345,7 +346,6 @@ export class Link {
     this.#send(batch, (error) => {
       this.#rejected.onSent(batch, error === undefined, this.#now());
       if (error !== undefined) this.#errors.set("rejected", error.message);
-      else if (this.#rejected.size === 0) this.#errors.delete("rejected");
       this.#runReadyTasks();
     });
   }

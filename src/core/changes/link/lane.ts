@@ -1,7 +1,7 @@
 // Delivers one cluster's invalidations to the cluster of another region (PROTOCOL §20).
 // Invalidations can be repeated, so many requests are in flight and a failed one simply rejoins
-// the pending set. Pure: the caller performs the tasks that `ready` returns, and reports each result
-// once.
+// the pending set. Pure: the caller performs the tasks that `ready` returns, and reports each
+// result once.
 
 import { after, distantFuture, distantPast, type Instant } from "../../../base/time.js";
 import type { LogPosition } from "../log-position.js";
@@ -23,7 +23,7 @@ export type LaneOptions = {
   readonly replicas: number;
   /** Whether the target is the source, which needs nothing before its replicas have caught up. */
   readonly isSelf: boolean;
-  /** With `isSelf`: the replicas are another region's, and matter only after a client's failover. */
+  /** With `isSelf`: the replicas are another region's, and matter only after a failover. */
   readonly isForFailover?: boolean;
   /** The memory limit of a set of names. Default: 32 MiB. */
   readonly bytesMax?: number | undefined;

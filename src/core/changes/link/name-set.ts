@@ -11,7 +11,7 @@ export type Names = {
   readonly soft: boolean;
   /** Keys are encoded as one character per byte. */
   readonly names: readonly string[];
-  /** Set if the keys were written. Unlike the `first` delivery, a `repeat` spares written values. */
+  /** Set for written keys. Unlike the `first` delivery, a `repeat` spares written values. */
   readonly write?: "first" | "repeat" | undefined;
 };
 
