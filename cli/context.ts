@@ -20,6 +20,7 @@ import { type Colours, coloursFor } from "./output/colour.js";
 import { stalenessWarning } from "./output/health.js";
 import { type OutputFormat, structuredText } from "./output/json.js";
 import { ProgressBar, type ProgressOptions } from "./output/progress.js";
+import { escapingTerminal } from "./output/terminal-text.js";
 import { getProfile } from "./profiles.js";
 import type { Terminal, TerminationSignal } from "./terminal.js";
 
@@ -51,6 +52,8 @@ export class Context implements AsyncDisposable {
   readonly options: Omit<GlobalOptions, "timeout"> & { readonly timeout: number | undefined };
   /** Colours for stdout. */
   readonly colours: Colours;
+  /** Accepts control codes, which progress indicators need. */
+  readonly #screen: Terminal;
   #client: CacheClient | undefined;
   /** The active progress indicators, innermost last. */
   readonly #progressBars = new Set<ProgressBar>();
@@ -62,7 +65,8 @@ export class Context implements AsyncDisposable {
   #resultStream: "out" | "err" = "out";
 
   constructor(terminal: Terminal, options: GlobalOptions) {
-    this.terminal = terminal;
+    this.terminal = escapingTerminal(terminal);
+    this.#screen = terminal;
     const { timeout } = options;
     const ms = timeout === undefined ? undefined : this.toMillis("--timeout ", timeout);
     this.options = { ...options, timeout: ms };
@@ -210,7 +214,7 @@ export class Context implements AsyncDisposable {
   /** Shows the progress of a long command on stderr. */
   progress(options: ProgressOptions): ProgressBar {
     const onEnd = (): void => void this.#progressBars.delete(progress);
-    const progress = new ProgressBar(this.terminal, { ...options, onEnd });
+    const progress = new ProgressBar(this.#screen, { ...options, onEnd });
     this.#progressBars.add(progress);
     return progress;
   }

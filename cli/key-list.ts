@@ -21,6 +21,7 @@ export type KeyListFlags = KeyFileFlag & {
 
 const batchBytesMax = 1024 * 1024;
 
+const severalFields = "seems to have several fields, but is taken as one key";
 /** Signs that literal lines are not what their author meant. */
 const suspiciousLines: readonly (readonly [RegExp, string])[] = [
   [/^\s|\s$/, "begins or ends with white space, which is part of the key"],
@@ -28,7 +29,9 @@ const suspiciousLines: readonly (readonly [RegExp, string])[] = [
     /^".*"$|^{"keys?":|^base64:|\\["\\bfnrtu]/,
     "looks quoted or escaped, but is taken literally; see --key-format json",
   ],
-  [/\t|\0|[,;]$/, "seems to have several fields, but is taken as one key"],
+  [/\t|\0|[,;]$/, severalFields],
+  [/^\s*\[\s*(?:["{\]]|$)/, "looks like a JSON array, but is taken as one key; write one per line"],
+  [/^\s*\d+\) /, "is numbered like the output of redis-cli; run that with --raw"],
 ];
 
 export function withKeyListOptions(command: Command): Command {
@@ -65,12 +68,23 @@ export async function readKeyList(
       if (!isBlank(line) && !keys.has(line))
         keys.set(line, parseLine(line, keyFormat, placeOf(at)));
     }
-    for (const [pattern, text] of keyFormat === undefined ? suspiciousLines : []) {
-      const at = lines.findIndex((line) => !isBlank(line) && pattern.test(line));
-      if (at >= 0) context.note(`cachectl: ${placeOf(at)} ${text}`);
-    }
+    for (const [text, at] of keyFormat === undefined ? suspicionsOf(lines) : [])
+      context.note(`cachectl: ${placeOf(at)} ${text}`);
   }
   return [...keys.values()];
+}
+
+/** The index of the first line that each warning applies to. */
+function suspicionsOf(lines: readonly string[]): Map<string, number> {
+  const found = new Map<string, number>();
+  for (const [pattern, text] of suspiciousLines) {
+    const at = lines.findIndex((line) => !isBlank(line) && pattern.test(line));
+    if (at >= 0) found.set(text, at);
+  }
+  // Some keys have a comma, but in CSV all lines do.
+  const first = lines.findIndex((line) => !isBlank(line));
+  const isCsv = first >= 0 && lines.every((line) => isBlank(line) || /[,;]/.test(line));
+  return isCsv ? found.set(severalFields, first) : found;
 }
 
 function isBlank(line: string): boolean {

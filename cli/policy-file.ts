@@ -17,6 +17,7 @@ import { canonicalName } from "../src/model/namespace-schema.js";
 import { type Policy, parsePolicy, type SettingTexts } from "../src/model/policy.js";
 import { type Grant, isRole, namespacesByRole, roles } from "../src/model/user.js";
 import { UsageError } from "./exit-code.js";
+import { tooDeepLine, tooDeepText, yamlDepthMax } from "./yaml-depth.js";
 
 /** A value of the document, and the line of its key. */
 type Entry = { readonly node: unknown; readonly line: number };
@@ -40,6 +41,8 @@ export class PolicyFile {
     this.#name = name;
     // The failsafe schema keeps scalars as written: a namespace called 007 does not become 7.
     const options = { schema: "failsafe", prettyErrors: false, lineCounter: this.#counter };
+    const deepLine = tooDeepLine(withLineFeeds(text));
+    if (deepLine !== undefined) this.#fail(deepLine, tooDeepText);
     const document = parseDocument(withLineFeeds(text), options);
     for (const { code, message, pos } of document.errors) {
       const hint = code === "BAD_ALIAS" ? '; write * in quotes, as "*"' : "";
@@ -119,7 +122,8 @@ export class PolicyFile {
     });
   }
 
-  #readMapping(path: string, { node, line }: Entry): Entries {
+  #readMapping(path: string, { node, line }: Entry, depth = 0): Entries {
+    if (depth > yamlDepthMax) this.#fail(line, `${path}: in its merges, ${tooDeepText}`);
     if (!this.#lines.has(path)) this.#lines.set(path, line);
     if (isNull(node)) return new Map();
     if (!isMap(node)) this.#fail(line, `${path}: expected a mapping of the form "name: value"`);
@@ -133,7 +137,9 @@ export class PolicyFile {
       const entry = { node: this.#aliasTargets.get(value) ?? value, line: this.#lineOf(key) };
       if (key.source !== "<<") entries.set(String(key.value), entry);
       else {
-        const merged = this.#readItems(entry).flatMap((item) => [...this.#readMapping(path, item)]);
+        const merged = this.#readItems(entry).flatMap((item) => [
+          ...this.#readMapping(path, item, depth + 1),
+        ]);
         for (const [name, inherited] of merged) entries.set(name, entries.get(name) ?? inherited);
       }
     }

@@ -37,6 +37,7 @@ import { type ExitCode, exitCodes, toFailure, UsageError } from "./exit-code.js"
 import { nextStep, withEquivalent } from "./hints.js";
 import { coloursFor } from "./output/colour.js";
 import { type OutputFormat, outputFormats, structuredText } from "./output/json.js";
+import { escapingTerminal } from "./output/terminal-text.js";
 import { malformedArgument, type Terminal } from "./terminal.js";
 import { choiceOption, collect, durationOption, type RegisterVerb } from "./verb.js";
 
@@ -89,7 +90,11 @@ export async function runCachectl(args: readonly string[], terminal: Terminal): 
     await program.parseAsync([...args], { from: "user" });
     return code;
   } catch (error) {
-    const reported = reportFailure(withEquivalent(error, program), args, terminal);
+    const reported = reportFailure(
+      withEquivalent(error, program),
+      args,
+      escapingTerminal(terminal),
+    );
     return reported === exitCodes.failed ? failureCode : reported;
   }
 }

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import { rangesText } from "../../src/model/id-ranges.js";
 import { limits } from "../../src/model/limits.js";
 import type { InvalidationTrace, Key, ReachedView, Receipt } from "../../src/sdk/index.js";
+import { totalExisted } from "../../src/sdk/receipt.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
@@ -81,10 +82,14 @@ async function runInvalidate(context: Context, call: Call<Flags>): Promise<ExitC
     ? combined(await changeInBatches(context, list, request), client.map.mapVersion)
     : await context.change(list.what, request(keys));
   const namespace = allNamespaces ? null : context.namespace;
-  const record = { ...receiptRecord(receipt), namespace, ...(isList && { keyCount: keys.length }) };
+  const counts = isList ? { keyCount: keys.length, existed: receipt.existed ?? null } : undefined;
+  const record = { ...receiptRecord(receipt), namespace, ...counts };
   return context.emit(record, () => {
     if (isList && keys.length === 0) return "the list has no keys; nothing was invalidated";
-    return `${resultText(keys.map(String), call.options, namespace)}; ${receiptText(receipt)}`;
+    const result = resultText(keys.map(String), call.options, namespace);
+    const existed = counts?.existed ?? undefined;
+    const found = existed === undefined ? "" : `, of which ${existed || "none"} existed`;
+    return `${result}${found}; ${receiptText(receipt)}`;
   });
 }
 
@@ -95,7 +100,8 @@ function combined(receipts: readonly Receipt[], mapVersion: number): Receipt {
     const achieved = Math.min(part.achieved, (shards.get(part.shard) ?? part).achieved);
     shards.set(part.shard, { ...part, achieved });
   }
-  return { id: "", appliedMs: {}, mapVersion, ...receipts.at(-1), shards: [...shards.values()] };
+  const { existed: _, ...last } = receipts.at(-1) ?? { id: "", appliedMs: {}, mapVersion };
+  return { ...last, ...totalExisted(receipts), shards: [...shards.values()] };
 }
 
 function checkAllNamespaces(context: Context, tags: readonly string[]): void {

@@ -18,7 +18,12 @@ export function addKeys(program: Command, register: RegisterVerb): void {
     .description("list keys, optionally matching a glob pattern (*, ?, [a-c])")
     .argument("[pattern]")
     .option("--prefix <text>", "list only keys with this prefix")
-    .option("--limit <n>", "maximum number of keys", integerOption(1, 1_000_000), limitDefault)
+    .option(
+      "--limit <n>",
+      "maximum number of keys; unless given, pipes and files get all in plain output",
+      integerOption(1, 1_000_000),
+      limitDefault,
+    )
     .option(
       "--key-format <format>",
       "write a list for --keys-from, without the default limit: lines, or json for any key",
@@ -33,9 +38,19 @@ export function addKeys(program: Command, register: RegisterVerb): void {
       }
       const items = await context.items();
       const options: KeysOptions = { pattern: call.args[0], prefix };
-      if (keyFormat !== undefined) {
-        const max = command.getOptionValueSource("limit") === "default" ? undefined : limit;
-        await writeList(context, items.keys(options), keyFormat, max).catch(throwAsRefused);
+      const max = command.getOptionValueSource("limit") === "default" ? undefined : limit;
+      const noteEmpty = (): void => {
+        const what = (options.pattern ?? prefix) === undefined ? "keys" : "matching keys";
+        context.note(`cachectl: no ${what} in namespace ${context.namespace}`);
+      };
+      const isPlain = context.options.output === "table";
+      // The next program would take a truncated list for the whole.
+      if (keyFormat !== undefined || (isPlain && !context.terminal.outIsTerminal)) {
+        const lineOf = keyFormat === undefined ? plainLine : (key: Key) => keyLine(key, keyFormat);
+        const count = await writeList(context, items.keys(options), lineOf, max).catch(
+          throwAsRefused,
+        );
+        if (count === 0 && keyFormat === undefined) noteEmpty();
         return exitCodes.ok;
       }
       const list = async () => {
@@ -51,32 +66,28 @@ export function addKeys(program: Command, register: RegisterVerb): void {
         list().catch(throwAsRefused),
       );
       if (isTruncated) context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
-      if (keys.length === 0 && context.options.output === "table") {
-        const what = (options.pattern ?? prefix) === undefined ? "keys" : "matching keys";
-        context.note(`cachectl: no ${what} in namespace ${context.namespace}`);
-      }
-      const rows = keys.map(keyRecord);
-      context.emit({ keys: rows, complete: !isTruncated }, () =>
-        // Control characters could manipulate the terminal.
-        rows
-          .map(({ key, encoding }) => {
-            return encoding === "utf8" ? JSON.stringify(key).slice(1, -1) : `base64:${key}`;
-          })
-          .join("\n"),
-      );
+      if (keys.length === 0 && isPlain) noteEmpty();
+      const record = { keys: keys.map(keyRecord), complete: !isTruncated };
+      context.emit(record, () => keys.map(plainLine).join("\n"));
       return exitCodes.ok;
     },
     { namespace: true },
   );
 }
 
-/** Streams the list in whole lines, at the pace of its reader. */
+/** Escaped, so that each key takes one line. */
+function plainLine(one: Key): string {
+  const { key, encoding } = keyRecord(one);
+  return encoding === "utf8" ? JSON.stringify(key).slice(1, -1) : `base64:${key}`;
+}
+
+/** Streams the list in whole lines, at the pace of its reader. Returns the number of keys seen. */
 async function writeList(
   context: Context,
   keys: AsyncIterable<Key>,
-  format: KeyFormat,
+  lineOf: (key: Key) => string,
   limit: number | undefined,
-): Promise<void> {
+): Promise<number> {
   const { out, drained } = context.terminal;
   let [count, chunk] = [0, ""];
   for await (const key of keys) {
@@ -84,7 +95,7 @@ async function writeList(
       context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
       break;
     }
-    chunk += `${keyLine(key, format)}\n`;
+    chunk += `${lineOf(key)}\n`;
     if (chunk.length < chunkLength) continue;
     out(chunk);
     chunk = "";
@@ -92,6 +103,7 @@ async function writeList(
     await drained?.(new AbortController().signal);
   }
   out(chunk);
+  return count;
 }
 
 /** Listing changes nothing, so its outcome is known even after a timeout. */

@@ -1,16 +1,22 @@
 // Terminal colours for `cachectl`. They are disabled when NO_COLOR is set or TERM is `dumb`.
 
 import picocolors from "picocolors";
+import { ownColourCode } from "./terminal-text.js";
 
-/** Functions that colour a text, or return it unchanged. */
-export type Colours = ReturnType<typeof picocolors.createColors>;
+/** Functions that colour a text, or return it unchanged. The result needs `terminalText`. */
+export type Colours = Record<"red" | "green" | "yellow" | "cyan", (text: string) => string>;
 
 export function coloursFor(
   isTerminal: boolean,
   env: Readonly<Record<string, string | undefined>>,
 ): Colours {
   const isDisabled = (env["NO_COLOR"] ?? "") !== "" || env["TERM"] === "dumb";
-  return picocolors.createColors(isTerminal && !isDisabled);
+  const colours = picocolors.createColors(isTerminal && !isDisabled);
+  const own = (name: keyof Colours): Colours["red"] => {
+    const [open, close] = colours[name](" ").split(" ").map(ownColourCode);
+    return (text) => `${open}${text}${close}`;
+  };
+  return { red: own("red"), green: own("green"), yellow: own("yellow"), cyan: own("cyan") };
 }
 
 /** Green, yellow or red, by the state's severity. */

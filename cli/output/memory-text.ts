@@ -18,7 +18,7 @@ type ReportOptions = { readonly isSingle: boolean; readonly prefix: string | und
 const rowsMax = 10;
 
 const right = (head: string): Column => ({ head, align: "right" });
-const groupColumns = ["ITEMS", "BYTES", "NEVER READ", "NO TTL"].map(right);
+const groupColumns = ["ITEMS", "BYTES", "BYTES NEVER READ", "BYTES WITHOUT TTL"].map(right);
 
 export function memoryText(report: MemoryReport, { isSingle, prefix }: ReportOptions): string {
   const { namespaces } = report;
@@ -38,7 +38,7 @@ export function memoryText(report: MemoryReport, { isSingle, prefix }: ReportOpt
 }
 
 function namespacesText(namespaces: readonly NamespaceMemory[], isUnfiltered: boolean): string {
-  const details = isUnfiltered ? ["NEVER READ", "NO TTL", "RECLAIMABLE"] : [];
+  const details = isUnfiltered ? ["BYTES NEVER READ", "BYTES WITHOUT TTL", "RECLAIMABLE"] : [];
   const heads = ["ITEMS", "BYTES", "LIMIT", ...details];
   return table(
     [{ head: "NAMESPACE" }, ...heads.map(right)],

@@ -4,6 +4,7 @@
 import { Presets, SingleBar } from "cli-progress";
 import type { Terminal } from "../terminal.js";
 import { coloursFor } from "./colour.js";
+import { terminalText } from "./terminal-text.js";
 
 export type ProgressOptions = {
   /** The label, for example `waiting for …` or `replay`. */
@@ -77,15 +78,16 @@ export class ProgressBar implements Disposable {
 
   #showLine(elapsed: number): void {
     this.#lineOpen = true;
-    this.#terminal.err(`\r\x1b[K${this.#text(elapsed)}`);
+    this.#terminal.err(`\r\x1b[K${terminalText(this.#text(elapsed))}`);
   }
 
   #showBar(total: number): void {
+    const detail = terminalText(this.#detail);
     if (this.#bar === undefined) {
       const { cyan } = coloursFor(true, this.#terminal.env);
       this.#bar = new SingleBar(
         {
-          format: `${this.#options.what} ${cyan("{bar}")} {percentage}%  {detail}`,
+          format: terminalText(`${this.#options.what} ${cyan("{bar}")} {percentage}%  {detail}`),
           stream: process.stderr,
           clearOnComplete: true,
           hideCursor: true,
@@ -94,9 +96,9 @@ export class ProgressBar implements Disposable {
         },
         Presets.shades_classic,
       );
-      this.#bar.start(total, this.#done, { detail: this.#detail });
+      this.#bar.start(total, this.#done, { detail });
     }
-    this.#bar.update(Math.min(this.#done, total), { detail: this.#detail });
+    this.#bar.update(Math.min(this.#done, total), { detail });
   }
 
   #text(elapsed: number): string {

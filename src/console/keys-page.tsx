@@ -90,6 +90,7 @@ function Browser(props: Omit<KeysPageProps, "namespaces"> & { readonly namespace
             </>
           )}
         </p>
+        {typeof result === "object" && keys.length === 0 && <PatternHint prefix={search.prefix} />}
       </section>
       {selected && (
         <ItemDetail
@@ -100,6 +101,17 @@ function Browser(props: Omit<KeysPageProps, "namespaces"> & { readonly namespace
         />
       )}
     </div>
+  );
+}
+
+function PatternHint({ prefix }: { readonly prefix: string }) {
+  const at = prefix.search(/[*?]/);
+  if (at < 0) return null;
+  return (
+    <p class="quiet">
+      The search takes a prefix, not a pattern. Try{" "}
+      {at === 0 ? "an empty search" : <code>{prefix.slice(0, at)}</code>}.
+    </p>
   );
 }
 

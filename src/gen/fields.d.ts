@@ -115,6 +115,7 @@ export declare const InvalidateResponse_id = 4;
 export declare const InvalidateResponse_namespaces = 5;
 export declare const InvalidateResponse_kept = 8;
 export declare const InvalidateResponse_skipped = 9;
+export declare const InvalidateResponse_existed = 10;
 export declare const Namespace_name = 1;
 export declare const Namespace_configVersion = 2;
 export declare const Namespace_generation = 3;

@@ -115,6 +115,7 @@ export const InvalidateResponse_id = 4;
 export const InvalidateResponse_namespaces = 5;
 export const InvalidateResponse_kept = 8;
 export const InvalidateResponse_skipped = 9;
+export const InvalidateResponse_existed = 10;
 export const Namespace_name = 1;
 export const Namespace_configVersion = 2;
 export const Namespace_generation = 3;

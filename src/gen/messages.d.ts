@@ -14855,6 +14855,12 @@ export namespace cache {
             skipped: boolean;
 
             /**
+             * For keys: how many had an item. A retry does not count those that its first attempt removed.
+             * Absent if unknown, as on older nodes and before the cutover of an import.
+             */
+            existed?: (number|null)|undefined;
+
+            /**
              * Creates a new InvalidateResponse instance using the specified properties.
              * @param [properties] Properties to set
              * @returns InvalidateResponse instance
@@ -14906,6 +14912,12 @@ export namespace cache {
 
                 /** A link's flush was not applied, because the namespace is being imported. Do not retry it. */
                 skipped?: (boolean|null)|undefined;
+
+                /**
+                 * For keys: how many had an item. A retry does not count those that its first attempt removed.
+                 * Absent if unknown, as on older nodes and before the cutover of an import.
+                 */
+                existed?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

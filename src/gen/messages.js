@@ -21686,6 +21686,15 @@ export const cache = $root.cache = (() => {
             InvalidateResponse.prototype.namespaces = $util.emptyArray;
             InvalidateResponse.prototype.kept = $util.emptyArray;
             InvalidateResponse.prototype.skipped = false;
+            InvalidateResponse.prototype.existed = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(InvalidateResponse.prototype, "_existed", {
+                get: $util.oneOfGetter($oneOfFields = ["existed"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             InvalidateResponse.create = function(properties) {
                 return new InvalidateResponse(properties);
@@ -21716,6 +21725,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(66).bytes(message.kept[i]);
                 if (message.skipped != null && $Object.hasOwnProperty.call(message, "skipped") && message.skipped !== false)
                     writer.uint32(72).bool(message.skipped);
+                if (message.existed != null && $Object.hasOwnProperty.call(message, "existed"))
+                    writer.uint32(80).uint32(message.existed);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -21834,6 +21845,13 @@ export const cache = $root.cache = (() => {
                                 message.skipped = value;
                             else
                                 delete message.skipped;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            message.existed = reader.uint32();
+                            message._existed = "existed";
                             continue;
                         }
                     }

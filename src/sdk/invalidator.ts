@@ -18,7 +18,7 @@ import { type InvalidationStreams, invalidateOnStream } from "./call/stream-inva
 import { type CallPool, type CallTarget, callUnary } from "./call/unary-call.js";
 import { type CallOptions, checkCallOptions, notifyRetry, timeoutOf } from "./call-options.js";
 import type { Router } from "./map/router.js";
-import { type Receipt, receiptOf, withRegions } from "./receipt.js";
+import { type Receipt, receiptOf, totalExisted, withRegions } from "./receipt.js";
 
 /** The targets of an invalidation. If both lists are empty, it covers the whole namespace. */
 export type InvalidateTargets = {
@@ -457,6 +457,7 @@ function mergeReceipts(receipts: readonly Receipt[]): Receipt {
   const kept = receipts.flatMap((receipt) => receipt.kept ?? []);
   return {
     ...(kept.length > 0 && { kept }),
+    ...totalExisted(receipts),
     ...(receipts.some(({ isSkipped }) => isSkipped) && { isSkipped: true }),
     id: receipts.at(-1)?.id ?? "",
     shards: receipts.flatMap((receipt) => receipt.shards),

@@ -35,6 +35,8 @@ export type Receipt = {
   readonly appliedMs: Readonly<Record<string, number>>;
   /** The largest `appliedMs` in each region, and the time until each link confirmed. */
   readonly regionsMs?: Readonly<Record<string, number>>;
+  /** For keys: how many had an item, if known. A retry may count fewer. */
+  readonly existed?: number;
   /** From `cache.invalidateTags`: the namespaces that the user may see but not write, if any. */
   readonly skipped?: readonly string[];
   /**
@@ -70,6 +72,7 @@ export function receiptOf(reply: cache.v1.InvalidateResponse): Receipt {
     appliedMs: { ...reply.appliedMs },
     mapVersion: reply.mapVersion,
     ...(reply.kept?.length > 0 && { kept: reply.kept }),
+    ...(typeof reply.existed === "number" && { existed: reply.existed }),
     ...(reply.skipped && { isSkipped: true }),
   };
 }
@@ -165,4 +168,10 @@ function outcomeOf(outcome: number): ShardReceipt["outcome"] {
   const { Outcome } = cache.v1.InvalidatedShard;
   if (outcome === Outcome.DONE) return "DONE";
   return outcome === Outcome.REFUSED ? "REFUSED" : "INDETERMINATE";
+}
+
+/** The sum of `existed`, if every receipt has it. */
+export function totalExisted(receipts: readonly Receipt[]): Pick<Receipt, "existed"> {
+  if (receipts.length === 0 || receipts.some(({ existed }) => existed === undefined)) return {};
+  return { existed: receipts.reduce((sum, { existed = 0 }) => sum + existed, 0) };
 }

@@ -73,3 +73,82 @@ it("warns that --key-file reads several lines as one key", async () => {
   expect((await run("invalidate --key-file -", "a\nb\n")).err).toContain("several lines");
   expect((await run("invalidate --key-file -", "a\r\n")).err).toBe("");
 });
+
+it("lists every key to a pipe, and reports how many of them existed", async () => {
+  await store(Array.from({ length: 1500 }, (_, at) => `draft:${at}`));
+  const args = ["--endpoints", node.address, "--timeout", "60s", "keys"];
+  const shown = await cachectl(args, { isTerminal: true });
+  expect([shown.out.split("\n").length, shown.err]).toEqual([
+    1001,
+    expect.stringMatching(/at 1000/),
+  ]);
+  expect(JSON.parse((await run("keys -o json")).out).keys).toHaveLength(1000);
+  expect((await run("keys --limit 2")).out).toMatch(/^(.+\n){2}$/);
+  const { out: list, err } = await run("keys draft:*");
+  expect(err).toBe("");
+  const soft = await run("invalidate --soft --keys-from - -o json", "draft:1\nother");
+  expect(JSON.parse(soft.out)).toMatchObject({ keyCount: 2, existed: 1 });
+  await client.namespace("default").set("draft:1", Buffer.from("v"));
+  const first = await run("invalidate --keys-from -", `${list}other`);
+  expect(first.out).toMatch(/^invalidated 1501 keys in namespace default, of which 1500 existed;/);
+  expect((await run("invalidate --keys-from -", list)).out).toContain("of which none existed");
+  expect(await run("keys")).toMatchObject({ out: "", err: expect.stringContaining("no keys") });
+});
+
+it.each([
+  ['["a","b"]', "JSON array"],
+  ['[\n"a"\n]', "JSON array"],
+  ["key,ttl\na,1\nb,2", "several fields"],
+  ['1) "a"\n2) "b"', "redis-cli"],
+  ["a,b\nc\n[1]:d", undefined],
+])("warns about the list %j", async (list, warning) => {
+  const { err } = await run("invalidate --keys-from -", list);
+  expect(err).toEqual(warning === undefined ? "" : expect.stringContaining(warning));
+});
+
+it("sends a terminal no control characters from the cluster, and a pipe the exact value", async () => {
+  const text = "a\x1b[31mb\x9b2Jc\u202ed\u061ce\rf\x07";
+  await store([]);
+  await client.namespace("default").set(text, Buffer.from(text), { tags: [text] });
+  const commands = [
+    ["get", text],
+    ["get", text, "-o", "json"],
+    ["get", text, "-o", "yaml"],
+    ["get", `${text}missing`],
+    ["keys"],
+    ["keys", "-o", "json"],
+    ["memory"],
+    ["namespace", "get", text],
+    ["invalidate", "--tag", `${text}other`],
+  ];
+  const base = ["--endpoints", node.address, "--timeout", "60s"];
+  for (const command of commands) {
+    const { out, err } = await cachectl([...base, ...command], { isTerminal: true });
+    // Its own colours remain, but not the one in the text.
+    const shown = (out + err).replace(/(?<!a)\p{Cc}\[3\dm/gu, "");
+    expect(shown, command.join(" ")).not.toMatch(/(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u);
+    if (command[0] === "get" && command[3] === "json") expect(JSON.parse(out).value).toBe(text);
+  }
+  expect((await cachectl([...base, "get", text])).out).toBe(text);
+  await client.namespace("default").set("binary", Uint8Array.of(0x9b, 0x41));
+  expect((await cachectl([...base, "get", "binary"], { isTerminal: true })).out).toBe("\ufffdA\n");
+});
+
+it.each([
+  ["lists", `cluster: ${"[".repeat(20_000)}${"]".repeat(20_000)}`],
+  ["block lists", `cluster:\n  ${"- ".repeat(20_000)}a`],
+  [
+    "merges",
+    `x-0: &m0 {}\n${Array.from({ length: 5000 }, (_, at) => `x-${at + 1}: &m${at + 1} { <<: *m${at} }\n`).join("")}cluster: *m5000`,
+  ],
+])("names the limit for a policy with deeply nested %s", async (_, policy) => {
+  const { code, err } = await run("apply -f -", policy);
+  expect([code, err]).toEqual([2, expect.stringMatching(/line \d+: .*limit of 100 levels/)]);
+});
+
+it("takes the read mode session only from the calls of a session, as the manual says", async () => {
+  await store(["a"]);
+  const options = { readMode: "session" } as const;
+  await expect(client.namespace("default").get("a", options)).rejects.toThrow("client.session()");
+  expect(await client.session().namespace("default").get("a", options)).toBeDefined();
+});

@@ -81,6 +81,9 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
     for (const key of [binary, "untouched"]) await shop.set(key, "x");
     await (await cluster.redis(cluster.root, databases.shop)).call("HSET", "u:1", "name", markup);
     await using page = await openAs("writer", "keys");
+    await page.getByLabel("Key prefix").fill("u:*");
+    await page.keyboard.press("Enter");
+    await page.getByText("not a pattern. Try u:.").waitFor();
     await page.getByLabel("Key prefix").fill("u:");
     await page.keyboard.press("Enter");
     await page.getByText("3 keys").waitFor();

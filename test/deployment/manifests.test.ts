@@ -92,6 +92,7 @@ it("Compose builds no image tag twice, which can fail", () => {
 
 it("the unit lets a node read the boot ID", () => {
   expect(text("systemd/holdfast.service")).not.toMatch(/^ProcSubset=pid/m);
+  expect(text("systemd/holdfast.service")).toMatch(/^SystemCallFilter=.*@pkey/m);
 });
 
 it("a node accepts the example configuration", () => {

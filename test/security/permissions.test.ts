@@ -430,3 +430,17 @@ it.each(["proxy", "second"] as const)("gives a reader hits but no lease (%s)", a
   expect(await writer.call(...fill)).toBe(1);
   expect(await reader.call(...load)).toEqual(["HIT", "v", null]);
 });
+
+it("shows a gRPC connection only to its user and operators, and counts keys for readers", async () => {
+  const seen = async (token: string | undefined): Promise<boolean> => {
+    using client = await cluster.redis(token);
+    return / user=admin .* protocol=grpc/.test(`${await client.call("CLIENT", "LIST")}`);
+  };
+  await cluster.admin.status();
+  expect(await seen(cluster.root)).toBe(true);
+  expect(await seen(tokens.get("operator"))).toBe(true);
+  expect(await seen(tokens.get("all-writer"))).toBe(false);
+  using stranger = await cluster.redis(tokens.get("other-reader"), 0, "cluster");
+  const [count] = await stranger.pipeline([["CLUSTER", "COUNTKEYSINSLOT", 1]]);
+  expect(JSON.stringify(count)).toContain("NOPERM");
+});

@@ -117,6 +117,7 @@ export function invalidateResponse(
     shards: parts.map(partMessage),
     kept: [...(receipt.kept ?? [])],
     ...(receipt.isSkipped && { skipped: true }),
+    existed: receipt.existed ?? null,
     appliedMs: Object.fromEntries(appliedMs),
     mapVersion,
   };

@@ -13,6 +13,7 @@ import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import { unaliasEmptyKey } from "../../model/one-slot.js";
+import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
 import { headBytes, kindOf, type ValueKind } from "../../redis/types/collections.js";
 import type { NamespaceStatistics, StatsRow } from "../../service/admin/namespace-statistics.js";
@@ -33,6 +34,8 @@ export type KeyFilter = {
   readonly kind: ValueKind | undefined;
   /** Whether the result has the type of each key. */
   readonly hasTypes?: boolean;
+  /** For a cluster client: only the shard of this slot. */
+  readonly shardOf?: number;
 };
 
 type KeyPage = {
@@ -94,7 +97,7 @@ export class Keyspace {
     client: DataClient,
     cursor: number,
     count: number,
-    { kind, hasTypes = false, ...filter }: KeyFilter,
+    { kind, hasTypes = false, shardOf, ...filter }: KeyFilter,
   ): Promise<KeyPage | CacheError> {
     const { namespace, readYourWrites, readMode, isImporter } = client;
     if (this.#options.databases.isUnused(namespace)) return { cursor: 0, keys: [] };
@@ -102,7 +105,10 @@ export class Keyspace {
     const heads = { headBytes: kind || hasTypes ? headBytes : 0 };
     const query = { namespace, cursor, count, ...filter, ...heads, ...mode };
     // Cluster clients query each node for its own keys.
-    const isOwn = (shard: ShardId) => this.#options.cluster.advertises(shard);
+    const { cluster, node } = this.#options;
+    const isOwn = (shard: ShardId): boolean =>
+      cluster.advertises(shard) &&
+      (shardOf === undefined || node.map().slotTable[shardOf] === shard);
     const request = client.kind === "cluster" ? { ...query, includes: isOwn } : query;
     const response = await new Promise<ScannedKeys | CacheError>((resolve) => {
       this.#options.keys.scan(request, this.#deadline(), resolve);
@@ -141,6 +147,26 @@ export class Keyspace {
       await nextTurn();
     } while (cursor !== 0);
     return keys;
+  }
+
+  /** The number of this node's keys in a slot. Shards have no index by slot, so this scans one. */
+  async countInSlot(
+    client: DataClient,
+    slot: number,
+    shardOf: number,
+  ): Promise<number | CacheError> {
+    let [cursor, count] = [0, 0];
+    do {
+      const part = await this.scan(client, cursor, limits.scanVisitsMax, {
+        ...allKeysFilter,
+        shardOf,
+      });
+      if (part instanceof CacheError) return part;
+      count += part.keys.filter((key) => slotOf(key) === slot).length;
+      cursor = part.cursor;
+      await nextTurn();
+    } while (cursor !== 0);
+    return count;
   }
 
   /** The number of keys. Large counts may include expired or invalidated items. */

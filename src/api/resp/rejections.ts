@@ -83,6 +83,8 @@ function reasonOf({
     return /exceed|more than|up to/.test(text) ? "limit" : "unsupported";
   }
   if (code !== undefined) return undefined;
+  // StackExchange.Redis probes with it when connecting, and Redis rejects it too.
+  if (/^ERR unknown command 'sentinel'/i.test(text)) return undefined;
   if (/^ERR the \w+ (?:exceeds|would exceed) /.test(text)) return "limit";
   return /^ERR (?:unknown command |\S+ is not supported by Holdfast)/.test(text)
     ? "unsupported"

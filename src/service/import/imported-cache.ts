@@ -177,7 +177,9 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
       gate.relay({ kind: "delete", keys }, options, (response) => {
         // The importer may have copied the items again before the switch.
         if (response === undefined) invalidate(invalidation, respond);
-        else respond(response instanceof CacheError ? { ok: false, error: response } : result);
+        else if (response instanceof CacheError) respond({ ok: false, error: response });
+        // The source server may have had keys that are not copied yet.
+        else respond({ ok: true, receipt: { ...result.receipt, existed: undefined } });
       });
     });
   };

@@ -69,6 +69,8 @@ export type InvalidationReceipt = {
   readonly namespaces?: readonly string[];
   /** With `copyOnly`: the keys of a list whose items were kept. */
   readonly kept?: readonly Uint8Array[];
+  /** For keys: how many had an item. */
+  readonly existed?: number | undefined;
   /** Whether a link's flush was not applied; see import/missed-flushes.ts. */
   readonly isSkipped?: boolean;
 };
@@ -206,8 +208,10 @@ export class InvalidationService {
     const { shards } = this.#node.map();
     const start = { startedAt: this.#node.clock.now(), shards };
     if (keys.length > 0) {
-      this.#deleteKeys(invalidation, (parts, kept) => {
-        this.#finish(invalidation, start, parts, (result) => respond(withKept(result, kept)));
+      this.#deleteKeys(invalidation, (parts, found) => {
+        this.#finish(invalidation, start, parts, (result) => {
+          respond(result.ok ? { ok: true, receipt: { ...found, ...result.receipt } } : result);
+        });
       });
     } else if (shards.length === 0) {
       respond({ ok: false, error: new CacheError("NO_PRIMARY", "the cluster has no shards yet") });
@@ -247,13 +251,17 @@ export class InvalidationService {
 
   #deleteKeys(
     invalidation: Invalidation,
-    done: (parts: readonly ReceiptPart[], kept: readonly Uint8Array[]) => void,
+    done: (
+      parts: readonly ReceiptPart[],
+      found: Pick<InvalidationReceipt, "kept" | "existed">,
+    ) => void,
   ): void {
     const { namespace, keys, soft, copyOnly } = invalidation;
     const options = { mayForward: true, epoch: 0, ...waitOptionsOf(invalidation) };
     const scope = this.#scope(invalidation);
     const parts: ReceiptPart[] = [];
     const kept: Uint8Array[] = [];
+    let existed = 0;
     for (const clientKey of keys) {
       const key = this.#slots.storedKey(namespace, clientKey);
       const request = { kind: "delete", namespace, key, soft, copyOnly, ...scope } as const;
@@ -261,7 +269,9 @@ export class InvalidationService {
         const isKept = copyOnly && !executed.ok && executed.error.code === "INVALID_ARGUMENT";
         if (isKept && keys.length > 1) kept.push(clientKey);
         else parts.push(partOf(this.#node.map(), slotsOfKey(key), executed));
-        if (parts.length + kept.length === keys.length) done(parts, kept);
+        if (executed.ok && executed.reply.kind === "delete" && executed.reply.existed) existed++;
+        if (parts.length + kept.length < keys.length) return;
+        done(parts, kept.length > 0 ? { kept, existed } : { existed });
       });
     }
   }
@@ -371,10 +381,6 @@ function receiptOf(
   const complete = parts.every((part) => part.error === undefined);
   const sorted = [...parts].sort((a, b) => a.slots.lo - b.slots.lo);
   return { id, complete, parts: sorted, appliedMs };
-}
-
-function withKept(result: InvalidationResult, kept: readonly Uint8Array[]): InvalidationResult {
-  return result.ok && kept.length > 0 ? { ok: true, receipt: { kept, ...result.receipt } } : result;
 }
 
 /** The result for several namespaces. Its receipt has the id of the last one's. */

@@ -5,7 +5,7 @@ import { redis8 } from "../../redis/differential/servers.js";
 import { startRedisNode } from "../../redis/redis-node.js";
 import { RedisProcess } from "../../support/redis-server.js";
 
-type Info = [string, number, string[], number, number, number] | null;
+type Info = [string, number, string[], number, number, number, unknown, string[]] | null;
 /**
  * Redis describes these commands' keys per subcommand. Holdfast does so per command, like Redis 6.
  */
@@ -17,7 +17,7 @@ const subcommands: Record<string, string> = {
 };
 const routing = ["write", "readonly", "pubsub", "blocking", "movablekeys"];
 
-it.skipIf(redis8 === undefined)("reports the arity, flags and keys that Redis does", async () => {
+it.skipIf(redis8 === undefined)("reports the arity, flags, keys and tips of Redis", async () => {
   await using node = await startRedisNode();
   await using redis = await RedisProcess.start({ program: redis8 });
   const names = allCommands
@@ -35,7 +35,9 @@ it.skipIf(redis8 === undefined)("reports the arity, flags and keys that Redis do
       return infos.map((info) => {
         const [name, arity, flags, ...keys] = info ?? expect.unreachable();
         const head = name.includes("|") ? `${name.split("|")[0]} -2` : `${name} ${arity}`;
-        return `${head} ${routing.filter((flag) => flags.includes(flag))} ${keys.slice(0, 3)}`;
+        const tips = name.includes("|") ? [] : keys[4].filter((tip) => tip.startsWith("nondet"));
+        const routed = routing.filter((flag) => flags.includes(flag));
+        return `${head} ${routed} ${keys.slice(0, 3)} ${tips}`;
       });
     }),
   );

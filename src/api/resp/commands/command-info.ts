@@ -67,12 +67,26 @@ function keyRangeOf({ name, keys }: Command): typeof noKeys {
   return store === undefined ? noKeys : { first: store, last: store, step: 1 };
 }
 
+const varyingOutput = new Set(
+  `dump hpttl hrandfield hscan httl info lastsave pttl randomkey scan spop srandmember sscan time
+   ttl xadd xautoclaim xclaim xpending xtrim zrandmember zscan`.split(/\s+/),
+);
+const varyingOrder = new Set(
+  "command hgetall hkeys hvals keys sdiff sinter smembers sunion".split(" "),
+);
+
+/** The tips that keep clients from caching or comparing a reply. */
+function tipsOf(name: string): string[] {
+  if (varyingOutput.has(name)) return ["nondeterministic_output"];
+  return varyingOrder.has(name) ? ["nondeterministic_output_order"] : [];
+}
+
 /** A command as COMMAND describes it. */
 function describeCommand(command: Command): Reply {
   const { name, arity, group } = command;
   const { first, last, step } = keyRangeOf(command);
   const category: Reply = { kind: "status", text: `@${group}` };
-  return [name, arity, flagsOf(command), first, last, step, [category], [], [], []];
+  return [name, arity, flagsOf(command), first, last, step, [category], tipsOf(name), [], []];
 }
 
 function docsOf({ name, summary, group }: Command): readonly [Reply, Reply] {

@@ -69,6 +69,8 @@ describe("initial placement", () => {
       world.state.shards.flatMap(({ inSync }) => inSync.map(({ node }) => node)),
     ).not.toContain("n4");
     expect(budget()).toBe(114 * 2 ** 20);
+    // The history shows this reason, which must not read like a loss.
+    expect(world.commands("begin-moves").at(-1)?.reason).toMatch(/^n\d had too few replicas$/);
   });
 
   it("preserves an explicitly set budget", () => {

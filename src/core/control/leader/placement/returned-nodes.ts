@@ -98,7 +98,7 @@ function rebalanceOnto(
   const items = planMovesOnto(state, [node]);
   const isMostlyEmpty = items.length > (loadsOf(state).get(node)?.copies ?? 0);
   if (items.length === 0 || !(isMostlyEmpty || isReplaced)) return false;
-  const reason = `${node} has ${isMostlyEmpty ? "started empty" : "returned"}`;
+  const reason = isMostlyEmpty ? `${node} had too few replicas` : `${node} has returned`;
   const shards = items.map(({ shard }) => shard);
   proposals.propose(
     { kind: "begin-moves", items, together: true, parent: 0, reason },
