@@ -32,6 +32,7 @@ import { addSize } from "./commands/size.js";
 import { addStatus } from "./commands/status.js";
 import { addUser } from "./commands/user.js";
 import { addVersion } from "./commands/version.js";
+import { addWorker } from "./commands/worker.js";
 import { Context, type DurationArgument, type GlobalOptions } from "./context.js";
 import { type ExitCode, exitCodes, toFailure, UsageError } from "./exit-code.js";
 import { nextStep, withEquivalent } from "./hints.js";
@@ -60,7 +61,7 @@ const commandGroups: Readonly<Record<string, readonly AddCommands[]>> = {
   Troubleshooting: [addHistory, addLosses, addMemory, addHotKeys],
   "Cluster management": [addNode, addShard, addRebalance, addOperation, addRegion, addRaft],
   "Configuration and access": [addCluster, addPolicyVerbs, addUser, addProfile],
-  Integrations: [addOrigin, addLink, addImport],
+  Integrations: [addOrigin, addLink, addImport, addWorker],
   "Capacity planning": [addSize, addBench, addReplay],
   "Other commands": [addVersion, addCompletion],
 };

@@ -126,6 +126,10 @@ const acceptance = {
     summary: "The files in ops/, on isolated hosts; needs root",
     launcher: "unshare",
   },
+  health: {
+    file: "jepsen-like/workers/health/run.ts",
+    summary: "Faults of workers and operations raise warnings, and restarts do not",
+  },
   platforms: {
     file: "test/platforms/run.ts",
     summary: "bash, Bun, Deno, Wine and ARM64; needs test/platforms/install.sh",

@@ -2,6 +2,7 @@
 // checks against the database, and handling of rejected write-behind changes.
 
 import type { Command } from "commander";
+import { oneLine } from "../../src/base/one-line.js";
 import type { FailedItemView, OriginWorkerView, ReclaimedView } from "../../src/sdk/index.js";
 import { exitCodes, UsageError } from "../exit-code.js";
 import { countText, durationText, sizeText, table } from "../output/table.js";
@@ -115,11 +116,16 @@ function workersTable(workers: readonly OriginWorkerView[]): string {
   const rows = workers.map((worker) => [
     worker.name,
     worker.trouble === null ? worker.state : `${worker.state}: ${worker.trouble}`,
-    sizeText(worker.lagBytes),
+    sizeText(worker.lagBytes) + (worker.lagMs ? `, ${durationText(worker.lagMs)}` : ""),
     ...[worker.changes, worker.invalidated, worker.loads, worker.writes, worker.failures],
     `${worker.wrong} of ${worker.inspected}`,
     worker.loadsFor.join(" "),
   ]);
   const heads = [{ head: "WORKER" }, { head: "STATE" }, ...counters.map(right)];
-  return table([...heads, { head: "NAMESPACES" }], rows);
+  const errors = workers.flatMap(({ name, trouble, lastError }) =>
+    lastError === undefined || lastError.message === trouble
+      ? []
+      : `last error of ${name}, ${durationText(lastError.ageMs)} ago: ${oneLine(lastError.message)}`,
+  );
+  return [table([...heads, { head: "NAMESPACES" }], rows), ...errors].join("\n");
 }

@@ -183,6 +183,15 @@ groups:
         annotations:
           summary: A token that is in use expires soon
           runbook: Find the token with `cachectl health` and its owner with `cachectl user list`. Give its clients a new token, then revoke the old one.
+      - alert: HoldfastHealthWarning
+        # Every kind without a rule of its own, such as a missing or failing origin worker, purger
+        # or importer, stalled write-behind, an open circuit breaker or a stalled move.
+        expr: max by (holdfast_cluster, kind) (holdfast_health_warnings{kind!~"state_diverged|replica_diverged|checkpoint_deleted|namespace_full|origin_taken|link_without_origin|token_expiring|link_lagging"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster reports the warning {{ $labels.kind }}"
+          runbook: Run `cachectl health`, which gives the cause, the consequence and the remedy.
       - alert: HoldfastOverloaded
         expr: nodejs_eventloop_lag_p99_seconds{job="holdfast"} > 0.1
         for: 5m

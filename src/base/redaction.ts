@@ -4,6 +4,7 @@
 const mask = "***";
 /** Also matches with a missing colon or slash, or after a flag or field name. */
 const scheme = /^(?:--[\w-]+=|\w+:(?=[a-z]+:\/))?\s*[a-z][a-z0-9+.-]*(?::[/\\]+|;?\/\/+)/i;
+const urlCredentials = /([a-z]:\/+)[^\s"']*@/gi;
 const secretParameter = /(pass(?:word|wd)?|pwd|secret|token|api[-_]?key)(\s*=).*/is;
 
 /** Masks the credentials of a URL, including the user name, which may be a bare password. */
@@ -44,7 +45,31 @@ export function redactArguments(message: string, args: readonly string[]): strin
   const secrets = args.flatMap((arg) => (/^[^:]*@/.test(arg) ? [] : secretPartsOf(arg)));
   return secrets
     .reduce((text, part) => text.replace(wholeWord(part), mask), message)
-    .replace(/([a-z]:\/+)[^\s"']*@/gi, `$1${mask}@`);
+    .replace(urlCredentials, `$1${mask}@`);
+}
+
+/** Masks known secrets in a message, as well as the credentials of any URL. */
+export function redactSecrets(message: string, secrets: readonly string[]): string {
+  // A server may echo a header's value without its scheme.
+  const words = secrets.flatMap((one) => [
+    one.trim(),
+    one.replace(/^(?:Basic|Bearer) /i, "").trim(),
+  ]);
+  return words
+    .filter((word) => word !== "")
+    .sort((a, b) => b.length - a.length)
+    .reduce((text, word) => text.replace(wholeWord(word), mask), message)
+    .replace(urlCredentials, `$1${mask}@`);
+}
+
+/** The password of a URL, and the values of its secret parameters. */
+export function secretsOfUrl(url: string): string[] {
+  const password = /^[^/]*\/\/[^:/]*:(.*)@/s.exec(url)?.[1] ?? [];
+  const parameters = url
+    .split(/[?&]/)
+    .slice(1)
+    .filter((one) => secretParameter.test(one));
+  return [password, parameters.map((one) => one.slice(one.indexOf("=") + 1))].flat();
 }
 
 /** The runs of letters and digits that {@link redactUrl} hides, except the user name. */
@@ -61,7 +86,8 @@ function secretPartsOf(text: string): string[] {
 }
 
 function wholeWord(word: string): RegExp {
-  return new RegExp(`(?<![\\p{L}\\p{N}])${word}(?![\\p{L}\\p{N}])`, "gu");
+  const literal = word.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
+  return new RegExp(`(?<![\\p{L}\\p{N}])${literal}(?![\\p{L}\\p{N}])`, "gu");
 }
 
 /** @param seen YAML's aliases can form cycles */

@@ -5,6 +5,9 @@ import { after, type Duration, type Instant } from "../base/time.js";
 import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
 
+/** For conditions that are checked every second. */
+const checkedMs: Duration = 3000;
+
 /** How long each kind of warning outlasts its last occurrence. */
 const lifetimesMs = {
   state_diverged: 30_000,
@@ -14,6 +17,14 @@ const lifetimesMs = {
   link_without_origin: 5000,
   token_expiring: 3_600_000,
   checkpoint_deleted: 3_600_000,
+  worker_absent: checkedMs,
+  worker_failing: checkedMs,
+  write_behind_stalled: checkedMs,
+  write_behind_rejected: checkedMs,
+  breaker_open: checkedMs,
+  operation_stalled: checkedMs,
+  node_starved: checkedMs,
+  data_lost: checkedMs,
 } as const satisfies Record<string, Duration>;
 
 export type WarningKind = keyof typeof lifetimesMs;
@@ -21,8 +32,10 @@ export const warningKinds = Object.keys(lifetimesMs) as readonly WarningKind[];
 
 export type Warning = {
   readonly kind: WarningKind;
-  /** The problem and its remedy, without a trailing period. It identifies the warning. */
+  /** The problem and its remedy, without a trailing period. */
   readonly text: string;
+  /** Identifies a warning of its kind whose text changes. Default: the text. */
+  readonly subject?: string;
   /** Ends the warning early when it returns true. */
   readonly isResolved?: () => boolean;
 };
@@ -39,13 +52,14 @@ export class NodeWarnings {
 
   /** Raises or extends a warning. Returns whether it is new, in which case it is logged. */
   raise(warning: Warning, now: Instant): boolean {
-    const { kind, text } = warning;
-    const isNew = (this.#raised.get(text)?.until ?? now) <= now;
+    const { kind, text, subject = text } = warning;
+    const key = `${kind} ${subject}`;
+    const isNew = (this.#raised.get(key)?.until ?? now) <= now;
     if (isNew) {
       this.#removeLapsed(now);
       this.#logger.warn("health warning", { kind, problem: text });
     }
-    this.#raised.set(text, { warning, until: after(now, lifetimesMs[kind]) });
+    this.#raised.set(key, { warning, until: after(now, lifetimesMs[kind]) });
     return isNew;
   }
 
@@ -56,8 +70,8 @@ export class NodeWarnings {
   }
 
   #removeLapsed(now: Instant): void {
-    for (const [text, { warning, until }] of this.#raised) {
-      if (until <= now || warning.isResolved?.() === true) this.#raised.delete(text);
+    for (const [key, { warning, until }] of this.#raised) {
+      if (until <= now || warning.isResolved?.() === true) this.#raised.delete(key);
     }
   }
 }

@@ -7444,6 +7444,89 @@ export namespace cache {
         }
 
         /**
+         * Properties of a ForgetWorkersRequest.
+         * @deprecated Use cache.v1.ForgetWorkersRequest.$Properties instead.
+         */
+        interface IForgetWorkersRequest extends cache.v1.ForgetWorkersRequest.$Properties {
+        }
+
+        /** Represents a ForgetWorkersRequest. */
+        class ForgetWorkersRequest {
+
+            /**
+             * Constructs a new ForgetWorkersRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ForgetWorkersRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** cdc or purge. */
+            kind: string;
+
+            /** Namespaces for cdc, and worker names for purge; empty = all. */
+            names: string[];
+
+            /** ForgetWorkersRequest requestId. */
+            requestId: string;
+
+            /** ForgetWorkersRequest basisIndex. */
+            basisIndex: number;
+
+            /**
+             * Creates a new ForgetWorkersRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ForgetWorkersRequest instance
+             */
+            static create(properties: cache.v1.ForgetWorkersRequest.$Shape): cache.v1.ForgetWorkersRequest & cache.v1.ForgetWorkersRequest.$Shape;
+            static create(properties?: cache.v1.ForgetWorkersRequest.$Properties): cache.v1.ForgetWorkersRequest;
+
+            /**
+             * Encodes the specified ForgetWorkersRequest message. Does not implicitly {@link cache.v1.ForgetWorkersRequest.verify|verify} messages.
+             * @param message ForgetWorkersRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ForgetWorkersRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ForgetWorkersRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ForgetWorkersRequest & cache.v1.ForgetWorkersRequest.$Shape} ForgetWorkersRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ForgetWorkersRequest & cache.v1.ForgetWorkersRequest.$Shape;
+        }
+
+        namespace ForgetWorkersRequest {
+
+            /** Properties of a ForgetWorkersRequest. */
+            interface $Properties {
+
+                /** cdc or purge. */
+                kind?: (string|null)|undefined;
+
+                /** Namespaces for cdc, and worker names for purge; empty = all. */
+                names?: (string[]|null)|undefined;
+
+                /** ForgetWorkersRequest requestId */
+                requestId?: (string|null)|undefined;
+
+                /** ForgetWorkersRequest basisIndex */
+                basisIndex?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ForgetWorkersRequest. */
+            type $Shape = cache.v1.ForgetWorkersRequest.$Properties;
+        }
+
+        /**
          * Properties of a SetClusterRequest.
          * @deprecated Use cache.v1.SetClusterRequest.$Properties instead.
          */
@@ -16474,7 +16557,8 @@ export namespace cache {
             answeredBy: string;
 
             /**
-             * Whether this node relays Subscribe, Work, Import, RaftStatus and ReloadNode to the node whose id
+             * Whether this node relays Subscribe, Work, Report, Import, RaftStatus and ReloadNode
+             * to the node whose id
              * is in the header `holdfast-node`. Earlier releases ignore that header.
              */
             relays: boolean;
@@ -16530,7 +16614,8 @@ export namespace cache {
                 answeredBy?: (string|null)|undefined;
 
                 /**
-                 * Whether this node relays Subscribe, Work, Import, RaftStatus and ReloadNode to the node whose id
+                 * Whether this node relays Subscribe, Work, Report, Import, RaftStatus and ReloadNode
+                 * to the node whose id
                  * is in the header `holdfast-node`. Earlier releases ignore that header.
                  */
                 relays?: (boolean|null)|undefined;
@@ -17671,7 +17756,7 @@ export namespace cache {
             /** The last error, while the worker is failing. */
             trouble: string;
 
-            /** CDC lag: bytes of the database's WAL that were read but not yet processed. */
+            /** CDC lag: bytes of the database's WAL that are not yet processed. */
             lagBytes: number;
 
             /** Counters since worker start: row changes, invalidated keys and tags, loads, writes, failures. */
@@ -17722,6 +17807,18 @@ export namespace cache {
             /** Namespaces whose items it invalidates when their rows change. Earlier releases omit this field. */
             followsFor: string[];
 
+            /** CDC lag: how long the oldest unprocessed WAL has existed, in milliseconds. */
+            lagMs: number;
+
+            /** The most recent error, even if the worker has recovered, and its age in milliseconds. */
+            lastError: string;
+
+            /** OriginWorker lastErrorAgeMs. */
+            lastErrorAgeMs: number;
+
+            /** What health checks judge. Earlier releases and ListWorkers omit this field. */
+            jobs: cache.v1.JobReport[];
+
             /**
              * Creates a new OriginWorker instance using the specified properties.
              * @param [properties] Properties to set
@@ -17763,7 +17860,7 @@ export namespace cache {
                 /** The last error, while the worker is failing. */
                 trouble?: (string|null)|undefined;
 
-                /** CDC lag: bytes of the database's WAL that were read but not yet processed. */
+                /** CDC lag: bytes of the database's WAL that are not yet processed. */
                 lagBytes?: (number|null)|undefined;
 
                 /** Counters since worker start: row changes, invalidated keys and tags, loads, writes, failures. */
@@ -17814,12 +17911,107 @@ export namespace cache {
                 /** Namespaces whose items it invalidates when their rows change. Earlier releases omit this field. */
                 followsFor?: (string[]|null)|undefined;
 
+                /** CDC lag: how long the oldest unprocessed WAL has existed, in milliseconds. */
+                lagMs?: (number|null)|undefined;
+
+                /** The most recent error, even if the worker has recovered, and its age in milliseconds. */
+                lastError?: (string|null)|undefined;
+
+                /** OriginWorker lastErrorAgeMs */
+                lastErrorAgeMs?: (number|null)|undefined;
+
+                /** What health checks judge. Earlier releases and ListWorkers omit this field. */
+                jobs?: (cache.v1.JobReport.$Properties[]|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of an OriginWorker. */
             type $Shape = cache.v1.OriginWorker.$Properties;
+        }
+
+        /**
+         * Properties of a JobReport.
+         * @deprecated Use cache.v1.JobReport.$Properties instead.
+         */
+        interface IJobReport extends cache.v1.JobReport.$Properties {
+        }
+
+        /** Represents a JobReport. */
+        class JobReport {
+
+            /**
+             * Constructs a new JobReport.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.JobReport.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** origin (loads and writes), cdc, import or purge. */
+            kind: string;
+
+            /** The namespace, or for purge the worker's name. */
+            name: string;
+
+            /** False while the worker is starting, or on standby for another. */
+            active: boolean;
+
+            /** Why the worker cannot do the job, or is late with it; empty = no problem. */
+            problem: string;
+
+            /**
+             * Creates a new JobReport instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobReport instance
+             */
+            static create(properties: cache.v1.JobReport.$Shape): cache.v1.JobReport & cache.v1.JobReport.$Shape;
+            static create(properties?: cache.v1.JobReport.$Properties): cache.v1.JobReport;
+
+            /**
+             * Encodes the specified JobReport message. Does not implicitly {@link cache.v1.JobReport.verify|verify} messages.
+             * @param message JobReport message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.JobReport.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobReport message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.JobReport & cache.v1.JobReport.$Shape} JobReport
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.JobReport & cache.v1.JobReport.$Shape;
+        }
+
+        namespace JobReport {
+
+            /** Properties of a JobReport. */
+            interface $Properties {
+
+                /** origin (loads and writes), cdc, import or purge. */
+                kind?: (string|null)|undefined;
+
+                /** The namespace, or for purge the worker's name. */
+                name?: (string|null)|undefined;
+
+                /** False while the worker is starting, or on standby for another. */
+                active?: (boolean|null)|undefined;
+
+                /** Why the worker cannot do the job, or is late with it; empty = no problem. */
+                problem?: (string|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobReport. */
+            type $Shape = cache.v1.JobReport.$Properties;
         }
 
         /**

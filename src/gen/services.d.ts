@@ -70,6 +70,7 @@ export declare const adminServiceDefinition: {
   readonly setCluster: MethodDefinition<typeof cache.v1.SetClusterRequest, typeof cache.v1.AdminChange, false, false>;
   readonly addLinks: MethodDefinition<typeof cache.v1.AddLinksRequest, typeof cache.v1.AdminChange, false, false>;
   readonly removeLink: MethodDefinition<typeof cache.v1.RemoveLinkRequest, typeof cache.v1.AdminChange, false, false>;
+  readonly forgetWorkers: MethodDefinition<typeof cache.v1.ForgetWorkersRequest, typeof cache.v1.AdminChange, false, false>;
   readonly dismissFlush: MethodDefinition<typeof cache.v1.DismissFlushRequest, typeof cache.v1.AdminChange, false, false>;
   readonly acceptImportLoss: MethodDefinition<typeof cache.v1.AcceptImportLossRequest, typeof cache.v1.AdminChange, false, false>;
   readonly listRegions: MethodDefinition<typeof cache.v1.ListRegionsRequest, typeof cache.v1.ListRegionsResponse, false, false>;
@@ -119,6 +120,7 @@ export declare const invalidationServiceDefinition: {
 /** cache.v1.OriginService */
 export declare const originServiceDefinition: {
   readonly work: MethodDefinition<typeof cache.v1.WorkerMessage, typeof cache.v1.OriginTask, true, true>;
+  readonly report: MethodDefinition<typeof cache.v1.WorkerMessage, typeof cache.v1.OriginTask, true, true>;
   readonly import: MethodDefinition<typeof cache.v1.ImportChunk, typeof cache.v1.ImportChunk, true, true>;
   readonly sampleKeys: MethodDefinition<typeof cache.v1.SampleKeysRequest, typeof cache.v1.SampleKeysResponse, false, false>;
   readonly listWorkers: MethodDefinition<typeof cache.v1.ListWorkersRequest, typeof cache.v1.ListWorkersResponse, false, false>;

@@ -353,6 +353,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
   },
+  forgetWorkers: {
+    path: "/cache.v1.AdminService/ForgetWorkers",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.ForgetWorkersRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.ForgetWorkersRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.AdminChange.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.AdminChange.decode(bytes),
+  },
   dismissFlush: {
     path: "/cache.v1.AdminService/DismissFlush",
     requestStream: false,
@@ -655,6 +664,15 @@ export const invalidationServiceDefinition = {
 export const originServiceDefinition = {
   work: {
     path: "/cache.v1.OriginService/Work",
+    requestStream: true,
+    responseStream: true,
+    requestSerialize: (message) => cache.v1.WorkerMessage.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.WorkerMessage.decode(bytes),
+    responseSerialize: (message) => cache.v1.OriginTask.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.OriginTask.decode(bytes),
+  },
+  report: {
+    path: "/cache.v1.OriginService/Report",
     requestStream: true,
     responseStream: true,
     requestSerialize: (message) => cache.v1.WorkerMessage.encode(message).finish(),

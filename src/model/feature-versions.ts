@@ -202,4 +202,6 @@ export const introducedIn = {
   pausedLoads: 10,
   /** Link logs tell writes and local invalidations from others, and requests can be repeats. */
   linkRepeats: 10,
+  /** The cluster remembers the jobs of its workers, so that it can report a missing one. */
+  workerJobs: 10,
 } as const;

@@ -16,6 +16,7 @@ import {
 } from "../base/shape.js";
 import type { Duration } from "../base/time.js";
 import { incomingLink } from "./links.js";
+import { registeredJob } from "./worker-jobs.js";
 
 /** When a replica acknowledges a write to a durable namespace (PROTOCOL §21). */
 export const journalModes = ["off", "written", "synced"] as const;
@@ -112,6 +113,8 @@ export const settings = struct({
   oneSlotDatabases: omittable(since(6, optional(flag), undefined), undefined),
   /** Whether replicas are compared after catch-ups, and daily. */
   autoVerify: since(9, flag, true),
+  /** The jobs that workers have reported, and that no operator has forgotten since. */
+  jobs: omittable(since(10, optional(list(registeredJob)), undefined), undefined),
 });
 export type Settings = ValueOf<typeof settings>;
 

@@ -55,7 +55,8 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_origin_following: "1 while this worker is streaming the database's WAL.",
   holdfast_origin_inspected_total: "Cached items that this worker compared with their rows.",
   holdfast_origin_invalidated_total: "Keys, tags and namespaces that this worker invalidated.",
-  holdfast_origin_lag_bytes: "CDC lag: WAL bytes received but not yet fully processed.",
+  holdfast_origin_lag_bytes: "CDC lag: bytes of the database's WAL that are not yet processed.",
+  holdfast_origin_lag_seconds: "CDC lag: age of the oldest WAL that is not yet processed.",
   holdfast_origin_loads_total: "Items that this worker loaded from the origin (read-through).",
   holdfast_origin_writes_total: "Items that this worker wrote to the origin.",
   holdfast_origin_wrong_total:

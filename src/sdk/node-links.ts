@@ -14,20 +14,21 @@ export type NodeLinksParts = {
   /** Opens a channel to a node. */
   readonly dial: (address: string) => Client;
   readonly describe: () => cache.v1.OriginWorker.$Properties;
-  /** Executes a task. Never rejects. */
-  readonly perform: (task: cache.v1.OriginTask) => Promise<cache.v1.TaskResult.$Properties>;
+  /** Executes a task. Never rejects. A worker without it only reports, and less often. */
+  readonly perform?: (task: cache.v1.OriginTask) => Promise<cache.v1.TaskResult.$Properties>;
   /** Called when a task has ended after its node disconnected. */
   readonly onUndelivered?: (task: cache.v1.OriginTask) => void;
 };
 
 /** Milliseconds between reports, and before a lost stream is opened again. */
-const reportMs = 500;
-const reconnectMs = 250;
+const workingPace = { reportMs: 500, reconnectMs: 250 };
+const reportingPace = { reportMs: 2000, reconnectMs: 2000 };
 /** The timeout for a node to accept the worker, since a dead machine sends no rejection. */
 const acceptTimeoutMs = 5000;
 
 export class NodeLinks {
   readonly #deps: NodeLinksParts;
+  readonly #pace: typeof workingPace;
   readonly #links = new Map<string, Link>();
   readonly #stopListening: () => void;
   readonly #timer: NodeJS.Timeout;
@@ -35,8 +36,9 @@ export class NodeLinks {
 
   constructor(deps: NodeLinksParts) {
     this.#deps = deps;
+    this.#pace = deps.perform ? workingPace : reportingPace;
     this.#stopListening = deps.cache.on("topology", () => this.#connectAll());
-    this.#timer = setInterval(() => this.report(), reportMs);
+    this.#timer = setInterval(() => this.report(), this.#pace.reportMs);
     this.#connectAll();
   }
 
@@ -67,7 +69,8 @@ export class NodeLinks {
 
   #open(address: string): void {
     const client = this.#deps.dial(address);
-    const { path, requestSerialize, responseDeserialize } = originServiceDefinition.work;
+    const { path, requestSerialize, responseDeserialize } =
+      originServiceDefinition[this.#deps.perform ? "work" : "report"];
     const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     this.#links.set(address, { client, stream });
     let isEnded = false;
@@ -78,7 +81,7 @@ export class NodeLinks {
       client.close();
       if (this.#links.get(address)?.client === client) this.#links.delete(address);
       // An unreachable node needs no backoff: each retry costs only one connection attempt.
-      setTimeout(() => this.#connectAll(), reconnectMs).unref();
+      setTimeout(() => this.#connectAll(), this.#pace.reconnectMs).unref();
     };
     const timer = setTimeout(onEnd, acceptTimeoutMs).unref();
     stream.on("error", onEnd);
@@ -87,7 +90,7 @@ export class NodeLinks {
       clearTimeout(timer);
       // The first message only confirms that the node has accepted the worker.
       if (task.id === 0) return;
-      void this.#deps.perform(task).then((result) => {
+      void this.#deps.perform?.(task).then((result) => {
         if (isEnded) this.#deps.onUndelivered?.(task);
         else stream.write({ result: { ...result, id: task.id } });
       });

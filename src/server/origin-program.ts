@@ -79,6 +79,7 @@ function measure(status: OriginStatus, metrics: PrometheusMetrics): void {
   });
   metrics.gauge("holdfast_origin_following", status.state === "following" ? 1 : 0);
   metrics.gauge("holdfast_origin_lag_bytes", status.lagBytes);
+  metrics.gauge("holdfast_origin_lag_seconds", status.lagMs / 1000);
   for (const [name, field] of importGauges) {
     const rows = status.imports.map((one) => {
       return { labels: { namespace: one.namespace }, value: Number(one[field]) };
@@ -87,10 +88,8 @@ function measure(status: OriginStatus, metrics: PrometheusMetrics): void {
   }
 }
 
-function notReady({ state, trouble }: OriginStatus): string | undefined {
-  // This worker has no WAL to stream.
-  if (state === "serving") return trouble;
-  return state === "following" || state === "waiting" ? undefined : (trouble ?? state);
+function notReady({ isReady, state, trouble }: OriginStatus): string | undefined {
+  return isReady ? undefined : (trouble ?? state);
 }
 
 void runProgram({

@@ -2,7 +2,7 @@
 
 import type { Logger } from "../ports/logger.js";
 import { type PurgeOptions, purgeSettings } from "../workers/purge/purge-options.js";
-import { type PurgeStatus, PurgeWorker } from "../workers/purge/purge-worker.js";
+import { PurgeWorker } from "../workers/purge/purge-worker.js";
 import {
   exportTotals,
   type RunningWorker,
@@ -22,7 +22,7 @@ async function start(options: PurgeOptions, logger: Logger): Promise<RunningWork
     onWarning: (message, fields) => logger.warn(message, fields),
   });
   return {
-    notReady: () => notReady(worker.status()),
+    notReady: () => worker.status().problem,
     measure: (metrics) => {
       const { purged, failures, following } = worker.status();
       exportTotals(metrics, {
@@ -33,13 +33,6 @@ async function start(options: PurgeOptions, logger: Logger): Promise<RunningWork
     },
     close: () => worker.close(),
   };
-}
-
-function notReady({ following, errors }: PurgeStatus): string | undefined {
-  const [error] = errors;
-  if (error !== undefined) return error.join(": ");
-  const { shards, of } = following;
-  return shards < of ? `receives invalidations from only ${shards} of ${of} shards` : undefined;
 }
 
 void runProgram({

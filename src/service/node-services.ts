@@ -23,6 +23,7 @@ import type { ClientCache } from "./client-cache.js";
 import { ClientConnection } from "./client-connection.js";
 import { dataNodeOf } from "./data-node.js";
 import { FastPath } from "./fast-path.js";
+import { HealthWatch } from "./health/health-watch.js";
 import { ImportGate } from "./import/import-gate.js";
 import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
 import { withMissedFlushes } from "./import/missed-flushes.js";
@@ -88,6 +89,7 @@ export function createNodeServices<Worker extends WorkerView>(
   });
   const ordered = new OrderedRequests(dataNode, shards, shards.pacer);
   const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
+  const { jobs } = new HealthWatch({ node, admin, flushes: origins.flushes });
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
   node.onTick(() => withOrigins.tick());
   const backend = createAdminServices(node, admin, splitAbove);
@@ -106,7 +108,7 @@ export function createNodeServices<Worker extends WorkerView>(
     shards,
     incomingLinks,
     linkHealth,
-    origins,
+    origins: { ...origins, jobs },
     backend: { ...backend, policies },
     meter,
     data: { cache, imports: gate, invalidations, keys: importedKeys(keys, imported) },

@@ -53,7 +53,11 @@ export function memoryOrigin(cache: CacheClient, tables: readonly string[]): Ori
     return { load, write: writeIf, flush, mapping: { isRow: false, columns: [] } };
   };
   const sources = new Map(tables.map((name) => [name, sourceOf(name)]));
-  const tasks = new OriginTasks(cache, sources, () => Promise.reject(new Error("no fence")));
+  const tasks = new OriginTasks(cache, sources, {
+    signal: AbortSignal.abort(),
+    invalidateCopies: () => Promise.reject(new Error("no fence")),
+    onError: () => undefined,
+  });
   const names = [...tables];
   const links = new NodeLinks({
     cache,

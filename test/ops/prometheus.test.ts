@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import type { WarningKind } from "../../src/driver/node-warnings.js";
+import { type WarningKind, warningKinds } from "../../src/driver/node-warnings.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
@@ -40,7 +40,8 @@ function testRules(cases: readonly object[]): void {
 }
 
 /** Metrics without a value on a healthy node without traffic of that kind. */
-const mayBeEmpty = /evictions|failures_total|replication_lag|namespace_budget|result!="miss"/;
+const mayBeEmpty =
+  /evictions|failures_total|replication_lag|namespace_budget|result!="miss"|holdfast_(?:origin|unflushed|purge|import|link)/;
 
 it.skipIf(isPrometheusMissing)(
   "alerts on a slow or overloaded node, but not on a busy machine",
@@ -65,7 +66,7 @@ it.skipIf(isPrometheusMissing)(
 );
 
 it.skipIf(isPrometheusMissing)("has an alert for each kind of health warning", () => {
-  const alerts: Record<WarningKind, string> = {
+  const ownAlerts: Partial<Record<WarningKind, string>> = {
     state_diverged: "HoldfastStateDiverged",
     replica_diverged: "HoldfastReplicaDiverged",
     namespace_full: "HoldfastNamespaceRejectsWrites",
@@ -74,6 +75,8 @@ it.skipIf(isPrometheusMissing)("has an alert for each kind of health warning", (
     checkpoint_deleted: "HoldfastCheckpointDeleted",
     token_expiring: "HoldfastTokenExpiring",
   };
+  const general = [...warningKinds, "a_later_kind"].map((kind) => [kind, "HoldfastHealthWarning"]);
+  const alerts: Record<string, string> = { ...Object.fromEntries(general), ...ownAlerts };
   const series = Object.keys(alerts).map((kind) => ({
     series: `holdfast_health_warnings{holdfast_cluster="${kind}",kind="${kind}"}`,
     values: "1+0x10",

@@ -70,6 +70,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
     "OriginService/SampleKeys",
     "OriginService/Inspect",
     "OriginService/ListFailed",
+    "OriginService/Report",
   ],
   "write, invalidate, load items": [
     ...["Set", "Delete", "Touch", "Increment", "Fill", "Invalidate", "Limit", "Lock"].map(
@@ -100,6 +101,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
     "MoveMemory",
     "OriginService/Reclaim",
     "RemoveLink",
+    "ForgetWorkers",
     ...["ExportPolicy", "DiffPolicy", "ApplyPolicy"],
   ],
   "add a link to another cluster (`writer` on `*`)": ["AddLinks"],
@@ -187,6 +189,7 @@ function requestOf({ path, requestSerialize }: Method): Buffer {
     return Buffer.from(cache.v1.SessionRequest.encode({ operations: [{ tag: 1, get }] }).finish());
   }
   if (path.endsWith("/Work")) return requestSerialize({ worker: { loadsFor: ["orders"] } });
+  if (path.endsWith("/Report")) return requestSerialize({ worker: { name: "purge" } });
   if (path.endsWith("/Import")) return requestSerialize({ namespace: "orders" });
   const more = /Subscribe|ExportShard/.test(path) ? { namespaces: ["orders"], probe: 1 } : {};
   const items = [{ get }];

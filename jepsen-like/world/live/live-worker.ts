@@ -76,10 +76,19 @@ export class LiveWorker implements AsyncDisposable {
   }
 
   /** Kills it; resolves when it is gone. */
-  async kill(): Promise<void> {
+  kill(): Promise<void> {
+    return this.#end("SIGKILL");
+  }
+
+  /** Stops it gracefully; resolves when it is gone. */
+  terminate(): Promise<void> {
+    return this.#end("SIGTERM");
+  }
+
+  async #end(signal: NodeJS.Signals): Promise<void> {
     if (!this.isRunning) return;
     this.#wasKilled = true;
-    this.#child.kill("SIGKILL");
+    this.#child.kill(signal);
     await once(this.#child, "exit", { signal: AbortSignal.timeout(goneMsMax) });
   }
 

@@ -58,6 +58,7 @@ type Worker = Readonly<
 > & {
   readonly relaysFor: Readonly<Record<string, number>>;
   readonly trouble: string;
+  readonly lastError: string;
 };
 
 const hiddenTrouble = "an error that only users who may see all namespaces can read";
@@ -217,6 +218,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   SetCluster: cluster("operate"),
   AddLinks: cluster("write"),
   RemoveLink: cluster("operate"),
+  ForgetWorkers: cluster("operate"),
   UpgradeCluster: cluster("operate"),
   ListHistory: cluster("operate"),
   BackUpCluster: cluster("operate"),
@@ -240,6 +242,7 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
   "cache.v1.AdminService": admin,
   "cache.v1.OriginService": {
     Work: perMessage("write"),
+    Report: perMessage("read"),
     Import: perMessage("write"),
     SampleKeys: itemRule("read"),
     Inspect: itemRule("read"),
@@ -254,6 +257,7 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
           ...worker,
           // An error may name any table or namespace of the worker.
           trouble: worker.trouble && hiddenTrouble,
+          lastError: worker.lastError && hiddenTrouble,
           loadsFor: worker.loadsFor.filter((name) => visible.has(name)),
           writesFor: worker.writesFor.filter((name) => visible.has(name)),
           flushesFor: worker.flushesFor.filter((name) => visible.has(name)),

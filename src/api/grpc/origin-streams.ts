@@ -10,6 +10,7 @@ import type { FlushPart, FlushRow } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { CacheService } from "../../service/cache-service.js";
+import type { JobWatch } from "../../service/health/job-watch.js";
 import type {
   AssignedTask,
   OriginWorkers,
@@ -20,6 +21,7 @@ import { type RefusedItems, settleRefused } from "../../service/origin/refused-i
 import { sampleKeys } from "../../service/origin/sample-keys.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
+import { type Permits, workerReportOf } from "./job-reports.js";
 import { checkRange, namespaceName } from "./request-fields.js";
 import { type CallContext, type Reply, unary } from "./unary.js";
 
@@ -27,6 +29,7 @@ type Call = ServerDuplexStream<cache.v1.WorkerMessage, cache.v1.OriginTask.$Prop
 
 export type OriginBackend = {
   readonly workers: OriginWorkers<cache.v1.OriginWorker>;
+  readonly jobs: Pick<JobWatch, "report" | "disconnect">;
   readonly cache: Pick<CacheService, "execute">;
   readonly map: () => ShardMap;
   readonly random: Random;
@@ -35,6 +38,7 @@ export type OriginBackend = {
 };
 
 const path = "/cache.v1.OriginService/Work";
+const noRoleText = "a worker needs the role reader on a namespace";
 
 export class OriginStreams {
   readonly #context: CallContext;
@@ -54,7 +58,8 @@ export class OriginStreams {
   get handlers(): UntypedServiceImplementation {
     const { workers } = this.#backend;
     return {
-      work: (call: Call) => this.#accept(call),
+      work: (call: Call) => this.#accept(call, true),
+      report: (call: Call) => this.#accept(call, false),
       sampleKeys: unary<cache.v1.SampleKeysRequest, cache.v1.SampleKeysResponse.$Properties>(
         this.#context,
         ({ namespace, count }, deadline, reply) => {
@@ -70,7 +75,8 @@ export class OriginStreams {
         this.#context,
         (_request, _deadline, reply) => {
           // Column names are not for everyone who may see the cluster.
-          reply.ok({ workers: workers.views().map((view) => ({ ...view, mappings: {} })) });
+          const views = workers.views().map((view) => ({ ...view, mappings: {}, jobs: [] }));
+          reply.ok({ workers: views });
         },
       ),
       listFailed: unary<cache.v1.ListFailedRequest, cache.v1.FailedItems.$Properties>(
@@ -136,12 +142,23 @@ export class OriginStreams {
     }
   }
 
-  #accept(call: Call): void {
-    const { workers, clusterVersion } = this.#backend;
-    const link = workers.join((task) => void call.write(taskMessage(task, clusterVersion())));
+  /** Without a namespace, whether the caller has the permission on any. */
+  #permits(call: Call, action: "read" | "write", namespace?: string): boolean {
+    const allowed = this.#context.guard.view(callerOf(call), action);
+    if (allowed === undefined) return true;
+    if (namespace !== undefined) return allowed.has(namespace);
+    return [...this.#backend.namespaces().keys()].some((name) => allowed.has(name));
+  }
+
+  #accept(call: Call, takesTasks: boolean): void {
+    const { workers, jobs, clusterVersion } = this.#backend;
+    const send = (task: AssignedTask) => void call.write(taskMessage(task, clusterVersion()));
+    const link = takesTasks ? workers.join(send) : undefined;
+    const permits: Permits = (action, namespace) => this.#permits(call, action, namespace);
     const onClose = (): void => {
       this.#calls.delete(call);
-      link.close(this.#closeReason);
+      jobs.disconnect(call);
+      link?.close(this.#closeReason);
     };
     const fail = (error: unknown): void => {
       onClose();
@@ -165,11 +182,14 @@ export class OriginStreams {
       try {
         if (worker) {
           this.#authorize(call, worker);
+          if (!takesTasks && !permits("read"))
+            throw new CacheError("PERMISSION_DENIED", noRoleText);
           if (accepted === undefined) call.write({});
           accepted = worker;
-          link.updateView(worker);
+          link?.updateView(worker);
+          jobs.report(call, workerReportOf(worker, permits), this.#context.clock.now());
         }
-        if (result) link.complete(result.id, outcomeOf(result));
+        if (result) link?.complete(result.id, outcomeOf(result));
       } catch (error) {
         fail(error);
       }

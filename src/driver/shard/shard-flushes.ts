@@ -44,6 +44,15 @@ export type FlushStats = {
   readonly oldestMs: number;
 };
 
+/** Whether a namespace's changes in one shard reach the origin. */
+export type FlushBacklog = {
+  readonly namespace: string;
+  /** Whether the origin has permanently rejected any. */
+  readonly hasRefused: boolean;
+  /** How long the oldest of the others has waited for a flush. */
+  readonly waitedMs: number;
+};
+
 /** By namespace: the cluster's registration in the origin, as far as this node knows it. */
 export type Registrations = ReadonlyMap<string, { readonly registration: string }>;
 
@@ -154,6 +163,24 @@ export class ShardFlushes {
         oldestMs = Math.max(oldestMs, time - item.since);
       }
       return { namespace, waiting, refused, postponed, oldestMs };
+    });
+  }
+
+  /** Unlike {@link stats}, this reads at most one batch of items that are not rejected. */
+  backlogs(now: Instant): readonly FlushBacklog[] {
+    const { store } = this.#options;
+    return store.dirtyNamespaces().flatMap((id) => {
+      const namespace = store.configOf(id)?.name;
+      if (namespace === undefined) return [];
+      const queue = this.#queueOf(id);
+      let oldest: DirtyItem | undefined;
+      let [hasRefused, pending] = [false, 0];
+      for (const item of store.dirtyItems(id)) {
+        if (queue.refusalOf(item) !== undefined) hasRefused = true;
+        else if (pending++ === 0) oldest = item;
+        if (pending > (hasRefused ? 0 : limits.flushItemsMax)) break;
+      }
+      return { namespace, hasRefused, waitedMs: queue.waitedMs(oldest, now) };
     });
   }
 

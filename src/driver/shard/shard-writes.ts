@@ -160,7 +160,8 @@ export class ShardWrites {
       const retry = (retried: ShardCall): boolean => driver.execute(request, retried);
       if (node.roomWaits.add({ call, bytes: valueBytesOf(request), error, retry })) return true;
     }
-    if (error.code === "OUT_OF_MEMORY") this.#warnIfUnevictable(request.namespace, call.now);
+    const isFull = error.code === "OUT_OF_MEMORY" && !evaluation.isDiskFull;
+    if (isFull) this.#warnIfUnevictable(request.namespace, call.now);
     return refuse(call, error);
   }
 

@@ -10,5 +10,6 @@ export const relayedPaths: ReadonlySet<string> = new Set([
   "/cache.v1.AdminService/ReloadNode",
   "/cache.v1.InvalidationService/Subscribe",
   "/cache.v1.OriginService/Work",
+  "/cache.v1.OriginService/Report",
   "/cache.v1.OriginService/Import",
 ]);

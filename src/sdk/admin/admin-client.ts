@@ -470,6 +470,19 @@ export class AdminClient {
     return this.#calls.change(admin.removeLink, { name }, options);
   }
 
+  /**
+   * Ends the health warning about retired workers. A running worker registers again.
+   * @param names namespaces for `cdc`, and worker names for `purge`; empty means all
+   * @throws {CacheError} NOT_FOUND if a name is not registered
+   */
+  async forgetWorkers(
+    kind: "cdc" | "purge",
+    names: readonly string[],
+    options: AdminOptions = {},
+  ): Promise<ChangeView> {
+    return this.#calls.change(admin.forgetWorkers, { kind, names: [...names] }, options);
+  }
+
   /** Ends the report that a namespace skipped a link's flush during its import. Its items stay. */
   async dismissFlush(name: string, options: AdminOptions = {}): Promise<ChangeView> {
     return this.#calls.change(admin.dismissFlush, { name }, options);

@@ -10,8 +10,12 @@ export type OriginWorkerView = {
   readonly state: string;
   /** The current error, or what the worker is blocked on; null when it is healthy. */
   readonly trouble: string | null;
-  /** CDC lag: bytes of the database's WAL that were read but not yet processed. */
+  /** The most recent error and its age, even if the worker has recovered. Absent if none. */
+  readonly lastError?: { readonly message: string; readonly ageMs: number };
+  /** CDC lag: bytes of the database's WAL that are not yet processed. */
   readonly lagBytes: number;
+  /** CDC lag: the age of the oldest of those bytes, in milliseconds. Absent if there is none. */
+  readonly lagMs?: number;
   /** Row changes received. */
   readonly changes: number;
   /** Keys, tags and whole namespaces invalidated. */
@@ -39,6 +43,10 @@ export function originWorkerViewOf(worker: cache.v1.OriginWorker): OriginWorkerV
   return {
     ...{ name, state, trouble: trouble || null, lagBytes, changes, invalidated, loads, writes },
     ...{ failures, inspected, wrong, loadsFor, writesFor, flushesFor },
+    ...(worker.lagMs > 0 && { lagMs: worker.lagMs }),
+    ...(worker.lastError !== "" && {
+      lastError: { message: worker.lastError, ageMs: worker.lastErrorAgeMs },
+    }),
     ...(worker.followsFor.length > 0 && { followsFor: worker.followsFor }),
   };
 }

@@ -4,7 +4,7 @@ import type { NodeDriver } from "../../driver/node.js";
 import { warningKinds } from "../../driver/node-warnings.js";
 import type { FlushStats } from "../../driver/shard/shard-flushes.js";
 import type { NodeId } from "../../model/ids.js";
-import type { LinkHealth } from "../../model/links.js";
+import { type LinkHealth, linkProblems } from "../../model/links.js";
 import {
   type NamespaceCounts,
   type NamespaceStats,
@@ -13,6 +13,7 @@ import {
 } from "../../model/statistics/namespace-stats.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import { TimeSlicer } from "../../platform/time-slicer.js";
+import { importLosses, missedFlushes } from "../../service/admin/health-facts.js";
 import { replicaStats } from "../../service/admin/namespace-statistics.js";
 import { regionCountsOf } from "../../service/admin/region-statistics.js";
 import type { CacheService } from "../../service/cache-service.js";
@@ -59,6 +60,8 @@ export type NodeGauges = {
   readonly byNamespace: boolean;
 };
 
+const stateProblems = { import_loss: importLosses, missed_flush: missedFlushes };
+
 export async function measureNode(
   node: NodeDriver,
   { cache, metrics, byNamespace }: NodeGauges,
@@ -93,6 +96,11 @@ export async function measureNode(
     const count = warnings.filter((warning) => warning.kind === kind).length;
     metrics.gauge("holdfast_health_warnings", count, { kind });
   }
+  // `cachectl health` derives these from the control state, which is the same on all nodes.
+  for (const [kind, list] of Object.entries(stateProblems)) {
+    const count = raft.role === "leader" ? list(node.state).length : 0;
+    metrics.gauge("holdfast_health_warnings", count, { kind });
+  }
   const { nodes } = node.state;
   metrics.removeSeries(({ peer, from }) => nodes.get((peer ?? from) as NodeId)?.state === "GONE");
   exportRegion(node, metrics);
@@ -121,6 +129,7 @@ export function measureFlushes(flushes: Flushes, metrics: PrometheusMetrics): vo
 
 /** Nodes report the lag, so that it keeps growing when the worker is down. */
 export function measureLinks(links: readonly LinkHealth[], metrics: PrometheusMetrics): void {
+  metrics.gauge("holdfast_health_warnings", linkProblems(links).length, { kind: "link_lagging" });
   const rows = (isIncoming: boolean) =>
     links
       .filter((link) => link.isIncoming === isIncoming)

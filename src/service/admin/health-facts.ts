@@ -109,12 +109,12 @@ export function healthFacts(sources: HealthSources): HealthInput {
   };
 }
 
-function missedFlushes({ namespaces }: HealthSources["state"]): string[] {
+export function missedFlushes({ namespaces }: HealthSources["state"]): string[] {
   const missed = [...namespaces.values()].filter((one) => one.missedFlushAt !== undefined);
   return missed.map(({ name }) => missedFlushProblem(name));
 }
 
-function importLosses({ namespaces }: HealthSources["state"]): string[] {
+export function importLosses({ namespaces }: HealthSources["state"]): string[] {
   return [...namespaces.values()].flatMap((namespace) => {
     const slots = lostSlotsOf(namespace);
     return slots.length === 0 ? [] : importLossProblem(namespace.name, slots);

@@ -100,6 +100,11 @@ export class Flushes {
     return [...sums.values()];
   }
 
+  /** The error of a namespace's last transaction. */
+  errorOf(namespace: string): string | undefined {
+    return this.#queues.get(namespace)?.problem;
+  }
+
   #tick(now: Instant): void {
     const writeBehind = this.#writeBehindNamespaces();
     // A replica with dirty items is never idle.

@@ -176,6 +176,12 @@ export class Importer implements AsyncDisposable {
       trouble: statuses.find(({ trouble }) => trouble !== null)?.trouble ?? "",
       ...{ loads: sum("relayed"), inspected: sum("compared"), wrong: sum("different") },
       relaysFor: Object.fromEntries([...reserved, ...terms]),
+      jobs: this.#assignments
+        .filter(({ isFinished }) => !isFinished)
+        .map((one) => {
+          const problem = this.#statusOf(one).trouble ?? "";
+          return { kind: "import", name: one.namespace, active: one.term !== undefined, problem };
+        }),
     };
   }
 
@@ -207,8 +213,10 @@ export class Importer implements AsyncDisposable {
     while (!signal.aborted && !assignment.isFinished) {
       try {
         const term = await this.#stateStore.claim(this.#statusOf(assignment));
-        if (term === undefined) assignment.sourceOnly = undefined;
-        else await this.#serve(assignment, term);
+        if (term === undefined) {
+          assignment.sourceOnly = undefined;
+          assignment.trouble = undefined;
+        } else await this.#serve(assignment, term);
       } catch (error) {
         this.#recordError(assignment, error);
       }

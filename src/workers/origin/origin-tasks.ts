@@ -11,6 +11,7 @@ import type { CacheClient } from "../../sdk/cache-client.js";
 import { copyClient } from "../../sdk/copy-client.js";
 import { deadlineSignal } from "../postgres/pooled-cancel.js";
 import { inspect, type OriginInspection } from "./inspector.js";
+import { type Access, isRequestError, SourceHealth } from "./source-health.js";
 import { ConditionNotMet, type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
 import { decodeText } from "./sources/table-rows.js";
 
@@ -22,29 +23,41 @@ export type TaskCounts = {
   wrong: number;
 };
 
+export type TaskOwner = {
+  /** Aborted when the worker closes. */
+  readonly signal: AbortSignal;
+  readonly invalidateCopies: (namespace: string) => Promise<void>;
+  /** Receives the failures that are not the fault of a request. */
+  readonly onError: (error: unknown) => void;
+};
+
 export class OriginTasks {
   readonly counts: TaskCounts = { loads: 0, writes: 0, failures: 0, inspected: 0, wrong: 0 };
   readonly #cache: CacheClient;
   readonly #sources: ReadonlyMap<string, Source>;
-  readonly #invalidateCopies: (namespace: string) => Promise<void>;
+  readonly #health = new Map<string, SourceHealth>();
+  readonly #owner: TaskOwner;
 
   /** @param sources by namespace */
-  constructor(
-    cache: CacheClient,
-    sources: ReadonlyMap<string, Source>,
-    invalidateCopies: (namespace: string) => Promise<void>,
-  ) {
-    this.#invalidateCopies = invalidateCopies;
+  constructor(cache: CacheClient, sources: ReadonlyMap<string, Source>, owner: TaskOwner) {
+    this.#owner = owner;
+    for (const [name, one] of sources) this.#health.set(name, new SourceHealth(one, owner.signal));
     this.#cache = cache;
     this.#sources = sources;
   }
 
   /** Reads the tables' columns, by which nodes recognize a whole row. Never rejects. */
   async prepare(signal: AbortSignal): Promise<void> {
-    for (const source of this.#sources.values()) {
-      // After a failure, the first write reads them and reports the error.
-      if (!signal.aborted) await source.prepare?.().catch(() => undefined);
+    for (const [namespace, source] of this.#sources) {
+      if (signal.aborted) return;
+      // After a failure, the first write reads them.
+      await source.prepare?.().catch((error) => this.#recordFailure(namespace, "read", error));
     }
+  }
+
+  /** Why the origin of a namespace cannot be used; undefined if it can. */
+  problemOf(namespace: string): string | undefined {
+    return this.#health.get(namespace)?.problem(performance.now());
   }
 
   get loadsFor(): readonly string[] {
@@ -80,14 +93,25 @@ export class OriginTasks {
   }
 
   async perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
+    const { namespace, load, write, flush } = task;
+    const access = load ? "read" : write || flush ? "write" : undefined;
     try {
-      return await this.#execute(task, deadlineSignal(task.deadlineMs));
+      const result = await this.#execute(task, deadlineSignal(task.deadlineMs));
+      if (access) this.#health.get(namespace)?.recordSuccess(access);
+      return result;
     } catch (error) {
       if (error instanceof ConditionNotMet) return { conditionNotMet: true };
       this.counts.failures++;
+      if (access) this.#recordFailure(namespace, access, error);
       const message = error instanceof Error ? error.message : String(error);
       return { failure: { message, isUnknown: error instanceof UnknownOutcome } };
     }
+  }
+
+  #recordFailure(namespace: string, access: Access, error: unknown): void {
+    if (isRequestError(error)) return;
+    this.#health.get(namespace)?.recordFailure(access, error, performance.now());
+    this.#owner.onError(error);
   }
 
   /** Invalidates the key of a write in place of its node, since not every table has CDC. */
@@ -137,7 +161,7 @@ export class OriginTasks {
     if (reclaim && source?.reclaim !== undefined) {
       const reclaimed = await source.reclaim(namespace, signal);
       // Even without slots: an earlier attempt may have ended before this step.
-      await this.#invalidateCopies(namespace);
+      await this.#owner.invalidateCopies(namespace);
       return { reclaimed };
     }
     throw new RangeError(`this worker is not configured for namespace ${namespace}`);

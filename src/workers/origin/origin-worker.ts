@@ -5,9 +5,11 @@
 import { once, setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
+import { redactSecrets } from "../../base/redaction.js";
 import type { ChangeFeed } from "../../core/changes/change-feed.js";
 import { Targets } from "../../core/changes/targets.js";
 import { isUnevictable } from "../../model/namespace-config.js";
+import type { JobReport } from "../../model/worker-jobs.js";
 import type { Logger } from "../../ports/logger.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../../sdk/node-links.js";
@@ -17,12 +19,14 @@ import { loadPg } from "../postgres/packages.js";
 import { probeWhileUsed } from "../postgres/primary-probe.js";
 import { ServerRole } from "../postgres/server-role.js";
 import { Invalidations } from "./cdc/invalidations.js";
+import { type Lag, LagMeter } from "./cdc/lag-meter.js";
 import { followLog } from "./cdc/log-stream.js";
 import { SlotInUse } from "./cdc/slot.js";
 import type { Gap } from "./cdc/table-watcher.js";
 import { readServerSettings, wildcardStandby } from "./check/server-findings.js";
 import type { OriginInspection } from "./inspector.js";
 import { linkNotice } from "./linked-namespaces.js";
+import { cdcJobs, secretsOf } from "./origin-jobs.js";
 import {
   followedNamespaces,
   followedTables,
@@ -57,8 +61,14 @@ export type OriginStatus = {
   readonly state: OriginState;
   /** The current error, or what the worker is blocked on; `undefined` when it is healthy. */
   readonly trouble: string | undefined;
-  /** Replication lag: bytes of WAL that were received but are not fully processed. */
+  /** Whether the worker can do its jobs, or is on standby for another. */
+  readonly isReady: boolean;
+  /** The most recent error and its age, even if the worker has recovered. */
+  readonly lastError: { readonly message: string; readonly ageMs: number } | undefined;
+  /** Replication lag: bytes of the database's WAL that are not fully processed. */
   readonly lagBytes: number;
+  /** Replication lag: how long the oldest of those bytes have existed, in milliseconds. */
+  readonly lagMs: number;
   /** Row changes seen in mapped tables. */
   readonly changes: number;
   /** Keys, tags and whole namespaces invalidated. */
@@ -96,6 +106,7 @@ const standbyRetryMs = 500;
 const retryMsMin = 250;
 const retryMsMax = 10_000;
 const importRetryMs = 1000;
+const lagSampleMs = 1000;
 /** The interval of automatic inspections, and the sample size per namespace. */
 const inspectionEveryMs = 10_000;
 const inspectionSample = 50;
@@ -118,7 +129,11 @@ export class OriginWorker implements AsyncDisposable {
   readonly #closeDatabases: () => Promise<unknown>;
   readonly #counts = { changes: 0, invalidated: 0, failures: 0 };
   #state: OriginState = "starting";
-  #lastError: string | undefined;
+  #cdcError: string | undefined;
+  #importError: string | undefined;
+  #lastError: { readonly message: string; readonly at: number } | undefined;
+  readonly #secrets: readonly string[];
+  readonly #lagMeter = new LagMeter();
   /** The reason for each current wait, by subject. */
   readonly #waitReasons = new Map<string, string>();
   #feed: ChangeFeed | undefined;
@@ -149,9 +164,12 @@ export class OriginWorker implements AsyncDisposable {
     this.#cache = parts.cache;
     this.#invalidations = new Invalidations(parts.cache);
     this.#databases = parts.databases;
-    this.#tasks = new OriginTasks(parts.cache, parts.sources, (name) =>
-      this.#invalidateCopies(name),
-    );
+    this.#secrets = secretsOf(settings);
+    this.#tasks = new OriginTasks(parts.cache, parts.sources, {
+      signal: this.#abort.signal,
+      invalidateCopies: (name) => this.#invalidateCopies(name),
+      onError: (error) => this.#keepError(error),
+    });
     this.#closeDatabases = parts.close;
     this.#links = new NodeLinks({
       cache: parts.cache,
@@ -210,15 +228,29 @@ export class OriginWorker implements AsyncDisposable {
   /** Returns the current state and counters. */
   status(): OriginStatus {
     const { failures, ...taskCounts } = this.#tasks.counts;
+    const imports = this.#importer?.statuses() ?? [];
+    const [failure] = [
+      this.#cdcError,
+      ...this.#tasks.loadsFor.map((name) => this.#tasks.problemOf(name)),
+      // Beside CDC, the option may be left over from a finished migration.
+      this.#state === "serving" ? this.#importError : undefined,
+      ...imports.map(({ trouble }) => trouble),
+    ].flatMap((problem) => problem ?? []);
+    const trouble = failure ?? [...this.#waitReasons.values()][0] ?? this.#importError;
+    const last = this.#lastError;
+    const lag = this.#lag();
     return {
       name: this.#settings.name,
       state: this.#state,
-      trouble: this.#lastError ?? [...this.#waitReasons.values()][0],
-      lagBytes: Number(this.#feed?.lag ?? 0n),
+      trouble: trouble && this.#redact(trouble),
+      isReady: failure === undefined && ["following", "waiting", "serving"].includes(this.#state),
+      lastError: last && { message: last.message, ageMs: Math.floor(performance.now() - last.at) },
+      lagBytes: lag.bytes,
+      lagMs: lag.ms,
       ...this.#counts,
       ...taskCounts,
       failures: this.#counts.failures + failures,
-      imports: this.#importer?.statuses() ?? [],
+      imports,
     };
   }
 
@@ -252,7 +284,7 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   #describe() {
-    const { trouble, imports: _imports, ...status } = this.status();
+    const { trouble, lastError, imports: _imports, isReady: _isReady, ...status } = this.status();
     // Accept writes only while some worker follows the WAL or is about to; otherwise the cache
     // could miss a write's outcome. A starting worker invalidates earlier commits.
     const isFollowed = this.#feed !== undefined || this.#hasSlot || this.#state === "waiting";
@@ -261,6 +293,12 @@ export class OriginWorker implements AsyncDisposable {
     return {
       ...status,
       trouble: trouble ?? "",
+      lastError: lastError?.message ?? "",
+      lastErrorAgeMs: lastError?.ageMs ?? 0,
+      jobs: this.#jobs().map((job) => ({
+        ...job,
+        problem: job.problem && this.#redact(job.problem),
+      })),
       loadsFor: [...this.#tasks.loadsFor],
       writesFor: isFollowed ? followed : [],
       flushesFor: [...this.#tasks.flushesFor],
@@ -268,6 +306,31 @@ export class OriginWorker implements AsyncDisposable {
       mappings: this.#tasks.mappings,
       canReclaim: true,
     };
+  }
+
+  #jobs(): JobReport[] {
+    const served = this.#tasks.loadsFor.map((name): JobReport => {
+      return { kind: "origin", name, active: true, problem: this.#tasks.problemOf(name) ?? "" };
+    });
+    const [wait] = this.#waitReasons.values();
+    const isFollowing = this.#state === "following";
+    const facts = { isFollowing, error: this.#cdcError, wait, lag: this.#lag() };
+    return [...served, ...cdcJobs(this.#settings, facts)];
+  }
+
+  #lag(): Lag {
+    const lag = this.#lagMeter.lag(this.#feed?.confirmed, performance.now());
+    // The stream may have delivered more since the last sample.
+    return { ...lag, bytes: Math.max(lag.bytes, Number(this.#feed?.lag ?? 0n)) };
+  }
+
+  async #sampleLag(database: Database): Promise<void> {
+    const { signal } = this.#abort;
+    while (!signal.aborted) {
+      if (this.#state === "waiting") this.#lagMeter.reset();
+      else await this.#lagMeter.sample(() => database.logEnd(), performance.now());
+      await delay(lagSampleMs, undefined, { signal }).catch(() => undefined);
+    }
   }
 
   async #run(): Promise<void> {
@@ -282,6 +345,7 @@ export class OriginWorker implements AsyncDisposable {
       if (databases && postgres) probeWhileUsed(postgres, databases.role, uses, signal);
       return;
     }
+    void this.#sampleLag(databases.primary);
     let pauseMs = retryMsMin;
     while (!signal.aborted) {
       try {
@@ -311,9 +375,13 @@ export class OriginWorker implements AsyncDisposable {
     while (options !== undefined && !signal.aborted && this.#importer === undefined) {
       try {
         this.#importer = await Importer.start(options, parts);
-        this.#setWaitReason("import", undefined);
+        this.#importError = undefined;
       } catch (error) {
-        this.#setWaitReason("import", describeDbError(error));
+        const reason = this.#keepError(error);
+        if (reason !== this.#importError) {
+          this.#reports.logger?.warn("origin worker is blocked", { reason });
+        }
+        this.#importError = reason;
         await delay(importRetryMs, undefined, { signal }).catch(() => undefined);
       }
     }
@@ -379,7 +447,7 @@ export class OriginWorker implements AsyncDisposable {
       onFailure: (error) => this.#recordError(error),
     });
     this.#counts.invalidated += targets.size;
-    if (this.#state === "following") this.#lastError = undefined;
+    if (this.#state === "following" || this.#state === "serving") this.#cdcError = undefined;
   }
 
   async #countItems(namespace: string): Promise<number> {
@@ -421,7 +489,8 @@ export class OriginWorker implements AsyncDisposable {
         return config?.writePolicy === "cache" && isUnevictable(config);
       } catch (error) {
         signal.throwIfAborted();
-        this.#recordError(error);
+        this.#counts.failures++;
+        this.#reports.logger?.warn("origin worker failed", { reason: this.#keepError(error) });
         await delay(retryMsMax, undefined, { signal });
       }
     }
@@ -452,7 +521,8 @@ export class OriginWorker implements AsyncDisposable {
       return;
     }
     const reason = `${gap.reason}; ${checkHint}`;
-    if (this.#state !== "failing" || this.#lastError !== reason) this.#fail(new Error(reason));
+    if (this.#state !== "failing" || this.#cdcError !== this.#redact(reason))
+      this.#fail(new Error(reason));
   }
 
   #setWaitReason(subject: string, reason: string | undefined): void {
@@ -470,19 +540,29 @@ export class OriginWorker implements AsyncDisposable {
     this.#recordError(error);
   }
 
+  #redact(message: string): string {
+    return redactSecrets(message, this.#secrets);
+  }
+
+  #keepError(error: unknown): string {
+    const message = this.#redact(describeDbError(error));
+    this.#lastError = { message, at: performance.now() };
+    return message;
+  }
+
   #recordError(error: unknown): void {
-    const reason = describeDbError(error);
+    const reason = this.#keepError(error);
     this.#counts.failures++;
-    if (reason !== this.#lastError) {
+    if (reason !== this.#cdcError) {
       this.#reports.logger?.warn("origin worker failed", { reason });
     }
-    this.#lastError = reason;
+    this.#cdcError = reason;
   }
 
   #setState(state: OriginState): void {
     const isNew = state !== this.#state;
     this.#state = state;
-    this.#lastError = undefined;
+    this.#cdcError = undefined;
     if (isNew)
       this.#reports.logger?.info(`origin worker is ${state}`, { name: this.#settings.name });
   }

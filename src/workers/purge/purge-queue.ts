@@ -31,6 +31,7 @@ export type QueueListener = {
 type Entry = {
   /** The position in the queue. A key that is added again keeps its position. */
   readonly ticket: number;
+  readonly queuedAt: number;
   readonly needsRepeat: boolean;
 };
 
@@ -69,6 +70,12 @@ export class PurgeQueue {
     return this.#target.name;
   }
 
+  /** How long the oldest key has waited for its purge. */
+  get waitedMs(): number {
+    const oldest = this.#oldest();
+    return oldest === undefined ? 0 : now() - oldest.queuedAt;
+  }
+
   add(keys: readonly string[]): void {
     if (this.#queued.size === 0) this.#notBefore = Math.max(this.#notBefore, now() + batchMs);
     for (const key of keys) this.#enqueue(key, true);
@@ -105,8 +112,9 @@ export class PurgeQueue {
     clearTimeout(this.#timer);
   }
 
-  #enqueue(key: string, needsRepeat: boolean, ticket = ++this.#lastTicket): void {
-    const entry = this.#queued.get(key) ?? { ticket, needsRepeat };
+  #enqueue(key: string, needsRepeat: boolean, earlier?: Entry): void {
+    const { ticket, queuedAt } = earlier ?? { ticket: ++this.#lastTicket, queuedAt: now() };
+    const entry = this.#queued.get(key) ?? { ticket, queuedAt, needsRepeat };
     this.#queued.set(key, needsRepeat ? { ...entry, needsRepeat } : entry);
   }
 
@@ -188,13 +196,17 @@ export class PurgeQueue {
     const later = this.#queued;
     this.#queued = this.#inFlight;
     this.#inFlight = new Map();
-    for (const [key, { needsRepeat, ticket }] of later) this.#enqueue(key, needsRepeat, ticket);
+    for (const [key, entry] of later) this.#enqueue(key, entry.needsRepeat, entry);
     this.#listener.onFailure(this.name, error);
   }
 
-  #resolveWaiters(): void {
+  #oldest(): Entry | undefined {
     const [oldest] = (this.#inFlight.size > 0 ? this.#inFlight : this.#queued).values();
-    const limit = oldest?.ticket ?? Number.POSITIVE_INFINITY;
+    return oldest;
+  }
+
+  #resolveWaiters(): void {
+    const limit = this.#oldest()?.ticket ?? Number.POSITIVE_INFINITY;
     while ((this.#waiters[0]?.ticket ?? limit) < limit) this.#waiters.shift()?.resolve();
   }
 }

@@ -1,6 +1,6 @@
 // The purge APIs of Varnish, Fastly and Cloudflare, with their documented limits.
 
-import { redactUrl } from "../../base/redaction.js";
+import { redactSecrets, redactUrl } from "../../base/redaction.js";
 import { type HttpTarget, retryAfterMsOf } from "../../sdk/http-target.js";
 
 export type RequestRate = { readonly perSecond: number; readonly burst: number };
@@ -46,6 +46,12 @@ async function send(target: HttpTarget, request: Request, signal: AbortSignal): 
   const { url, authorization } = target;
   const { method, headers = {}, body } = request;
   const json = body === undefined ? {} : { "content-type": "application/json" };
+  const secrets = [authorization, headers["authorization"], headers["fastly-key"]];
+  const redact = (text: string): string =>
+    redactSecrets(
+      text,
+      secrets.flatMap((one) => one ?? []),
+    );
   let response: Response;
   try {
     response = await fetch(url, {
@@ -57,12 +63,14 @@ async function send(target: HttpTarget, request: Request, signal: AbortSignal): 
     });
   } catch (error) {
     const { cause, message } = error as Error;
-    throw new PurgeError(`no response: ${cause instanceof Error ? cause.message : message}`);
+    throw new PurgeError(
+      `no response: ${redact(cause instanceof Error ? cause.message : message)}`,
+    );
   }
   const text = await response.text().catch(() => "");
   if (response.ok) return text;
   const resetMs = response.status === 429 ? quotaResetMsOf(response.headers) : 0;
-  const excerpt = text.replace(/\s+/g, " ").slice(0, 300);
+  const excerpt = redact(text).replace(/\s+/g, " ").slice(0, 300);
   const delayMs = retryAfterMsOf(response.headers) || resetMs;
   throw new PurgeError(`HTTP ${response.status}: ${excerpt}`, delayMs);
 }
@@ -188,7 +196,9 @@ export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): P
       const body = keys === undefined ? { purge_everything: true } : { tags: keys };
       const text = await send(target, { method: "POST", headers, body }, signal);
       // The API may report a failure with status 200.
-      if (/"success"\s*:\s*false/.test(text)) throw new PurgeError(text.slice(0, 300));
+      if (/"success"\s*:\s*false/.test(text)) {
+        throw new PurgeError(redactSecrets(text, [token]).slice(0, 300));
+      }
     },
   };
 }

@@ -4,6 +4,7 @@ import * as z from "zod";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { feedSourceOf, runFeed } from "../../sdk/near/client-feed.js";
 import type { InvalidationFeed } from "../../sdk/near/invalidation-feed.js";
+import { NodeLinks } from "../../sdk/node-links.js";
 import { surrogateKeyOf } from "../../sdk/tag-headers.js";
 import { positionsSchema, StateFile } from "../../sdk/worker-state.js";
 import { purgeFeed } from "./purge-feed.js";
@@ -11,6 +12,8 @@ import { type PurgeOptions, type PurgeSettings, purgeSettings } from "./purge-op
 import { PurgeQueue, purgeAllKey, type QueueListener } from "./purge-queue.js";
 
 const saveIntervalMs = 1000;
+/** A purge that has waited this long without an error is late, as under a rate limit. */
+const lateMs = 15_000;
 
 const stateSchema = z.object({
   clusterId: z.string(),
@@ -32,6 +35,8 @@ export type PurgeStatus = {
   readonly failures: number;
   /** The error of each target's last request. */
   readonly errors: ReadonlyMap<string, string>;
+  /** Why the worker cannot do its job; undefined if it can. */
+  readonly problem: string | undefined;
 };
 
 export class PurgeWorker implements AsyncDisposable {
@@ -39,6 +44,7 @@ export class PurgeWorker implements AsyncDisposable {
   readonly #queues: readonly PurgeQueue[];
   readonly #feed: InvalidationFeed;
   readonly #stopFeed: () => void;
+  readonly #links: NodeLinks;
   readonly #listener: PurgeListener;
   readonly #stateFile: StateFile<PurgeState> | undefined;
   readonly #saveTimer = setInterval(() => void this.#save(), saveIntervalMs);
@@ -78,6 +84,15 @@ export class PurgeWorker implements AsyncDisposable {
       flushed: () => Promise.all(this.#queues.map((queue) => queue.flushed())),
     });
     this.#stopFeed = runFeed(cache, this.#feed);
+    const { name } = settings;
+    this.#links = new NodeLinks({
+      cache,
+      dial: (address) => cache.dial(address),
+      describe: () => {
+        const problem = this.status().problem ?? this.#lateness() ?? "";
+        return { name, jobs: [{ kind: "purge", name, active: true, problem }] };
+      },
+    });
   }
 
   /**
@@ -116,12 +131,18 @@ export class PurgeWorker implements AsyncDisposable {
     const errors = this.#queues.flatMap(({ name, error }) =>
       error === undefined ? [] : [[name, error] as const],
     );
-    return { following: this.#feed.following, ...this.#counts, errors: new Map(errors) };
+    const { following } = this.#feed;
+    const { shards, of } = following;
+    const gap =
+      shards < of ? `receives invalidations from only ${shards} of ${of} shards` : undefined;
+    const problem = errors[0]?.join(": ") ?? gap;
+    return { following, ...this.#counts, errors: new Map(errors), problem };
   }
 
   async close(): Promise<void> {
     clearInterval(this.#saveTimer);
     this.#stopFeed();
+    this.#links.close();
     for (const queue of this.#queues) queue.close();
     await this.#save();
     await this.#cache.close();
@@ -129,6 +150,11 @@ export class PurgeWorker implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #lateness(): string | undefined {
+    const late = this.#queues.find(({ waitedMs }) => waitedMs >= lateMs);
+    return late && `${late.name}: purges wait for ${Math.floor(late.waitedMs / 1000)} s`;
   }
 
   #resume(state: PurgeState | undefined): void {

@@ -201,6 +201,10 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
     slots: fc.array(fc.record({ lo: fc.nat(16_383), hi: fc.nat(16_383) }), { maxLength: 3 }),
   },
   "accept-import-loss": { name: text, through: fc.nat() },
+  "register-jobs": {
+    jobs: fc.array(fc.record({ kind: fc.constantFrom("cdc", "purge"), name: text })),
+  },
+  "forget-jobs": { jobKind: fc.constantFrom("cdc", "purge"), names: texts },
   "end-standby": { shard: fc.nat(), since: counter, by: member },
   "promote-standby": {
     by: member,

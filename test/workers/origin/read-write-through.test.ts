@@ -216,7 +216,11 @@ describe.skipIf(isPostgresMissing)("a table", () => {
     const fence = new Fence(database, () => "texts");
     const key = new Template("{id}");
     const source = new TableSource({ database, fence, pg, mapped, key, value: "body" });
-    const tasks = new OriginTasks(cache, new Map([["texts", source]]), expect.unreachable);
+    const tasks = new OriginTasks(cache, new Map([["texts", source]]), {
+      signal: AbortSignal.abort(),
+      invalidateCopies: expect.unreachable,
+      onError: () => undefined,
+    });
     const load = (bytes: Uint8Array) =>
       tasks.perform({ namespace: "texts", load: bytes, deadlineMs: 60_000 } as never);
     expect(await load(new Uint8Array([0xff]))).toEqual({ notFound: true });

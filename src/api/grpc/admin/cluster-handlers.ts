@@ -4,11 +4,18 @@ import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { ControlState } from "../../../core/control/state/control-state.js";
 import type { cache } from "../../../gen/messages.js";
 import { assertValid, countProblem } from "../../../model/argument-check.js";
+import { invalid } from "../../../model/cache-error.js";
 import { linksMax } from "../../../model/links.js";
 import { configuredLease, linksOf } from "../../../model/settings.js";
+import {
+  isRegisteredKind,
+  registeredJobsMax,
+  registeredKinds,
+} from "../../../model/worker-jobs.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ClusterAdmin, VersionStatus } from "../../../service/admin/cluster-admin.js";
 import { linkName } from "../link-handlers.js";
+import { checkRange } from "../request-fields.js";
 import { type CallContext, unary } from "../unary.js";
 import { changeHandler, respondWith } from "./admin-change.js";
 import { asOfMessage, regionSettingsMessage } from "./admin-messages.js";
@@ -43,6 +50,14 @@ export function clusterHandlers(
     removeLink: changeHandler<cache.v1.RemoveLinkRequest>(context, ({ name }, options, respond) => {
       admin.change({ kind: "remove-link", name: linkName(name) }, options, respond);
     }),
+    forgetWorkers: changeHandler<cache.v1.ForgetWorkersRequest>(
+      context,
+      ({ kind, names }, ...rest) => {
+        if (!isRegisteredKind(kind)) throw invalid(`kind must be ${registeredKinds.join(" or ")}`);
+        checkRange("names", names.length, 0, registeredJobsMax[kind]);
+        admin.change({ kind: "forget-jobs", jobKind: kind, names }, ...rest);
+      },
+    ),
     dismissFlush: changeHandler<cache.v1.DismissFlushRequest>(context, ({ name }, ...rest) => {
       admin.change({ kind: "dismiss-flush", name, through: undefined }, ...rest);
     }),

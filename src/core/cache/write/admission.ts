@@ -45,7 +45,7 @@ export function checkShard(
   mayExceedLimit = false,
 ): Refusal | undefined {
   if (state.isDiskFull && !mayExceedLimit && state.durable.includes(namespace.id)) {
-    return refuse("OUT_OF_MEMORY", diskFull);
+    return { ...refuse("OUT_OF_MEMORY", diskFull), isDiskFull: true };
   }
   if (!awaitsDeferred(state, namespace, bytes)) return undefined;
   return { ...refuse("OVERLOADED", writePending), awaitsEviction: true };

@@ -68,6 +68,7 @@ import {
   applyRevokeAccess,
 } from "./users.js";
 import { applyRaiseVersion } from "./versions.js";
+import { applyForgetJobs, applyRegisterJobs } from "./worker-jobs.js";
 
 export { initialControlState } from "../state/control-state.js";
 
@@ -179,6 +180,10 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applyReportImportLoss(draft, command);
     case "accept-import-loss":
       return applyAcceptImportLoss(draft, command);
+    case "register-jobs":
+      return applyRegisterJobs(draft, command);
+    case "forget-jobs":
+      return applyForgetJobs(draft, command);
     case "remove-link":
       return applyRemoveLink(draft, command);
     case "put-incoming-link":

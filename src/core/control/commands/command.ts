@@ -38,6 +38,7 @@ import { eventScopes, journalModes, settings } from "../../../model/settings.js"
 import { member, promotedItems, registration, shardExpectation } from "../../../model/shard-map.js";
 import { slotRange } from "../../../model/shard-parts.js";
 import { grant } from "../../../model/user.js";
+import { registeredJob } from "../../../model/worker-jobs.js";
 
 const expect = shardExpectation;
 const config = namespaceConfig;
@@ -432,6 +433,9 @@ const command = union({
   "report-import-loss": kindSince(10, struct({ name: text(), slots: list(slotRange) })),
   /** Lets the importer copy the lost slots again, unless a loss is later than `through`. */
   "accept-import-loss": kindSince(10, struct({ name: text(), through: counter() })),
+  "register-jobs": kindSince(10, struct({ jobs: list(registeredJob) })),
+  /** Without names, it forgets all jobs of the kind. */
+  "forget-jobs": kindSince(10, struct({ jobKind: registeredJob.fields.kind, names: list(text()) })),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -492,6 +496,8 @@ export type MissFlush = CommandOf<"miss-flush">;
 export type DismissFlush = CommandOf<"dismiss-flush">;
 export type ReportImportLoss = CommandOf<"report-import-loss">;
 export type AcceptImportLoss = CommandOf<"accept-import-loss">;
+export type RegisterJobs = CommandOf<"register-jobs">;
+export type ForgetJobs = CommandOf<"forget-jobs">;
 export type RemoveLink = CommandOf<"remove-link">;
 export type PutIncomingLink = CommandOf<"put-incoming-link">;
 export type CreateUser = CommandOf<"create-user">;

@@ -17,6 +17,8 @@ const failedKeysMin = 4;
 /** The number of trial loads after each backoff, and how many must succeed. */
 const trials = 3;
 const successesMin = 2;
+/** How long a load that was attempted shows that the origin is still in use. */
+const demandMs: Duration = 10_000;
 
 export class CircuitBreaker {
   readonly #random: Random;
@@ -28,6 +30,7 @@ export class CircuitBreaker {
   /** The trial loads that may still start before the next backoff. */
   #trialsLeft = 0;
   #successes = 0;
+  #demandAt: Instant = distantPast;
 
   constructor(random: Random) {
     this.#random = random;
@@ -37,9 +40,15 @@ export class CircuitBreaker {
     return this.#backoffUntil !== undefined;
   }
 
+  /** Whether callers suffer from it. Without loads, it stays open after the origin has recovered. */
+  isRejecting(now: Instant): boolean {
+    return this.isOpen && this.#successes === 0 && now < after(this.#demandAt, demandMs);
+  }
+
   /** How many loads may begin now; infinite while the origin is healthy. */
   allowedLoads(backoffMs: Duration, now: Instant): number {
     if (this.#backoffUntil === undefined) return Number.POSITIVE_INFINITY;
+    this.#demandAt = now;
     if (now >= this.#backoffUntil) {
       // Earlier trial loads may hang, so allow new ones to detect the recovery.
       this.#trialsLeft = trials;
@@ -74,6 +83,7 @@ export class CircuitBreaker {
     this.#rotateWindow(now);
     const { failedKeys } = this.#current;
     this.#current.failed++;
+    this.#demandAt = now;
     if (failedKeys.size < failedKeysMin) failedKeys.add(address);
     if (this.#backoffUntil !== undefined) {
       this.#successes = 0;

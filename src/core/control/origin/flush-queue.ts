@@ -2,7 +2,7 @@
 // exists only on the primary; a new primary resends all dirty items.
 
 import { byteText } from "../../../base/bytes.js";
-import { after, distantPast, type Instant } from "../../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import { flushStages } from "../../../model/flush.js";
 import type { Sequence } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
@@ -67,6 +67,20 @@ export class FlushQueue {
   readonly #retried = new Set<string>();
   /** The items that are no longer fresh, by key. */
   readonly #stages = new Map<string, { readonly stage: number; readonly version: Sequence }>();
+  /** The key of the oldest dirty item, and since when it has been that without being written. */
+  #oldest: { readonly name: string; readonly since: Instant } | undefined;
+
+  /**
+   * How long the oldest dirty item has waited, as far as calls of this method have seen. Its age
+   * says nothing, since a key that changes during every flush stays dirty.
+   */
+  waitedMs(oldest: Item | undefined, now: Instant): Duration {
+    const name = oldest && byteText(oldest.key);
+    if (name !== this.#oldest?.name) {
+      this.#oldest = name === undefined ? undefined : { name, since: now };
+    }
+    return now - (this.#oldest?.since ?? now);
+  }
 
   /**
    * Whether a batch may begin: one at a time, since a later one must see the earlier one's outcome.
@@ -147,6 +161,7 @@ export class FlushQueue {
         return false;
       }
       const message = outcome.refused.get(at);
+      if (this.#oldest?.name === byteText(item.key)) this.#oldest = undefined;
       // ⚑ refused-stays-dirty
       if (message === undefined) return true;
       this.#refused.set(byteText(item.key), { version: item.version, message });

@@ -118,6 +118,10 @@ export class Origin {
     return this.#breaker.isOpen;
   }
 
+  isRejecting(now: Instant): boolean {
+    return this.#breaker.isRejecting(now);
+  }
+
   /** The longest time that a load may take. */
   get timeoutMs(): Duration {
     return this.#config.originTimeoutMs;

@@ -92,7 +92,7 @@ function urlOf(template: string, key: string): string {
   const isInPath = !/[?#].*\{key\}/.test(template);
   // Servers and proxies resolve dot segments, even if they are encoded.
   if (isInPath && key.split(/[/\\]/).some((part) => part === "." || part === "..")) {
-    throw new Error(
+    throw new RangeError(
       `the key ${JSON.stringify(key)} has a dot segment and cannot be used in a URL path`,
     );
   }
@@ -140,7 +140,8 @@ async function readBody({ body }: Response, signal: AbortSignal): Promise<Uint8A
   } catch (error) {
     throw wrapError(error, "the origin service's response was truncated", signal);
   }
-  if (size > limits.valueBytesMax) throw new Error("the origin service's response exceeds 8 MiB");
+  if (size > limits.valueBytesMax)
+    throw new RangeError("the origin service's response exceeds 8 MiB");
   return Buffer.concat(chunks);
 }
 

@@ -25,6 +25,8 @@ export type Source = {
   readonly mapping?: TableMapping;
   /** Reads the columns of `mapping`. Writes do this themselves. */
   readonly prepare?: () => Promise<void>;
+  /** Checks that the origin can be read, without reading an item. */
+  readonly probe?: (signal: AbortSignal) => Promise<void>;
   /** The current item; undefined means that there is none. */
   readonly load: (key: string, signal: AbortSignal) => Promise<SourceItem | undefined>;
   /**

@@ -58,6 +58,13 @@ export class TableSource implements Source {
     for (const table of this.#tables) await table.prepare();
   }
 
+  async probe(signal: AbortSignal): Promise<void> {
+    for (const { selectSql, key } of this.#tables) {
+      const noKey = key.columns.map(() => null);
+      await this.#database.rows(selectSql, noKey, signal);
+    }
+  }
+
   /** The first table also gets the keys that match none, and rejects them. */
   #tableOf(key: string): TableRows {
     const [first, second] = this.#tables;

@@ -40,6 +40,8 @@ type SimulatorOnlyKind =
   | "dismiss-flush"
   | "report-import-loss"
   | "accept-import-loss"
+  | "register-jobs"
+  | "forget-jobs"
   | "put-incoming-link"
   | "restore"
   | "recover-namespace";

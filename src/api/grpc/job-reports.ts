@@ -1,0 +1,42 @@
+// Converts what a worker reports about itself to the jobs that it may claim.
+
+import { oneLine } from "../../base/one-line.js";
+import type { cache } from "../../gen/messages.js";
+import { limits } from "../../model/limits.js";
+import { type JobKind, type JobReport, jobKinds } from "../../model/worker-jobs.js";
+import type { WorkerReport } from "../../service/health/job-watch.js";
+
+/** Whether the worker's user has a permission on a namespace, or without one on any. */
+export type Permits = (action: "read" | "write", namespace?: string) => boolean;
+
+const nameLengthMax = 200;
+const jobsMax = jobKinds.length * limits.namespacesMax;
+
+export function workerReportOf(worker: cache.v1.OriginWorker, permits: Permits): WorkerReport {
+  const isEarlier = worker.jobs.length === 0;
+  const claimed = isEarlier ? impliedJobs(worker) : worker.jobs.slice(0, jobsMax);
+  const jobs = claimed.flatMap(({ kind, name, active, problem }): JobReport | never[] => {
+    // A later release may have more kinds.
+    if (!isJobKind(kind) || !(kind === "purge" ? permits("read") : permits("write", name)))
+      return [];
+    const cause =
+      problem && oneLine(kind === "purge" ? problem : `worker ${worker.name}: ${problem}`);
+    return { kind, name: oneLine(name, nameLengthMax), active, problem: cause };
+  });
+  return { jobs, followsUnknown: isEarlier && worker.state === "following" && permits("write") };
+}
+
+function isJobKind(kind: string): kind is JobKind {
+  return jobKinds.some((one) => one === kind);
+}
+
+/** The jobs of a worker of an earlier release, which reports only its capabilities. */
+function impliedJobs({ loadsFor, relaysFor, state, trouble }: cache.v1.OriginWorker): JobReport[] {
+  const jobsOf = (kind: JobKind, names: readonly string[], problem: string): JobReport[] =>
+    names.map((name) => ({ kind, name, active: true, problem }));
+  return [
+    ...jobsOf("origin", loadsFor, ""),
+    ...jobsOf("import", Object.keys(relaysFor), trouble),
+    ...(state === "failing" ? jobsOf("cdc", loadsFor, trouble) : []),
+  ];
+}

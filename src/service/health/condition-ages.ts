@@ -1,0 +1,21 @@
+// Measures how long conditions have held without interruption.
+
+import type { Duration } from "../../base/time.js";
+
+export class ConditionAges {
+  #ages = new Map<string, Duration>();
+
+  /** Records the conditions that hold now, and forgets all others. A new one has the age 0. */
+  update(conditions: Iterable<string>, elapsedMs: Duration): void {
+    const before = this.#ages;
+    this.#ages = new Map();
+    for (const key of conditions) {
+      const age = before.get(key);
+      this.#ages.set(key, age === undefined ? 0 : age + elapsedMs);
+    }
+  }
+
+  hasLasted(condition: string, ms: Duration): boolean {
+    return (this.#ages.get(condition) ?? -1) >= ms;
+  }
+}

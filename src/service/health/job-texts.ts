@@ -1,0 +1,77 @@
+// The warnings about workers, each with its cause, consequence and remedy.
+
+import type { JobKind, RegisteredKind } from "../../model/worker-jobs.js";
+import { listText } from "../admin/removal-loss.js";
+
+/** With more names than this, the command forgets all workers of the kind. */
+const commandNamesMax = 20;
+
+export function namespacesText(names: readonly string[]): string {
+  return `namespace${names.length === 1 ? "" : "s"} ${listText(names)}`;
+}
+
+export function absentWorkerText(kind: JobKind, names: readonly string[]): string {
+  const namespaces = namespacesText(names);
+  switch (kind) {
+    case "origin":
+      return (
+        `no origin worker serves ${namespaces}, so nothing is loaded from the origin or written ` +
+        "to it: start `holdfast origin`, or if it was retired, run " +
+        `\`cachectl namespace set ${names.length === 1 ? names[0] : "NAME"} origin=none ` +
+        "write_policy=cache`"
+      );
+    case "import":
+      return (
+        `no importer serves ${namespaces}, so requests fail before the cutover, and the source ` +
+        "misses changes after it: start one with `cachectl import URL --follow`, or end the " +
+        "migration with `cachectl import finish`"
+      );
+    case "cdc":
+      return (
+        `no origin worker follows the database for ${namespaces}, so changed rows are not ` +
+        `invalidated: start \`holdfast origin\`, or ${forgetAdvice(kind, names)}`
+      );
+    case "purge":
+      return (
+        `purge worker ${listText(names)} is not connected, so its CDN keeps serving invalidated ` +
+        `pages: start \`holdfast purge\`, or ${forgetAdvice(kind, names)}`
+      );
+  }
+}
+
+export function failingWorkerText(kind: JobKind, names: readonly string[], cause: string): string {
+  const namespaces = namespacesText(names);
+  switch (kind) {
+    case "origin":
+      return (
+        `loads or writes of ${namespaces} fail in the origin (${cause}): check the origin and ` +
+        "the worker's credentials, and see `cachectl origin status`"
+      );
+    case "import":
+      return (
+        `the import of ${namespaces} is failing (${cause}), so the two sides may differ: check ` +
+        "the source server, and see `cachectl import status`"
+      );
+    case "cdc":
+      return (
+        `CDC for ${namespaces} is failing or late (${cause}), so old rows may be served: check ` +
+        "the database and the network to it, and see `cachectl origin status`"
+      );
+    case "purge":
+      return (
+        `purge worker ${listText(names)} cannot purge (${cause}), so invalidated pages are still ` +
+        "served: check the CDN, its token and the worker's log"
+      );
+  }
+}
+
+function forgetAdvice(kind: RegisteredKind, names: readonly string[]): string {
+  const listed = names.length > commandNamesMax ? [] : names.map(shellWord);
+  const separator = names.some((name) => name.startsWith("-")) ? ["--"] : [];
+  const command = ["cachectl worker forget", kind, ...separator, ...listed].join(" ");
+  return `if it was retired, run \`${command}\``;
+}
+
+function shellWord(text: string): string {
+  return /^[\w.:@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}

@@ -1,0 +1,83 @@
+// Decides from the outcomes of tasks whether a worker can use the origin of a namespace. One failed
+// request proves nothing, and no further request may come, so a database is probed after a failure.
+// It is not probed otherwise, since a serverless one may suspend when idle.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { describeDbError } from "../postgres/database.js";
+import { deadlineSignal } from "../postgres/pooled-cancel.js";
+import { isValueError } from "../postgres/server-errors.js";
+import type { Source } from "./sources/source.js";
+
+/** Loads may succeed while all writes fail, so they are judged separately. */
+export type Access = "read" | "write";
+
+/** Failures without a success between them. */
+type Streak = { readonly since: number; lastAt: number; count: number; reason: string };
+
+const probeIntervalMs = 1000;
+const probeTimeoutMs = 5000;
+/** A streak counts from this length and duration. It ends after a gap above the flush backoff. */
+const streakMin = { count: 3, ms: 5000 };
+const streakGapMs = 12_000;
+
+export class SourceHealth {
+  readonly #source: Pick<Source, "probe">;
+  readonly #signal: AbortSignal;
+  readonly #streaks = new Map<Access, Streak>();
+  #isProbing = false;
+  #probeError: string | undefined;
+
+  /** @param signal ends the probes */
+  constructor(source: Pick<Source, "probe">, signal: AbortSignal) {
+    this.#source = source;
+    this.#signal = signal;
+  }
+
+  /** Why the origin cannot be used; undefined if it can, as far as is known. */
+  problem(now: number): string | undefined {
+    const lasting = [...this.#streaks.values()].find(
+      ({ since, lastAt, count }) =>
+        count >= streakMin.count && lastAt - since >= streakMin.ms && now - lastAt < streakGapMs,
+    );
+    return this.#probeError ?? lasting?.reason;
+  }
+
+  recordSuccess(access: Access): void {
+    this.#streaks.delete(access);
+  }
+
+  recordFailure(access: Access, error: unknown, now: number): void {
+    const before = this.#streaks.get(access);
+    const continues = before !== undefined && now - before.lastAt < streakGapMs;
+    const { since, count } = continues ? before : { since: now, count: 0 };
+    this.#streaks.set(access, {
+      since,
+      lastAt: now,
+      count: count + 1,
+      reason: describeDbError(error),
+    });
+    if (!this.#isProbing) void this.#probeUntilUsable();
+  }
+
+  async #probeUntilUsable(): Promise<void> {
+    const signal = this.#signal;
+    this.#isProbing = true;
+    while (this.#source.probe !== undefined) {
+      await delay(probeIntervalMs, undefined, { signal }).catch(() => undefined);
+      if (signal.aborted) break;
+      const hadFailed = this.#probeError !== undefined;
+      const probe = this.#source.probe(deadlineSignal(probeTimeoutMs));
+      this.#probeError = await probe.then(() => undefined, describeDbError);
+      if (this.#probeError !== undefined) continue;
+      // The outage explains the earlier failures.
+      if (hadFailed) this.#streaks.clear();
+      break;
+    }
+    this.#isProbing = false;
+  }
+}
+
+/** Whether the request's key or value is at fault. Such an error may also quote them. */
+export function isRequestError(error: unknown): boolean {
+  return error instanceof RangeError || error instanceof SyntaxError || isValueError(error);
+}
