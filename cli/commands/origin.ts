@@ -122,10 +122,10 @@ function workersTable(workers: readonly OriginWorkerView[]): string {
     worker.loadsFor.join(" "),
   ]);
   const heads = [{ head: "WORKER" }, { head: "STATE" }, ...counters.map(right)];
-  const errors = workers.flatMap(({ name, trouble, lastError }) =>
-    lastError === undefined || lastError.message === trouble
-      ? []
-      : `last error of ${name}, ${durationText(lastError.ageMs)} ago: ${oneLine(lastError.message)}`,
-  );
+  const errors = workers.flatMap(({ name, trouble, lastError }) => {
+    if (lastError === undefined || lastError.message === trouble) return [];
+    const { ageMs, message } = lastError;
+    return `last error of ${name}, ${durationText(ageMs)} ago: ${oneLine(message)}`;
+  });
   return [table([...heads, { head: "NAMESPACES" }], rows), ...errors].join("\n");
 }

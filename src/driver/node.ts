@@ -438,12 +438,6 @@ export class NodeDriver {
     return id && this.#process?.origins.get(id);
   }
 
-  /** The namespaces whose circuit breakers reject loads. */
-  rejectingOrigins(now: Instant): string[] {
-    if (!this.#process?.origins.hasLimits) return [];
-    return [...this.state.namespaces.keys()].filter((name) => this.origin(name)?.isRejecting(now));
-  }
-
   /** The shards that this process serves as primary now. */
   servingShards(): ShardId[] {
     return [...this.copies()]

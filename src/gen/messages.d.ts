@@ -7465,7 +7465,7 @@ export namespace cache {
             /** cdc or purge. */
             kind: string;
 
-            /** Namespaces for cdc, and worker names for purge; empty = all. */
+            /** Namespaces for cdc, and CDNs or proxies for purge; empty = all. */
             names: string[];
 
             /** ForgetWorkersRequest requestId. */
@@ -7509,7 +7509,7 @@ export namespace cache {
                 /** cdc or purge. */
                 kind?: (string|null)|undefined;
 
-                /** Namespaces for cdc, and worker names for purge; empty = all. */
+                /** Namespaces for cdc, and CDNs or proxies for purge; empty = all. */
                 names?: (string[]|null)|undefined;
 
                 /** ForgetWorkersRequest requestId */
@@ -17953,7 +17953,7 @@ export namespace cache {
             /** origin (loads and writes), cdc, import or purge. */
             kind: string;
 
-            /** The namespace, or for purge the worker's name. */
+            /** The namespace, or for purge a CDN or proxy, such as "fastly SERVICE". */
             name: string;
 
             /** False while the worker is starting, or on standby for another. */
@@ -17997,7 +17997,7 @@ export namespace cache {
                 /** origin (loads and writes), cdc, import or purge. */
                 kind?: (string|null)|undefined;
 
-                /** The namespace, or for purge the worker's name. */
+                /** The namespace, or for purge a CDN or proxy, such as "fastly SERVICE". */
                 name?: (string|null)|undefined;
 
                 /** False while the worker is starting, or on standby for another. */

@@ -12,7 +12,7 @@ export type RegisteredKind = (typeof registeredKinds)[number];
 export const jobKinds = ["origin", "import", ...registeredKinds] as const;
 export type JobKind = (typeof jobKinds)[number];
 
-/** `name` is a namespace, or for `purge` the name in the worker's configuration. */
+/** `name` is a namespace, or for `purge` a CDN or proxy. */
 export type Job = { readonly kind: JobKind; readonly name: string };
 
 export const registeredJob = struct({ kind: enumOf(registeredKinds), name: text() });
@@ -23,7 +23,7 @@ export type JobReport = Job & { readonly active: boolean; readonly problem: stri
 
 export const registeredJobsMax: Readonly<Record<RegisteredKind, number>> = {
   cdc: limits.namespacesMax,
-  purge: 64,
+  purge: 256,
 };
 
 export function isRegisteredKind(kind: string): kind is RegisteredKind {

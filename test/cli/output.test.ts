@@ -47,7 +47,8 @@ const nodeCommands = linesOf(`namespace create users max-bytes=8mb write_policy=
   user delete ana; origin status; origin failed default; origin retry default --all;
   origin drop default --all; origin reclaim;
   origin inspect default; link status; link remove us;
-  link dismiss default; profile list; profile add local; profile remove local;
+  link dismiss default; worker forget cdc; worker forget purge typo; worker forget link;
+  profile list; profile add local; profile remove local;
   ~bench --seconds 1 --keys 10; ~replay DIR/trace; size --items 10m --value-bytes 1kb;
   ~raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1;
   raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1; completion tcsh`);

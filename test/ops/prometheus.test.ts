@@ -40,8 +40,8 @@ function testRules(cases: readonly object[]): void {
 }
 
 /** Metrics without a value on a healthy node without traffic of that kind. */
-const mayBeEmpty =
-  /evictions|failures_total|replication_lag|namespace_budget|result!="miss"|holdfast_(?:origin|unflushed|purge|import|link)/;
+const mayBeEmpty = /evictions|failures_total|replication_lag|namespace_budget|result!="miss"/;
+const ofWorkers = /holdfast_(?:origin|unflushed|purge|import|link)/;
 
 it.skipIf(isPrometheusMissing)(
   "alerts on a slow or overloaded node, but not on a busy machine",
@@ -184,7 +184,8 @@ it.skipIf(isPrometheusMissing)("runs every dashboard query and every alert", asy
       await items.get("k");
       const empty: string[] = [];
       for (const query of queries) {
-        if ((await send(query)).length === 0 && !mayBeEmpty.test(query)) empty.push(query);
+        const isOptional = mayBeEmpty.test(query) || ofWorkers.test(query);
+        if ((await send(query)).length === 0 && !isOptional) empty.push(query);
       }
       expect(empty).toEqual([]);
     }, 500);

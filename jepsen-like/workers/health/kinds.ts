@@ -104,12 +104,12 @@ export const workerKinds: readonly WorkerKind[] = [
     server: "http",
     settings: {},
     file: (port) => {
-      const purge = [{ varnish: `http://127.0.0.1:${port}` }];
-      return { kind: "purge", config: { name: "cdn", namespaces: ["pages"], purge } };
+      const purge = [{ fastly: "shop", token: "secret", api: `http://127.0.0.1:${port}` }];
+      return { kind: "purge", config: { namespaces: ["pages"], purge } };
     },
     request: ({ cache }, n) => cache.namespace("pages").invalidateTags([`page:${n % 50}`]),
-    absent: /^purge worker cdn is not connected.*`cachectl worker forget purge cdn`/,
-    failing: /^purge worker cdn cannot purge \(varnish /,
+    absent: /^no purge worker serves fastly shop.*`cachectl worker forget purge 'fastly shop'`/,
+    failing: /^purges of fastly shop are failing or late/,
   },
   {
     name: "default",

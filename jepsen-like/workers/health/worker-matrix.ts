@@ -101,7 +101,8 @@ async function retireWorkers(site: Site, observer: Observer): Promise<void> {
   await observer.expectWarnings(site.cluster, "retired", cells);
   const { output } = await site.cluster.operator.cachectl("health");
   for (const [, command = ""] of output.matchAll(/`cachectl (worker forget [^`]*)`/g)) {
-    await site.cluster.operator.cachectl(...command.split(" "));
+    const words = command.match(/'[^']*'|\S+/g) ?? [];
+    await site.cluster.operator.cachectl(...words.map((word) => word.replaceAll("'", "")));
   }
   await observer.expectNoWarning(site.cluster, "all, forgotten");
 }

@@ -19,8 +19,7 @@ export function workerReportOf(worker: cache.v1.OriginWorker, permits: Permits):
     // A later release may have more kinds.
     if (!isJobKind(kind) || !(kind === "purge" ? permits("read") : permits("write", name)))
       return [];
-    const cause =
-      problem && oneLine(kind === "purge" ? problem : `worker ${worker.name}: ${problem}`);
+    const cause = problem && oneLine(`worker ${worker.name}: ${problem}`);
     return { kind, name: oneLine(name, nameLengthMax), active, problem: cause };
   });
   return { jobs, followsUnknown: isEarlier && worker.state === "following" && permits("write") };

@@ -69,7 +69,9 @@ export class HealthWatch {
     return {
       backlogs: replicas.flatMap((replica) => replica.flushBacklogs(now)),
       flushError: (namespace) => flushes.errorOf(namespace),
-      openBreakers: node.rejectingOrigins(now),
+      openBreakers: [...node.state.namespaces.keys()].filter((name) =>
+        node.origin(name)?.isRejecting(now),
+      ),
     };
   }
 

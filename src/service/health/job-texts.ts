@@ -33,8 +33,8 @@ export function absentWorkerText(kind: JobKind, names: readonly string[]): strin
       );
     case "purge":
       return (
-        `purge worker ${listText(names)} is not connected, so its CDN keeps serving invalidated ` +
-        `pages: start \`holdfast purge\`, or ${forgetAdvice(kind, names)}`
+        `no purge worker serves ${listText(names)}, so invalidated pages stay cached there: ` +
+        `start \`holdfast purge\`, or ${forgetAdvice(kind, names)}`
       );
   }
 }
@@ -59,8 +59,8 @@ export function failingWorkerText(kind: JobKind, names: readonly string[], cause
       );
     case "purge":
       return (
-        `purge worker ${listText(names)} cannot purge (${cause}), so invalidated pages are still ` +
-        "served: check the CDN, its token and the worker's log"
+        `purges of ${listText(names)} are failing or late (${cause}), so invalidated pages stay ` +
+        "cached there: check the CDN, its token and the worker's log"
       );
   }
 }

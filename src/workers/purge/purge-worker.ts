@@ -1,6 +1,7 @@
 // `holdfast purge`: forwards the cluster's tag and namespace invalidations to CDNs and proxies.
 
 import * as z from "zod";
+import type { JobReport } from "../../model/worker-jobs.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { feedSourceOf, runFeed } from "../../sdk/near/client-feed.js";
 import type { InvalidationFeed } from "../../sdk/near/invalidation-feed.js";
@@ -84,14 +85,10 @@ export class PurgeWorker implements AsyncDisposable {
       flushed: () => Promise.all(this.#queues.map((queue) => queue.flushed())),
     });
     this.#stopFeed = runFeed(cache, this.#feed);
-    const { name } = settings;
     this.#links = new NodeLinks({
       cache,
       dial: (address) => cache.dial(address),
-      describe: () => {
-        const problem = this.status().problem ?? this.#lateness() ?? "";
-        return { name, jobs: [{ kind: "purge", name, active: true, problem }] };
-      },
+      describe: () => ({ name: settings.name, jobs: this.#queues.map((one) => this.#jobOf(one)) }),
     });
   }
 
@@ -132,10 +129,7 @@ export class PurgeWorker implements AsyncDisposable {
       error === undefined ? [] : [[name, error] as const],
     );
     const { following } = this.#feed;
-    const { shards, of } = following;
-    const gap =
-      shards < of ? `receives invalidations from only ${shards} of ${of} shards` : undefined;
-    const problem = errors[0]?.join(": ") ?? gap;
+    const problem = errors[0]?.join(": ") ?? this.#feedProblem();
     return { following, ...this.#counts, errors: new Map(errors), problem };
   }
 
@@ -152,9 +146,14 @@ export class PurgeWorker implements AsyncDisposable {
     return this.close();
   }
 
-  #lateness(): string | undefined {
-    const late = this.#queues.find(({ waitedMs }) => waitedMs >= lateMs);
-    return late && `${late.name}: purges wait for ${Math.floor(late.waitedMs / 1000)} s`;
+  #feedProblem(): string | undefined {
+    const { shards, of } = this.#feed.following;
+    return shards < of ? `receives invalidations from only ${shards} of ${of} shards` : undefined;
+  }
+
+  #jobOf({ name, error, waitedMs }: PurgeQueue): JobReport {
+    const lateness = waitedMs < lateMs ? "" : `purges wait for ${Math.floor(waitedMs / 1000)} s`;
+    return { kind: "purge", name, active: true, problem: error ?? this.#feedProblem() ?? lateness };
   }
 
   #resume(state: PurgeState | undefined): void {

@@ -17,5 +17,6 @@ it.each([
   const request = setRequest("key", "value");
   const context = { now: shardTime(shard.now), last: sequence(shard.last) };
   expect(decideOnFastPath(shard.store, request, context) !== undefined).toBe(isAccepted);
-  expect(shard.evaluate(request).kind).toBe(isAccepted ? "apply" : "refuse");
+  const expected = isAccepted ? { kind: "apply" } : { kind: "refuse", isDiskFull };
+  expect(shard.evaluate(request)).toMatchObject(expected);
 });

@@ -40,7 +40,7 @@ export class CircuitBreaker {
     return this.#backoffUntil !== undefined;
   }
 
-  /** Whether callers suffer from it. Without loads, it stays open after the origin has recovered. */
+  /** Whether callers suffer from it. Without loads, it stays open after a recovery. */
   isRejecting(now: Instant): boolean {
     return this.isOpen && this.#successes === 0 && now < after(this.#demandAt, demandMs);
   }

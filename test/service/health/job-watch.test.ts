@@ -1,0 +1,132 @@
+// Every kind of job in every state of its workers: whether, when and how it is reported.
+
+import { describe, expect, it } from "vitest";
+import { workerReportOf } from "../../../src/api/grpc/job-reports.js";
+import { instant } from "../../../src/base/time.js";
+import type { Command } from "../../../src/core/control/commands/command.js";
+import { cache } from "../../../src/gen/messages.js";
+import { newNamespaceConfigAt } from "../../../src/model/namespace-config.js";
+import { type JobKind, jobKinds, registeredJobsMax } from "../../../src/model/worker-jobs.js";
+import { JobWatch } from "../../../src/service/health/job-watch.js";
+import { type Machine, threeNodes } from "../../core/control/machine.js";
+
+const name = "orders";
+const settingsOf = { origin: { origin: "read_through" }, import: { import: "switched" } };
+
+function expecting(kind: JobKind): Machine {
+  const machine = threeNodes(1);
+  machine.must({ kind: "raise-version", to: 10, reason: "" });
+  const own = kind === "origin" || kind === "import" ? settingsOf[kind] : {};
+  const config = { ...newNamespaceConfigAt(10), maxBytes: 2 ** 20, maxBytesPct: 0, ...own };
+  machine.must({ kind: "create-namespace", name, config } as Command);
+  if (kind === "cdc" || kind === "purge") {
+    machine.must({ kind: "register-jobs", jobs: [{ kind, name }] });
+  }
+  return machine;
+}
+
+/** What a worker reports in one second. A silent one stays connected. */
+type Report = "gone" | "silent" | { readonly active: boolean; readonly problem: string };
+const working = { active: true, problem: "" };
+const standby = { active: false, problem: "" };
+const failing = { active: true, problem: "access denied" };
+const broken = { ...failing, active: false };
+
+/** The workers' reports by the seconds since the fault began, and the expected warning. */
+const states: Record<string, [(second: number) => readonly Report[], string | undefined]> = {
+  absent: [() => ["gone"], "worker_absent"],
+  frozen: [() => ["silent"], "worker_absent"],
+  "only on standby": [() => [standby], "worker_absent"],
+  failing: [() => [failing], "worker_failing"],
+  "failing beside a healthy one": [() => [working, broken], "worker_failing"],
+  "crashing repeatedly": [(second) => [second % 5 < 2 ? broken : "gone"], "worker_"],
+  "restarting every 25 s": [(second) => [second % 25 === 24 ? working : "gone"], undefined],
+  replaced: [() => ["silent", working], undefined],
+  "with a standby": [() => [standby, working], undefined],
+  "failing briefly": [(second) => [second % 12 < 11 ? failing : working], undefined],
+};
+
+/** Returns a function that lets one second pass, and returns the warnings. */
+function watching(machine: Machine, kind: JobKind) {
+  const watch = new JobWatch();
+  const connections = [{}, {}];
+  let now = 0;
+  return (reports: readonly Report[]) => {
+    now += 1000;
+    for (const [at, connection] of connections.entries()) {
+      const report = reports[at] ?? "gone";
+      if (report === "gone") watch.disconnect(connection);
+      else if (report !== "silent") {
+        watch.report(connection, { jobs: [{ kind, name, ...report }] }, instant(now));
+      }
+    }
+    return watch.check(machine.state, instant(now), 1000);
+  };
+}
+
+describe.each(jobKinds)("the job %s", (kind) => {
+  it.each(Object.entries(states))("with a worker %s", (_state, [reportsAt, expected]) => {
+    const second = watching(expecting(kind), kind);
+    expect(second([working])).toEqual([]);
+    const seen = Array.from({ length: 90 }, (_, at) => second(reportsAt(at)));
+    expect(seen.slice(0, expected ? 15 : undefined).flat()).toEqual([]);
+    for (const warnings of expected ? seen.slice(40) : []) {
+      expect(warnings).toMatchObject([{ kind: expect.stringContaining(`${expected}`) }]);
+      const cause = warnings[0]?.kind === "worker_failing" ? failing.problem : "`cachectl ";
+      expect(warnings[0]?.text).toMatch(new RegExp(`${name}.*${cause}`));
+    }
+    expect(second([working])).toEqual([]);
+  });
+});
+
+describe.each(["cdc", "purge"] as const)("a retired %s worker", (jobKind) => {
+  it.each([[[name]], [[]]])("is forgotten by the command in its warning: %j", (names) => {
+    const machine = expecting(jobKind);
+    const second = watching(machine, jobKind);
+    const [warning] = Array.from({ length: 40 }, () => second([])).at(-1) ?? [];
+    expect(warning?.text).toContain(`\`cachectl worker forget ${jobKind} ${name}\``);
+    machine.must({ kind: "forget-jobs", jobKind, names });
+    expect(second([])).toEqual([]);
+  });
+
+  it("is not forgotten beside a mistyped name", () => {
+    const machine = expecting(jobKind);
+    const result = machine.apply({ kind: "forget-jobs", jobKind, names: [name, "typo"] });
+    expect(result).toMatchObject({ ok: false, code: "NOT_FOUND" });
+    expect(machine.state.settings.jobs).toEqual([{ kind: jobKind, name }]);
+  });
+
+  it("is one of a bounded number", () => {
+    const machine = expecting(jobKind);
+    const max = registeredJobsMax[jobKind];
+    const jobs = Array.from({ length: 2 * max }, (_, at) => ({
+      kind: jobKind,
+      name: `${at >> 1}`,
+    }));
+    machine.must({ kind: "register-jobs", jobs });
+    expect(new Set(machine.state.settings.jobs?.map((job) => job.name)).size).toBe(max);
+    expect(machine.state.settings.jobs).toHaveLength(max);
+  });
+});
+
+describe("a worker's report", () => {
+  const reportOf = (fields: object, permitted: string) =>
+    workerReportOf(new cache.v1.OriginWorker(fields), (action) => action === permitted);
+
+  it("claims only the jobs that its user may do", () => {
+    const jobs = [...jobKinds, "later"].map((kind) => ({ kind, name, ...working }));
+    const kindsFor = (action: string) => reportOf({ jobs }, action).jobs.map(({ kind }) => kind);
+    expect(kindsFor("read")).toEqual(["purge"]);
+    expect(kindsFor("write")).toEqual(["origin", "import", "cdc"]);
+  });
+
+  it.each(["origin", "import", "cdc"] as const)("of an earlier release covers %s", (kind) => {
+    const { state } = expecting(kind);
+    const watch = new JobWatch();
+    const earlier = { state: "following", loadsFor: [name], relaysFor: { [name]: 2 } };
+    for (let now = 0; now < 60_000; now += 1000) {
+      watch.report(watch, reportOf(earlier, "write"), instant(now));
+      expect(watch.check(state, instant(now), 1000)).toEqual([]);
+    }
+  });
+});
