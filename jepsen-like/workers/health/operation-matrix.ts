@@ -13,7 +13,7 @@ type Roles = { readonly primary: string; readonly backup: string; readonly spare
 /** Rebalances and merges consist of such moves. */
 const operations: Readonly<Record<string, (roles: Roles) => readonly string[]>> = {
   move: ({ spare }) => ["shard", "move", "0", "--to", spare, "--detach"],
-  drain: ({ primary }) => ["node", "drain", primary, "--detach"],
+  drain: ({ backup }) => ["node", "drain", backup, "--detach"],
 };
 
 const states: Readonly<Record<string, LinkShape>> = {
@@ -37,7 +37,7 @@ export async function runOperationMatrix(observer: Observer): Promise<void> {
       cluster.network.heal();
       await observer.expectNoWarning(cluster, `${name}, recovered from ${state}`);
       await untilSettled(cluster);
-      if (name === "drain") await retryCachectl(cluster, "node", "undrain", roles.primary);
+      if (name === "drain") await retryCachectl(cluster, "node", "add", roles.backup);
       await boot(cluster);
     }
   }

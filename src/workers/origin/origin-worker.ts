@@ -107,6 +107,8 @@ const retryMsMin = 250;
 const retryMsMax = 10_000;
 const importRetryMs = 1000;
 const lagSampleMs = 1000;
+/** The shortest interval between log lines about failed tasks. */
+const taskLogMs = 10_000;
 /** The interval of automatic inspections, and the sample size per namespace. */
 const inspectionEveryMs = 10_000;
 const inspectionSample = 50;
@@ -132,6 +134,7 @@ export class OriginWorker implements AsyncDisposable {
   #cdcError: string | undefined;
   #importError: string | undefined;
   #lastError: { readonly message: string; readonly at: number } | undefined;
+  #nextTaskLogAt = 0;
   readonly #secrets: readonly string[];
   readonly #lagMeter = new LagMeter();
   /** The reason for each current wait, by subject. */
@@ -168,7 +171,7 @@ export class OriginWorker implements AsyncDisposable {
     this.#tasks = new OriginTasks(parts.cache, parts.sources, {
       signal: this.#abort.signal,
       invalidateCopies: (name) => this.#invalidateCopies(name),
-      onError: (error) => this.#keepError(error),
+      onError: (error) => this.#onTaskError(error),
     });
     this.#closeDatabases = parts.close;
     this.#links = new NodeLinks({
@@ -548,6 +551,13 @@ export class OriginWorker implements AsyncDisposable {
     const message = this.#redact(describeDbError(error));
     this.#lastError = { message, at: performance.now() };
     return message;
+  }
+
+  #onTaskError(error: unknown): void {
+    const reason = this.#keepError(error);
+    if (performance.now() < this.#nextTaskLogAt) return;
+    this.#nextTaskLogAt = performance.now() + taskLogMs;
+    this.#reports.logger?.warn("origin task failed", { reason });
   }
 
   #recordError(error: unknown): void {
