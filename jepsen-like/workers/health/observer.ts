@@ -6,7 +6,7 @@ import type { LiveCluster } from "../../world/live/live-cluster.js";
 export type Cell = { readonly name: string; readonly warning: RegExp };
 
 /** The time within which a warning must appear, and disappear. */
-export const promisedMs = 45_000;
+const promisedMs = 45_000;
 const pollMs = 500;
 
 export class Observer {

@@ -1,6 +1,7 @@
 // Finds this node's write-behind changes that do not reach their origin, and its open circuit
 // breakers. The texts name no node and no count, so that those of all nodes are listed once.
 
+import { getOrCreate } from "../../base/maps.js";
 import { oneLine } from "../../base/one-line.js";
 import type { Duration } from "../../base/time.js";
 import type { Warning } from "../../driver/node-warnings.js";
@@ -28,22 +29,24 @@ export class OriginWatch {
     const namesOf = (isAffected: (backlog: FlushBacklog) => boolean): string[] => [
       ...new Set(backlogs.filter(isAffected).map(({ namespace }) => namespace)),
     ];
+    const stalledBy = new Map<string | undefined, string[]>();
+    for (const name of namesOf(({ waitedMs }) => waitedMs >= stalledMs).sort()) {
+      getOrCreate(stalledBy, flushError(name), () => []).push(name);
+    }
     return [
-      ...namesOf(({ waitedMs }) => waitedMs >= stalledMs).map((name) =>
-        stalledWarning(name, flushError(name)),
-      ),
+      ...Array.from(stalledBy, ([error, names]) => stalledWarning(names, error)),
       ...namesOf(({ hasRefused }) => hasRefused).map(rejectedWarning),
       ...openBreakers.filter((name) => this.#open.hasLasted(name, openMs)).map(breakerWarning),
     ];
   }
 }
 
-function stalledWarning(name: string, error: string | undefined): Warning {
+function stalledWarning(names: readonly string[], error: string | undefined): Warning {
   const cause = oneLine(error ?? "the database is slow, or a row is locked");
   const text =
-    `write-behind of ${namespacesText([name])} is stalled (${cause}), so acknowledged changes ` +
+    `write-behind of ${namespacesText(names)} is stalled (${cause}), so acknowledged changes ` +
     "exist only in the cache: check the database, and see `cachectl origin status`";
-  return { kind: "write_behind_stalled", text, subject: name };
+  return { kind: "write_behind_stalled", text, subject: `${names[0]}` };
 }
 
 function rejectedWarning(name: string): Warning {

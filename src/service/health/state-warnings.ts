@@ -3,18 +3,20 @@
 import type { Duration } from "../../base/time.js";
 import type {
   ControlState,
-  LossRecord,
+  HistoryRow,
   NamespaceRecord,
 } from "../../core/control/state/control-state.js";
 import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
+import type { HistoryKind } from "../../core/control/state/history.js";
 import type { Warning } from "../../driver/node-warnings.js";
 import { rangesText } from "../../model/id-ranges.js";
 import { isUnevictable } from "../../model/namespace-config.js";
-import { isColdStart, mayHaveUnflushed } from "../admin/removal-loss.js";
+import { mayHaveUnflushed } from "../admin/removal-loss.js";
 import { namespacesText } from "./job-texts.js";
 
 /** Nothing undoes a loss, so it is reported for a fixed time. */
 const lossReportedMs: Duration = 3_600_000;
+const lossKinds: ReadonlySet<string> = new Set<HistoryKind>(["cold-start", "durable-loss"]);
 
 export function starvedNodes({ nodes }: Pick<ControlState, "nodes">): Warning[] {
   const starved = [...nodes.values()].filter((node) => node.resting && node.state === "DRAINING");
@@ -29,24 +31,25 @@ export function starvedNodes({ nodes }: Pick<ControlState, "nodes">): Warning[] 
 
 /** Reports shards that have restarted empty, unless they held only copies. */
 export function lostData(
-  state: Pick<ControlState, "losses" | "history" | "namespaces" | "shards">,
+  state: Pick<ControlState, "history" | "namespaces" | "shards">,
   wallMs: number,
 ): Warning[] {
-  const total = state.losses.filter(isColdStart);
-  if (total.length === 0) return [];
-  const firstIndex = state.history.find(({ time }) => wallMs - time < lossReportedMs)?.index;
-  const recent = total.filter(({ toEpoch }) => firstIndex !== undefined && toEpoch >= firstIndex);
-  if (recent.length === 0) return [];
+  const losses = state.history.filter(
+    ({ kind, time }) => lossKinds.has(kind) && wallMs - time < lossReportedMs,
+  );
+  if (losses.length === 0) return [];
   const valuable = [...state.namespaces.values()].filter(
     (one) => one.config.durable || isUnevictable(one.config) || mayHaveUnflushed(one),
   );
   const [names, shards] = [new Set<string>(), new Set<number>()];
-  for (const loss of recent) {
-    const slots = state.shards[loss.shard]?.slots;
-    for (const namespace of valuable) {
-      if (!isLostIn(namespace, loss) || (slots && !hasItemsIn(namespace, slots))) continue;
-      names.add(namespace.name);
-      shards.add(loss.shard);
+  for (const loss of losses) {
+    const affected = valuable.filter((namespace) => isLostIn(namespace, loss));
+    for (const { id, slots } of loss.shards.flatMap((id) => state.shards[id] ?? [])) {
+      for (const namespace of affected) {
+        if (!hasItemsIn(namespace, slots)) continue;
+        names.add(namespace.name);
+        shards.add(id);
+      }
     }
   }
   if (names.size === 0) return [];
@@ -58,9 +61,7 @@ export function lostData(
   return [{ kind: "data_lost", text, subject: "shards" }];
 }
 
-function isLostIn({ id, config }: NamespaceRecord, loss: LossRecord): boolean {
-  // A namespace's id is about the log index of its creation, as an epoch is that of its start.
-  if (id > loss.toEpoch) return false;
-  if (config.durable) return loss.durable === "lost";
-  return loss.standby === undefined && (loss.durable === undefined || loss.durable === "closed");
+function isLostIn({ id, config }: NamespaceRecord, { kind, index }: HistoryRow): boolean {
+  // A namespace's id is about the log index of its creation. A durable one may yet be recovered.
+  return id <= index && config.durable === (kind === "durable-loss");
 }
