@@ -63,10 +63,12 @@ export class Observer {
   }
 }
 
-/** Undefined if no node responds. */
-export async function warningsOf({ operator }: LiveCluster): Promise<string[] | undefined> {
-  const status = await operator.status();
-  return status && [...(status.warnings ?? []), ...(status.linkProblems ?? [])];
+/** Asks all nodes, since one may be cut off from another. Undefined if none responds. */
+export async function warningsOf({ operator, nodes }: LiveCluster): Promise<string[] | undefined> {
+  const replies = Array.from(nodes.keys(), (id) => operator.statusOf(id).catch(() => []));
+  const statuses = (await Promise.all(replies)).flat();
+  const texts = statuses.flatMap((one) => [...(one.warnings ?? []), ...(one.linkProblems ?? [])]);
+  return statuses.length === 0 ? undefined : [...new Set(texts)];
 }
 
 /** The kinds that any running node counts. */
