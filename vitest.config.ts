@@ -38,6 +38,8 @@ const longFiles = {
     "test/api/resp/{forwarded-pipelines,rejected-requests,request-paths,two-nodes}.test.ts",
     "test/api/resp/batch/command-batch.test.ts",
     "test/api/grpc/session/request-stream.test.ts",
+    "test/api/grpc/statuses.test.ts",
+    "test/api/connected-clients.test.ts",
     "test/protocol/stream/read-buffer.test.ts",
     "test/platform/peer/tcp-peer-transport.test.ts",
     "test/api/{accepted-writes,internal-errors}.test.ts",

@@ -26,6 +26,13 @@ export function trackSessions(server: Server): ReadonlySet<Http2Session> {
   return sessions;
 }
 
+/** Sends GOAWAY, after which the client starts its calls elsewhere. Open calls continue. */
+export function closeGracefully(session: Http2Session): void {
+  // A ping fails on a closing session, and grpc-js would then drop the connection with its calls.
+  session.ping = () => true;
+  session.close();
+}
+
 /** Call this once the server's connection injector exists. */
 export function guardHttp2Streams(server: Server): void {
   for (const http2Server of http2ServersOf(server)) {

@@ -25,7 +25,7 @@ import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
 import { clientOf, withClients } from "./call-clients.js";
 import { withCountedMessages } from "./counted-messages.js";
 import { callerOf, certifiedNodeOf, guardHandlers } from "./guarded.js";
-import { guardHttp2Streams, trackSessions } from "./http2-workarounds.js";
+import { closeGracefully, guardHttp2Streams, trackSessions } from "./http2-workarounds.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
@@ -225,8 +225,7 @@ export class GrpcServer {
   /** Stops the server. Open calls get a short grace period, and then end with UNAVAILABLE. */
   async close(): Promise<void> {
     this.#port.close();
-    // This sends GOAWAY, after which clients start their calls elsewhere.
-    for (const session of this.#sessions) session.close();
+    for (const session of this.#sessions) closeGracefully(session);
     this.#requestStreams.finish();
     this.#subscribers.closeAll();
     this.#frames.dropUnopened();

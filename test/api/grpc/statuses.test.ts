@@ -1,5 +1,6 @@
 // The status with which a call ends: at a stop, and for errors with long or ill-formed text.
 
+import { setTimeout as delay } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { errorStatus } from "../../../src/api/grpc/error-status.js";
@@ -18,6 +19,8 @@ it("lets calls finish at a stop, and ends the others with UNAVAILABLE", async ()
   await using node = await startOneNode();
   const load = { ...item("k"), lease: "IF_MISS", wait_ms: 20_000 };
   await node.call("CacheService.Get", load);
+  // The server's first keepalive ping is then due during the grace period.
+  const beforePing = delay(4500);
   const { execute } = CacheService.prototype;
   const spy = vi.spyOn(CacheService.prototype, "execute");
   onTestFinished(() => spy.mockRestore());
@@ -33,6 +36,7 @@ it("lets calls finish at a stop, and ends the others with UNAVAILABLE", async ()
   const watched = new Promise((resolve) => watch.on("error", resolve).resume());
   await new Promise((resolve) => watch.once("data", resolve));
   await eventually(() => expect(spy).toHaveBeenCalledTimes(3));
+  await beforePing;
   const stopped = node.running.stop();
   setTimeout(finishSet, 100);
   expect(await late).toMatchObject({ status: "STORED" });
