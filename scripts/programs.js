@@ -98,7 +98,7 @@ const bench = {
   sdk: { file: "test/bench/sdk/run.ts", summary: "Throughput of the SDK and its near cache" },
   size: { file: "test/bench/size.ts", summary: "Accuracy of the predictions of cachectl size" },
   stall: {
-    file: "test/bench/stall.ts",
+    file: "test/bench/stall/run.ts",
     summary: "Delay that a large request causes for other clients",
   },
   tags: {
