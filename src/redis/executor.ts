@@ -154,6 +154,7 @@ class Step implements ScriptHost {
   execute(): StepResult {
     const { watched, work, isKept } = this.#call;
     this.#view.expect?.([...watched.map(({ key }) => key), ...declaredKeys(work)]);
+    this.items.work.charge(watched.length / 4);
     const isAborted =
       watched.length > 0 &&
       watched.some(({ key, mark }) => versionTagOf(this.items.item(key)) !== mark);

@@ -9,7 +9,7 @@ import { keysOf, syntaxProblem } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { allKeys, scanKeys } from "./commands/key-scan.js";
 import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
-import { runScript } from "./lua/run-script.js";
+import { largeScriptBytes, runScript } from "./lua/run-script.js";
 import { parseShebang } from "./lua/shebang.js";
 import { type ForeignValue, isKeyless, isListing, ScriptSlot } from "./script-rules.js";
 import {
@@ -102,6 +102,8 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
   const { failures, budget } = step;
   const failed = failures.get(at);
   if (failed !== undefined) return failed;
+  const isLarge = work.source.length > largeScriptBytes;
+  if (isLarge && step.slice !== undefined) throw errorFor("slice-exceeded");
   const calls = new ScriptCalls(step, work, at);
   try {
     budget.beginScript();

@@ -2,9 +2,9 @@
 
 import { runDetached } from "../core/cache/write/detached-view.js";
 import { serveSteps } from "../platform/step-thread.js";
-import { backgroundProgram } from "./step-engine.js";
+import { backgroundProgram, runCheck } from "./step-engine.js";
 
 serveSteps((query) => {
   const program = backgroundProgram(query);
-  return (job, fetch) => runDetached(program, job, fetch);
+  return (job, fetch) => runCheck(job) ?? runDetached(program, job, fetch);
 });

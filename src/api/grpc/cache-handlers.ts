@@ -12,6 +12,7 @@ import type { ShardMap } from "../../model/shard-map.js";
 import type { TraceContext } from "../../model/trace-context.js";
 import { withFingerprint } from "../../model/write-fingerprint.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
+import { runInSlices } from "../../platform/time-slicer.js";
 import { leaseOf } from "../../service/cache-service.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
@@ -69,6 +70,8 @@ export type CacheBackend = {
  * envelope.
  */
 const batchReplyBytesMax = limits.messageBytesMax - 1024 * 1024;
+/** A larger batch runs in time slices. */
+const batchItemsAtOnce = 128;
 /** About how many keys a scan returns by default. */
 const defaultScanCount = 100;
 /** The approximate bytes of a result besides its value. */
@@ -262,7 +265,7 @@ function runBatch(
   const { trace, readYourWrites, waitsForFailover } = backend;
   const sender = reply.client;
   const options = { deadline, mayForward: true, trace, readYourWrites, waitsForFailover, sender };
-  for (const [at, item] of items.entries()) {
+  const start = (at: number, item: (typeof items)[number]): void => {
     try {
       const { request: one, epoch } = batchItem(item);
       const refusal = backend.refusal(one);
@@ -286,7 +289,13 @@ function runBatch(
       if (!(error instanceof CacheError)) throw error;
       refuse(at, error);
     }
+  };
+  function* startAll(): Generator<void> {
+    for (const [at, item] of items.entries()) yield start(at, item);
   }
+  runInSlices(startAll(), batchItemsAtOnce)?.catch((error: unknown) =>
+    reply.fail(asCacheError(error)),
+  );
 }
 
 function replyTooLarge(): CacheError {

@@ -3,6 +3,7 @@
 
 import { EventEmitter } from "node:events";
 import type { ServerResponse } from "node:http";
+import { runInSlices } from "../../platform/time-slicer.js";
 import type { Wire } from "../resp/wire.js";
 import type { ResponseForm } from "./command-request.js";
 import { JsonReplies, type JsonToken } from "./json-replies.js";
@@ -21,6 +22,9 @@ export type ResponseOptions = {
 
 /** The number of body characters to buffer, so that the headers can describe the whole body. */
 const chunkLength = 256 * 1024;
+/** A reply with more parts of this many elements is encoded in time slices. */
+const partsAtOnce = 8;
+const tokensPerPart = 1024;
 /** The keepalive interval, without which proxies would close an idle stream. */
 const keepaliveMs = 15_000;
 const noHeaders = {};
@@ -52,6 +56,9 @@ export class CommandResponse extends EventEmitter implements Wire {
   /** The first command error in a transaction. */
   #firstError: string | undefined;
   #keepaliveTimer: NodeJS.Timeout | undefined;
+  readonly #sendsRaw: boolean;
+  /** Set while a large reply is encoded in time slices. */
+  #encoding: Promise<void> | undefined;
 
   constructor(options: ResponseOptions) {
     super();
@@ -59,9 +66,10 @@ export class CommandResponse extends EventEmitter implements Wire {
     const { response, isBase64, isRaw, form } = options;
     // Upstash's client requests base64 everywhere, but does not decode events.
     this.#tokens = new JsonReplies(isBase64 && !isRaw && form !== "stream");
+    this.#sendsRaw = isRaw && (form === "one" || form === "pipeline");
     if (form === "pipeline") this.#text = "[";
     response.on("close", () => this.destroy());
-    response.on("drain", () => this.emit("drain"));
+    response.on("drain", () => this.#encoding ?? this.emit("drain"));
   }
 
   get writableLength(): number {
@@ -70,29 +78,50 @@ export class CommandResponse extends EventEmitter implements Wire {
 
   write(bytes: Uint8Array): boolean {
     if (this.destroyed) return true;
-    const { form, response } = this.#options;
-    const isRaw = this.#options.isRaw && (form === "one" || form === "pipeline");
-    if (isRaw) {
+    if (this.#sendsRaw) {
       this.#raw.push(bytes);
       this.#rawLength += bytes.length;
     }
     this.#tokens.push(bytes);
+    this.#encoding ??= runInSlices(this.#encode(), partsAtOnce)
+      ?.catch(() => this.destroy())
+      .then(() => {
+        this.#encoding = undefined;
+        if (!this.#options.response.writableNeedDrain) this.emit("drain");
+      });
+    return this.#encoding === undefined && !this.#options.response.writableNeedDrain;
+  }
+
+  /** Adds the replies that have arrived to the body. Yields after each part. */
+  *#encode(): Generator<void> {
+    const { form } = this.#options;
+    let count = 0;
     for (let token = this.#tokens.next(); token && !this.destroyed; token = this.#tokens.next()) {
       if (form === "stream") this.#addToEvent(token);
       else if (form === "multi-exec") this.#addToTransaction(token);
-      else if (isRaw) this.#countRaw(token);
+      else if (this.#sendsRaw) this.#countRaw(token);
       else this.#add(token);
+      if (++count % tokensPerPart !== 0 && token.json.length < chunkLength) continue;
+      this.#sendChunk();
+      yield;
     }
-    if (!this.destroyed && this.#text.length + this.#rawLength > chunkLength) {
-      if (!response.headersSent) this.#writeHead(200, isRaw ? rawType : noHeaders);
-      response.write(isRaw ? Buffer.concat(this.#raw) : this.#text);
-      [this.#text, this.#raw, this.#rawLength] = ["", [], 0];
-    }
-    return !response.writableNeedDrain;
+    this.#sendChunk();
+  }
+
+  #sendChunk(): void {
+    if (this.destroyed || this.#text.length + this.#rawLength <= chunkLength) return;
+    const { response } = this.#options;
+    if (!response.headersSent) this.#writeHead(200, this.#sendsRaw ? rawType : noHeaders);
+    response.write(this.#sendsRaw ? Buffer.concat(this.#raw) : this.#text);
+    [this.#text, this.#raw, this.#rawLength] = ["", [], 0];
   }
 
   /** Handles a connection that closed before all replies arrived. */
   end(done: () => void): void {
+    if (this.#encoding !== undefined) {
+      void this.#encoding.then(() => this.end(done));
+      return;
+    }
     const { form, response, count } = this.#options;
     if (!this.destroyed && form === "pipeline") {
       const rest = new Array<string>(count - this.#replies).fill(truncatedError).join(",");

@@ -159,8 +159,8 @@ export type Confirmations = {
 /** A command that the client's node runs itself. */
 export type ClientCommand = CommandInfo & {
   readonly serve: (client: Client, args: Args) => Reply | undefined | Promise<Reply>;
-  /** For commands that reply with push messages: the messages, which `serve` sends. */
-  readonly pushes?: ((client: Client, args: Args) => Confirmations) | undefined;
+  /** For commands that reply with push messages: the messages in parts, which `serve` sends. */
+  readonly pushes?: ((client: Client, args: Args) => Iterable<Confirmations>) | undefined;
   /** Whether the command is allowed while a RESP2 client is subscribed. */
   readonly allowsSubscribers?: boolean | undefined;
   /** Whether later requests may start while this command's reply is pending. */

@@ -232,7 +232,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
   }
 
   #unsubscribe(): void {
-    this.services.pubsub.unsubscribeAll(this);
+    void this.services.pubsub.unsubscribeAll(this);
     this.services.stats.monitors.remove(this);
     if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
   }

@@ -59,7 +59,7 @@ import { Tracking } from "./push/tracking.js";
 import { TrackingFeed } from "./push/tracking-feed.js";
 import { Readiness } from "./readiness.js";
 import { Rejections } from "./rejections.js";
-import { ScriptStore } from "./script-store.js";
+import { type BackgroundCheck, ScriptStore } from "./script-store.js";
 import { liveSettings, Settings } from "./settings.js";
 import type { TunneledClient, Wire } from "./wire.js";
 
@@ -85,6 +85,7 @@ export type RedisListenerOptions = {
   /** The advertised "host:port" of the cluster port; empty if there is none. */
   readonly advertised: string;
   readonly isReady: () => boolean;
+  readonly checkLargeScript?: BackgroundCheck;
 };
 
 type PortKind = "cluster" | "proxy";
@@ -365,7 +366,7 @@ export class RedisListener {
     });
     const keyspace = new Keyspace({ ...this.#options, cluster, databases });
     const port = Number(advertised.slice(advertised.lastIndexOf(":") + 1)) || 0;
-    const scripts = new ScriptStore(peers);
+    const scripts = new ScriptStore(peers, this.#options.checkLargeScript);
     const parts = { databases, tracking, scripts, stats, pubsub };
     const snapshot = () => this.#snapshot();
     const info = new NodeInfo({ ...parts, version, port, notifications, runId: bootId, snapshot });

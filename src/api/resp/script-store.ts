@@ -2,7 +2,7 @@
 // nodes. As in Redis, the cache is in memory only.
 
 import { createHash } from "node:crypto";
-import { checkScript } from "../../redis/lua/run-script.js";
+import { checkScript, largeScriptBytes } from "../../redis/lua/run-script.js";
 import type { Peers } from "./peers.js";
 
 /** An LRU cache of scripts, keyed by digest. */
@@ -52,13 +52,18 @@ const mib = 1024 * 1024;
 export const digestOf = (source: Uint8Array): string =>
   createHash("sha1").update(source).digest("hex");
 
+/** Checks a script in another thread. Rejects with a CommandError if it is not valid Lua. */
+export type BackgroundCheck = (source: Uint8Array) => Promise<void>;
+
 export class ScriptStore {
+  readonly #checkLarge: BackgroundCheck | undefined;
   readonly #peers: Pick<Peers, "broadcast">;
   /** Stored separately, since clients that load a script at startup do not expect to lose it. */
   readonly #loaded = new ScriptCache({ count: 65_536, bytes: 32 * mib });
   readonly #evaluated = new ScriptCache({ count: 1024, bytes: 16 * mib });
 
-  constructor(peers: Pick<Peers, "broadcast">) {
+  constructor(peers: Pick<Peers, "broadcast">, checkLarge?: BackgroundCheck) {
+    this.#checkLarge = checkLarge;
     this.#peers = peers;
   }
 
@@ -83,7 +88,8 @@ export class ScriptStore {
   /** Stores a script on all nodes. @throws {CommandError} when it is not valid Lua */
   async load(source: Uint8Array): Promise<string> {
     const sha = digestOf(source);
-    checkScript(source, sha);
+    if (this.#checkLarge && source.length > largeScriptBytes) await this.#checkLarge(source);
+    else checkScript(source, sha);
     this.pin(source);
     await this.#peers.broadcast({ kind: "script", source });
     return sha;

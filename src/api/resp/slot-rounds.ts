@@ -8,6 +8,8 @@ import { allOf, type MaybeAsync } from "./maybe-async.js";
 const slotsPerRoundMax = 256;
 /** The first round of reads is smaller, since the size of remote values is not yet known. */
 const firstReadsMax = 64;
+/** A request of more slots has already taken long to parse, so its first round has only one. */
+const largeSlots = 4096;
 const roundBytes = 2 * 1024 * 1024;
 
 /** The values that a request transfers. */
@@ -39,5 +41,6 @@ export function runInRounds<S, T>(
       return round(Math.min(slotsPerRoundMax, slotBudget));
     });
   };
+  if (slots.length > largeSlots) return round(1);
   return round(isRead ? firstReadsMax : slotsPerRoundMax);
 }

@@ -6,11 +6,19 @@ import { CacheError } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { TimeSlicer } from "../../platform/time-slicer.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
 import { keysOf } from "../../redis/commands/command.js";
 import { type StepCall, tentativeScript } from "../../redis/steps.js";
 import { bytesOf, CommandError, crossSlot } from "../../redis/types/args.js";
-import { type Client, isClientCommand, type QueuedCommand, type WatchedKey } from "./client.js";
+import {
+  type Client,
+  type Confirmations,
+  isClientCommand,
+  type QueuedCommand,
+  type WatchedKey,
+} from "./client.js";
+import { runPushes } from "./commands/pubsub.js";
 import { isScript, type ScriptCall } from "./commands/scripting.js";
 import {
   cachesReads,
@@ -33,7 +41,13 @@ import {
   type SlotStep,
   type Stage,
 } from "./transaction-plan.js";
-import { failedWatchError, notAtomicError, WatchGuard } from "./transaction-watch.js";
+import {
+  failedWatchError,
+  notAtomicError,
+  WatchGuard,
+  watchedAtOnce,
+  watchedSlots,
+} from "./transaction-watch.js";
 
 type Failure = ErrorReply & Partial<Rejection>;
 
@@ -191,7 +205,7 @@ function slotRejection(
     .filter(({ size }) => size > 0);
   // A watch is checked atomically with one step. Commands of several slots may follow that step.
   const [first, ...others] = dataSlots.flatMap((slots) => (slots.size === 1 ? [...slots] : []));
-  for (const { namespace, key } of watched) others.push(...slotsOf(namespace, [key]));
+  for (const slot of watchedSlots(client, watched)) others.push(slot);
   if (dataSlots.length > 0 && others.some((slot) => slot !== first))
     return errorReply(watchCrossSlot);
   const keys = queued.flatMap(({ command, args }) => keysOf(command, args));
@@ -263,7 +277,9 @@ class TransactionRun {
   /** Checks the watched keys separately. Returns the reply of EXEC unless all are unchanged. */
   async #checkWatched(): Promise<Reply | undefined> {
     const { kind, version, tracker, services } = this.#client;
-    for (const one of this.#watched) {
+    const slicer = new TimeSlicer();
+    for (const [at, one] of this.#watched.entries()) {
+      if (at >= watchedAtOnce && slicer.shouldYield) await slicer.pause();
       const { key, namespace } = one;
       const options = { work: commandsOf([]), isRead: true, watched: [one] };
       const response = await services.data.step(
@@ -510,8 +526,10 @@ async function serve(client: Client, { command, args }: QueuedCommand): Promise<
   try {
     if (!isClientCommand(command)) return await client.services.data.run(client, command, args);
     if (command.pushes === undefined) return (await command.serve(client, args)) ?? null;
-    const { replies, ready } = command.pushes(client, args);
-    await ready;
+    const parts: Confirmations[] = [];
+    await runPushes(command.pushes(client, args), (part) => parts.push(part));
+    await Promise.all(parts.map(({ ready }) => ready));
+    const replies = parts.flatMap((part) => part.replies);
     return replies.length === 1 ? (replies[0] ?? null) : replies;
   } catch (error) {
     if (error instanceof CommandError) return errorReply(error.message);

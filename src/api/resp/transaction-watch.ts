@@ -3,8 +3,9 @@
 // Invariant: every write to a watched key is in an atomic operation (step) that checks the watched
 // keys. If that is impossible, or WATCH has failed, no part of the transaction runs.
 
+import type { Slot } from "../../model/ids.js";
 import { type ErrorReply, errorReply } from "../../protocol/resp/reply.js";
-import { keysOf } from "../../redis/commands/command.js";
+import { keysOf, type SlotOf } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
 import { type Client, isClientCommand, type QueuedCommand, type WatchedKey } from "./client.js";
 import { isScript } from "./commands/scripting.js";
@@ -17,6 +18,23 @@ export const notAtomicError = errorReply(
 
 /** Commands that change the watched keys of their own transaction. */
 const invalidatingCommands = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
+
+/** More watched keys than this are handled in time slices. */
+export const watchedAtOnce = 1024;
+
+/** The slots of the watched keys, each prefixed with its namespace. */
+export function watchedSlots({ services }: Client, watched: readonly WatchedKey[]): Set<string> {
+  const names = new Set<string>();
+  let last: { readonly namespace: string; readonly slotOf: SlotOf; slot?: Slot } | undefined;
+  for (const { namespace, key } of watched) {
+    if (last?.namespace !== namespace)
+      last = { namespace, slotOf: services.data.options.slots.slotsOf(namespace) };
+    const slot = last.slotOf(key);
+    if (slot !== last.slot) names.add(`${namespace} ${slot}`);
+    last.slot = slot;
+  }
+  return names;
+}
 
 /** Remembers a failed WATCH, since a pipelining client sends its transaction regardless. */
 export function recordFailedWatch(client: Client, keys: Args, failure: string): void {
@@ -63,15 +81,14 @@ export class WatchGuard {
   readonly #client: Client;
   readonly #stages: readonly Stage[];
   /** Both are prefixed with the namespace. */
-  readonly #keys: ReadonlySet<string>;
+  #keyNames: ReadonlySet<string> | undefined;
   readonly #slots: ReadonlySet<string>;
 
   constructor(client: Client, stages: readonly Stage[], watched: readonly WatchedKey[]) {
     this.watched = watched;
     this.#client = client;
     this.#stages = stages;
-    this.#keys = new Set(watched.map(({ namespace, key }) => `${namespace} ${textOf(key)}`));
-    this.#slots = new Set(watched.map(({ namespace, key }) => this.#slotName(namespace, key)));
+    this.#slots = watchedSlots(client, watched);
     const isWatched = ({ namespace, slot }: SlotStep): boolean =>
       this.#slots.has(`${namespace} ${slot}`);
     let isFirst = true;
@@ -106,7 +123,7 @@ export class WatchGuard {
     if (!this.mayWrite(namespace, later)) return true;
     const declaresOthers = ({ script }: Piece): boolean =>
       script?.keys.length !== 0 &&
-      script?.keys.every((key) => !this.#keys.has(`${namespace} ${textOf(key)}`)) === true;
+      script?.keys.every((key) => !this.#keys().has(`${namespace} ${textOf(key)}`)) === true;
     return !this.mayWrite(
       namespace,
       [...first, ...later].filter((one) => !declaresOthers(one)),
@@ -122,13 +139,20 @@ export class WatchGuard {
       if (!isClientCommand(command)) {
         // SORT and GEORADIUS name their destination in an option.
         const stored = args.filter((_, at) => /^STORE(DIST)?$/.test(optionOf(args[at - 1])));
-        return [...keys, ...stored].some((key) => this.#keys.has(`${namespace} ${textOf(key)}`));
+        return [...keys, ...stored].some((key) => this.#keys().has(`${namespace} ${textOf(key)}`));
       }
       if (!isScript(command)) return false;
       // A script may write any key of its slot, and without keys it chooses the slot.
       if (!keys[0]?.length) return this.watched.some((one) => one.namespace === namespace);
       return this.#slots.has(this.#slotName(namespace, keys[0]));
     });
+  }
+
+  /** Built on demand, since a transaction of one step does not need it. */
+  #keys(): ReadonlySet<string> {
+    const { watched } = this;
+    this.#keyNames ??= new Set(watched.map(({ namespace, key }) => `${namespace} ${textOf(key)}`));
+    return this.#keyNames;
   }
 
   #slotName(namespace: string, key: Uint8Array): string {

@@ -48,11 +48,13 @@ export class KeyUses {
     const { sampler } = this.#hotKeys;
     const keys = (evaluation.kind === "answer" && evaluation.keysRead) || noKeys;
     const count = Math.max(1, keys.length);
+    // Measured once, since that visits every argument.
+    let bytes: number | undefined;
     for (let at = 0; at < count; at++) {
       if (!sampler.shouldSample() || request.kind === "invalidate") continue;
       const namespace = this.#store.resolve(request.namespace);
       if (namespace === undefined) return;
-      const bytes = (valueBytesOf(request) + resultBytesOf(request, evaluation)) / count;
+      bytes ??= (valueBytesOf(request) + resultBytesOf(request, evaluation)) / count;
       const isRead = at > 0 || (request.kind === "step" && request.isRead);
       const key = at === 0 ? request.key : (keys[at] as Uint8Array);
       sampler[isRead ? "read" : "write"](namespace, key, bytes);

@@ -187,7 +187,7 @@ async function compose(
   const limiters = new RateLimiters(config.rates, systemClock);
   const startUp = new StartUp(node);
   const common = { guard, limiters, logger };
-  const redis = redisListener(config, services, { ...common, node, startUp, tls });
+  const redis = redisListener(config, services, { ...common, node, startUp, tls, steps });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const local = { inspector, exports: new ShardExports(node), reload: () => reload.run() };
@@ -394,10 +394,12 @@ function redisListener(
   {
     startUp,
     tls,
+    steps,
     ...parts
   }: Pick<RedisListenerOptions, "limiters" | "guard" | "logger" | "node"> & {
     readonly startUp: StartUp;
     readonly tls: Awaited<ReturnType<typeof openTls>>;
+    readonly steps: StepEngine;
   },
 ): RedisListener {
   return new RedisListener({
@@ -405,6 +407,7 @@ function redisListener(
     ...data,
     slots,
     plain: fastPathFor("redis"),
+    checkLargeScript: steps.checkLargeScript,
     forwarder,
     statistics: backend.statistics,
     admin: backend.admin,

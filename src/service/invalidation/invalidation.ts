@@ -86,6 +86,8 @@ type Start = { readonly startedAt: Instant; readonly shards: ShardMap["shards"] 
 const traceMs = 10_000;
 /** Milliseconds of the caller's time that are reserved for the response. */
 const responseReserveMs = 50;
+/** Keys are hashed and copied several times, so very long ones are deleted over several turns. */
+const keyBytesPerTurn = 512 * 1024;
 const scopeWarningEveryMs = 60_000;
 
 export class InvalidationService {
@@ -262,7 +264,7 @@ export class InvalidationService {
     const parts: ReceiptPart[] = [];
     const kept: Uint8Array[] = [];
     let existed = 0;
-    for (const clientKey of keys) {
+    const deleteKey = (clientKey: Uint8Array): void => {
       const key = this.#slots.storedKey(namespace, clientKey);
       const request = { kind: "delete", namespace, key, soft, copyOnly, ...scope } as const;
       this.#cache.execute(request, options, (executed) => {
@@ -273,7 +275,16 @@ export class InvalidationService {
         if (parts.length + kept.length < keys.length) return;
         done(parts, kept.length > 0 ? { kept, existed } : { existed });
       });
-    }
+    };
+    const deleteFrom = (start: number): void => {
+      let [at, bytes] = [start, 0];
+      for (let key = keys[at]; key !== undefined && bytes < keyBytesPerTurn; key = keys[++at]) {
+        bytes += key.length;
+        deleteKey(key);
+      }
+      if (at < keys.length) this.#node.timers.after(0, () => deleteFrom(at));
+    };
+    deleteFrom(0);
   }
 
   /**

@@ -54,9 +54,8 @@ function overHttp(
     return async () => {
       const url = `http://127.0.0.1:${basePort + httpOffset}/${path}`;
       const response = await fetch(url, { ...request, body: JSON.stringify(body()) });
-      const text = await response.text();
-      if (response.status !== status)
-        throw new Error(`HTTP ${response.status}: ${text.slice(0, 200)}`);
+      const text = Buffer.from(await response.arrayBuffer()).toString("utf8", 0, 200);
+      if (response.status !== status) throw new Error(`HTTP ${response.status}: ${text}`);
     };
   };
 }

@@ -5,6 +5,7 @@ import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, CommandError, syntaxError, textOf, upper } from "../../../redis/types/args.js";
 import { redisVersion } from "../../../redis/types/version.js";
 import { type Client, clientCommands, noAuthError } from "../client.js";
+import { andThen, type MaybeAsync } from "../maybe-async.js";
 import { clientCommand, parseClientName } from "./client.js";
 
 const none = emptyBytes;
@@ -70,9 +71,12 @@ function hello(client: Client, args: Args): Reply {
   return { kind: "map", entries };
 }
 
-function reset(self: Client): Reply {
-  const { pubsub, tracking, databases } = self.services;
-  pubsub.unsubscribeAll(self);
+function reset(self: Client): MaybeAsync<Reply> {
+  return andThen(self.services.pubsub.unsubscribeAll(self), () => resetState(self));
+}
+
+function resetState(self: Client): Reply {
+  const { tracking, databases } = self.services;
   self.services.stats.monitors.remove(self);
   if (self.tracker !== undefined) tracking.end(self.tracker);
   self.tracker = undefined;

@@ -2,11 +2,12 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
+import { runInSlices } from "../../../platform/time-slicer.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import { type Args, bytesOf, textOf, upper } from "../../../redis/types/args.js";
-import { type Client, type ClientCommand, clientCommands } from "../client.js";
+import { type Client, type ClientCommand, type Confirmations, clientCommands } from "../client.js";
 import { viewerOf } from "../client-visibility.js";
-import type { ChannelKind } from "../push/pubsub.js";
+import { type ChannelKind, namesAtOnce } from "../push/pubsub.js";
 import { mayMatchEvents } from "../push/remote-subscribers.js";
 
 const none = emptyBytes;
@@ -29,30 +30,45 @@ function notification(client: Client, verb: string, name: Reply, kind: ChannelKi
 
 type Pushes = NonNullable<ClientCommand["pushes"]>;
 
-const subscribe =
-  (kind: ChannelKind): Pushes =>
-  (client, args) => {
-    const replies = args.slice(1).map((name) => {
-      client.services.pubsub.subscribe(client, kind, textOf(name));
-      return notification(client, `${prefixes[kind]}subscribe`, name, kind);
-    });
-    const isForEvents = args.slice(1).some((name) => mayMatchEvents(kind, textOf(name)));
-    return { replies, ready: client.services.pubsub.remote.awaitPropagation(isForEvents) };
+const subscribe = (kind: ChannelKind): Pushes =>
+  function* (client, args) {
+    const { pubsub: hub } = client.services;
+    for (let at = 1; at < args.length; at += namesAtOnce) {
+      const names = args.slice(at, at + namesAtOnce);
+      const replies = names.map((name) => {
+        hub.subscribe(client, kind, textOf(name));
+        return notification(client, `${prefixes[kind]}subscribe`, name, kind);
+      });
+      const isForEvents = names.some((name) => mayMatchEvents(kind, textOf(name)));
+      yield { replies, ready: hub.remote.awaitPropagation(isForEvents) };
+    }
   };
 
-const unsubscribe =
-  (kind: ChannelKind): Pushes =>
-  (client, args) => {
-    const named = args.slice(1).map(textOf);
-    const names = named.length > 0 ? named : [...client.subscribed[kind]];
+const unsubscribe = (kind: ChannelKind): Pushes =>
+  function* (client, args) {
+    const names = args.length > 1 ? args.slice(1) : [...client.subscribed[kind]];
     const verb = `${prefixes[kind]}unsubscribe`;
-    if (names.length === 0) return { replies: [notification(client, verb, null, kind)] };
-    const replies = names.map((name) => {
-      client.services.pubsub.unsubscribe(client, kind, name);
-      return notification(client, verb, bytesOf(name), kind);
-    });
-    return { replies };
+    if (names.length === 0) yield { replies: [notification(client, verb, null, kind)] };
+    for (let at = 0; at < names.length; at += namesAtOnce) {
+      const replies = names.slice(at, at + namesAtOnce).map((one) => {
+        const name = typeof one === "string" ? one : textOf(one);
+        client.services.pubsub.unsubscribe(client, kind, name);
+        return notification(client, verb, bytesOf(name), kind);
+      });
+      yield { replies };
+    }
   };
+
+/** Passes on the confirmations of a command. Returns undefined if it has ended in this turn. */
+export function runPushes(
+  parts: Iterable<Confirmations>,
+  take: (part: Confirmations) => void,
+): Promise<void> | undefined {
+  function* steps(): Generator<void> {
+    for (const part of parts) yield take(part);
+  }
+  return runInSlices(steps(), 1);
+}
 
 /** Subscriptions are confirmed even if replies are turned off. */
 function pushCommand(
@@ -61,12 +77,11 @@ function pushCommand(
   return {
     allowsSubscribers: true,
     pushes,
-    serve: (client, args) => {
-      const { replies, ready } = pushes(client, args);
-      if (ready !== undefined) client.holdOutput(ready);
-      for (const one of replies) client.push(one);
-      return undefined;
-    },
+    serve: (client, args) =>
+      runPushes(pushes(client, args), ({ replies, ready }) => {
+        if (ready !== undefined) client.holdOutput(ready);
+        for (const one of replies) client.push(one);
+      })?.then((): Reply => ({ kind: "encoded", bytes: none })),
   };
 }
 

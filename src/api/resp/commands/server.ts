@@ -4,6 +4,7 @@
 import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { literalPrefix } from "../../../model/glob.js";
+import { limits } from "../../../model/limits.js";
 import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { scanOptions } from "../../../redis/commands/key-scan.js";
 import { MicrosecondClock } from "../../../redis/microsecond-clock.js";
@@ -21,7 +22,7 @@ async function scan(client: Client, args: Args): Promise<Reply> {
   const { cursor, count, ...options } = scanOptions(args);
   const filter = { ...options, prefix: literalPrefix(options.pattern) };
   const { keyspace, cluster } = client.services;
-  const page = await keyspace.scan(client, cursor, count, filter);
+  const page = await keyspace.scan(client, cursor, Math.min(count, limits.scanKeysMax), filter);
   const next = page instanceof CacheError ? 0 : page.cursor;
   if (client.kind === "cluster" && !cluster.continuesScan(client, cursor, next))
     return abortScan(client);

@@ -1,14 +1,16 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. Queued commands are executed by ../transaction-run.ts.
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes } from "../../../base/bytes.js";
+import { appendTo } from "../../../base/maps.js";
 import type { Slot } from "../../../model/ids.js";
-import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
+import { type ErrorReply, errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, textOf } from "../../../redis/types/args.js";
 import { type Client, clientCommands, type WatchedKey } from "../client.js";
 import { encodedText } from "../data.js";
 import { withCleanup } from "../maybe-async.js";
 import { runTransaction } from "../transaction-run.js";
-import { recordFailedWatch, watchedNames } from "../transaction-watch.js";
+import { recordFailedWatch, watchedAtOnce, watchedNames } from "../transaction-watch.js";
 
 const execAborted = "EXECABORT Transaction discarded because of previous errors.";
 
@@ -34,43 +36,52 @@ function exec(client: Client): Reply | Promise<Reply> {
   );
 }
 
-async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
+async function watch(client: Client, args: Args): Promise<Reply> {
   if (client.transaction !== undefined) return errorReply("ERR WATCH inside MULTI is not allowed");
-  const { watched, namespace, services } = client;
-  const watchedKeys = watchedNames(
-    watched.filter(({ failure }) => failure === undefined),
-    namespace,
-  );
-  const added = new Map<Slot, Map<string, Uint8Array>>();
-  const slotOf = services.data.options.slots.slotsOf(namespace);
-  for (const key of keys) {
-    const slot = slotOf(key);
-    const group = added.get(slot) ?? new Map<string, Uint8Array>();
-    if (!watchedKeys.has(textOf(key))) added.set(slot, group.set(textOf(key), key.slice()));
-  }
+  const keys = args.slice(1);
+  const { watched, namespace } = client;
+  const valid = watched.filter(({ failure }) => failure === undefined);
+  const known = watchedNames(valid, namespace);
   // A rejected WATCH watches none of its keys.
   const marked: WatchedKey[] = [];
-  for (const group of added.values()) {
-    const slotKeys = [...group.values()];
-    const work = { kind: "marks", keys: slotKeys } as const;
-    const response = await services.data.step(client, slotKeys[0] ?? emptyBytes, {
-      work,
-      isRead: true,
+  for (let at = 0; at < keys.length; at += watchedAtOnce) {
+    if (at > 0) await nextTurn();
+    const added = keys.slice(at, at + watchedAtOnce).filter((key) => {
+      const name = textOf(key);
+      return !known.has(name) && known.add(name);
     });
-    if ("kind" in response) {
-      recordFailedWatch(client, keys, response.text);
-      return response;
-    }
+    const failure = await mark(client, namespace, added, marked);
+    if (failure === undefined) continue;
+    recordFailedWatch(client, keys, failure.text);
+    return failure;
+  }
+  // The keys of an earlier WATCH that failed may be watched now.
+  const isRetried = (one: WatchedKey): boolean =>
+    one.failure !== undefined && one.namespace === namespace && known.has(textOf(one.key));
+  client.watched = watched.filter((one) => !isRetried(one)).concat(marked);
+  return ok;
+}
+
+/** Reads the keys' marks into `marked`, slot by slot. */
+async function mark(
+  client: Client,
+  namespace: string,
+  keys: Args,
+  marked: WatchedKey[],
+): Promise<ErrorReply | undefined> {
+  const { data } = client.services;
+  const slotOf = data.options.slots.slotsOf(namespace);
+  const groups = new Map<Slot, Uint8Array[]>();
+  for (const key of keys) appendTo(groups, slotOf(key), key.slice());
+  for (const slotKeys of groups.values()) {
+    const work = { kind: "marks", keys: slotKeys } as const;
+    const response = await data.step(client, slotKeys[0] ?? emptyBytes, { work, isRead: true });
+    if ("kind" in response) return response;
     for (const [at, key] of slotKeys.entries()) {
       marked.push({ key, namespace, mark: encodedText(response.replies[at] ?? null) });
     }
   }
-  const retried = watchedNames(marked, namespace);
-  const others = watched.filter(
-    (one) => one.namespace !== namespace || !retried.has(textOf(one.key)),
-  );
-  client.watched = others.concat(marked);
-  return ok;
+  return undefined;
 }
 
 const immediate = { isImmediate: true } as const;

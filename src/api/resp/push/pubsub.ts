@@ -3,6 +3,7 @@
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { matchesGlob } from "../../../model/glob.js";
+import { runInSlices } from "../../../platform/time-slicer.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import type { SubscriberQuery } from "../../../redis/executor.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
@@ -32,6 +33,8 @@ export function noSubscriptions(): Followed {
   return { channel: new Set(), pattern: new Set(), shard: new Set() };
 }
 
+/** More names than this are subscribed or unsubscribed in time slices. */
+export const namesAtOnce = 256;
 /** Estimated microseconds for testing a pattern, and for writing a message to a socket. */
 const matchMicros = 0.5;
 const pushMicros = (bytes: number): number => 20 + bytes / 500;
@@ -78,9 +81,15 @@ export class PubSub {
     if (wasSubscribed) this.remote.changed(kind, name);
   }
 
-  unsubscribeAll(subscriber: Subscriber): void {
+  /** Returns undefined if the subscriber had few enough names to end in this turn. */
+  unsubscribeAll(subscriber: Subscriber): Promise<void> | undefined {
+    return runInSlices(this.#unsubscribeEach(subscriber), namesAtOnce);
+  }
+
+  *#unsubscribeEach(subscriber: Subscriber): Generator<void> {
     for (const kind of channelKinds) {
-      for (const name of [...subscriber.subscribed[kind]]) this.unsubscribe(subscriber, kind, name);
+      for (const name of subscriber.subscribed[kind])
+        yield this.unsubscribe(subscriber, kind, name);
     }
   }
 

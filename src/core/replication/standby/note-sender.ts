@@ -23,6 +23,8 @@ export class NoteSender {
   acked: Sequence;
   readonly #data: ReplicaData;
   #hasLineage = false;
+  /** A full batch that awaits its acknowledgement. One large record can take long to note. */
+  #unanswered: OutgoingNotes | undefined;
   #sentAt: Instant = distantPast;
   #lateAt: Instant;
 
@@ -46,6 +48,7 @@ export class NoteSender {
     // The log cannot name the differences before these points, so a standby must have passed them.
     // ⚑ notes-admit-their-gaps
     const base = Math.max(this.acked, data.log.floor, data.splitAt) as Sequence;
+    if (this.#unanswered?.batch.coverage.base === base) return this.#unanswered;
     const notes: Note[] = [];
     let [last, lastStoredInSync, records, bytes] = [base, noSequence, 0, 0];
     for (const entry of data.log.after(base)) {
@@ -59,13 +62,16 @@ export class NoteSender {
     }
     const lineage = this.#hasLineage ? undefined : data.lineage;
     const coverage = { base, last, lastStoredInSync, time: data.clock.now(now), lineage };
-    return { standby: this.standby, batch: { coverage, notes } };
+    const outgoing = { standby: this.standby, batch: { coverage, notes } };
+    this.#unanswered = bytes >= chunkBytes ? outgoing : undefined;
+    return outgoing;
   }
 
   receiveAck(last: Sequence): void {
     if (last <= this.acked) return;
     this.acked = last;
     this.#hasLineage = true;
+    this.#unanswered = undefined;
     this.#sentAt = distantPast;
   }
 

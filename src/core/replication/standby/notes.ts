@@ -65,10 +65,16 @@ export function noteBytes(invalidationLength: number): number {
 }
 
 export function notesOf({ sequence, record }: StreamRecord): Note[] {
-  return invalidationsOf(record).map(({ namespace, invalidation }) => {
-    const writer = new Writer(64);
+  const all = invalidationsOf(record);
+  // One buffer for all, since a record may change tens of thousands of keys.
+  const writer = new Writer(64);
+  const ends = all.map(({ invalidation }) => {
     encodeDataRecord(writer, invalidation);
-    return { namespace, sequence, invalidation: writer.finish() };
+    return writer.length;
+  });
+  const encoded = writer.finish();
+  return all.map(({ namespace }, at) => {
+    return { namespace, sequence, invalidation: encoded.subarray(ends[at - 1] ?? 0, ends[at]) };
   });
 }
 

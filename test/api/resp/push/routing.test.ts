@@ -135,7 +135,7 @@ class Cluster {
     } as unknown as Subscriber;
     pubsub.subscribe(subscriber, kind, name);
     const ready = pubsub.remote.awaitPropagation(false);
-    const end = (): void => pubsub.unsubscribeAll(subscriber);
+    const end = (): void => void pubsub.unsubscribeAll(subscriber);
     const subscription = { isConfirmed: ready === undefined, received, end };
     void ready?.then(() => {
       subscription.isConfirmed = true;
