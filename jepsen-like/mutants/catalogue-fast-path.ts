@@ -6,6 +6,27 @@ import type { Mutant } from "./mutant.js";
 
 export const plainMutants: readonly Mutant[] = [
   {
+    name: "plain-fill-without-lease",
+    rule: "§C4 a fill needs its lease, on the fast path too",
+    at: "plain-fill-needs-lease",
+    change: dropped,
+    test: "test/service/fast-path-loads.test.ts",
+  },
+  {
+    name: "plain-fill-after-invalidation",
+    rule: "§C4 a fill is refused after an invalidation, on the fast path too",
+    at: "plain-fill-is-dated",
+    change: dropped,
+    test: "test/service/fast-path-loads.test.ts",
+  },
+  {
+    name: "plain-lease-without-permit",
+    rule: "§C4 a lease under an origin limit needs a permit, on the fast path too",
+    at: "plain-lease-needs-no-permit",
+    change: dropped,
+    test: "test/service/fast-path-loads.test.ts",
+  },
+  {
     name: "batch-without-last-lease-check",
     rule: "§4 check the lease last ⚑, once for a batch",
     at: "batch-ends-under-its-lease",

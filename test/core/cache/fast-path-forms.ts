@@ -5,6 +5,7 @@ import { concatBytes, utf8 } from "../../../src/base/bytes.js";
 import { PlainReader } from "../../../src/core/replication/plain-record.js";
 import { bytesOfRecord } from "../../../src/core/replication/stream-record.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
+import type { FillRequest, SetRequest } from "../../../src/model/data-request.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../../src/model/ids.js";
 import { noClient, PlainItem } from "../../../src/model/plain-item.js";
 import type {
@@ -47,12 +48,13 @@ export function readOnFastPath(
   return store.readPlain(item, out) ? out.isHit : store.read(namespace, key, time, out);
 }
 
-/** Fills the item from a set request. Returns false for other requests or uncommon fields. */
+/** Fills the item from a set or fill. Returns false for other requests or uncommon fields. */
 function fillPlainSet(item: PlainItem, request: MutationRequest): boolean {
-  if (request.kind !== "set") return false;
-  const { key, value, condition, tags, graceMs, loadStamp, identity } = request;
-  if (condition.kind !== "none") return false;
-  if (graceMs !== undefined || loadStamp !== undefined) return false;
+  if (request.kind !== "set" && request.kind !== "fill") return false;
+  const { key, tags, graceMs, identity } = request;
+  const value = plainValueOf(request);
+  if (value === undefined || graceMs !== undefined) return false;
+  if (request.kind === "fill") item.lease = request.lease as Sequence;
   const frame = concatBytes([key, value, utf8(identity?.clientId ?? "")]);
   item.setKeyRange(viewOf(frame), 0, key.length);
   item.valueAt = key.length;
@@ -67,4 +69,14 @@ function fillPlainSet(item: PlainItem, request: MutationRequest): boolean {
   item.requestSeq = identity?.requestSeq ?? 0;
   item.ackedUpTo = identity?.ackedUpTo ?? 0;
   return true;
+}
+
+function plainValueOf(request: SetRequest | FillRequest): Uint8Array | undefined {
+  if (request.kind === "set") {
+    const isPlain = request.condition.kind === "none" && request.loadStamp === undefined;
+    return isPlain ? request.value : undefined;
+  }
+  const { loaded, lease, derived, cutoff, isWrite, fromOrigin, ttlJitterPct } = request;
+  const isRare = derived || isWrite || fromOrigin || (cutoff ?? ttlJitterPct) !== undefined;
+  return loaded.kind === "value" && lease !== 0 && !isRare ? loaded.value : undefined;
 }

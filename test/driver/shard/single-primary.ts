@@ -153,6 +153,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     hasLease: () => true,
     mapVersion: () => mapVersion(5),
     markDirty: () => undefined,
+    markUnsent: () => undefined,
     ...parts,
   });
   return driver;
