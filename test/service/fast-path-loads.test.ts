@@ -1,5 +1,6 @@
-// A differential test of load leases and fills: one primary tries the fast path first, as a listener
-// does, and its twin uses only the general path. Results, records and statistics must be equal.
+// A differential test of load leases and fills: one primary tries the fast path first, as a
+// listener does, and its twin uses only the general path. Results, records and statistics
+// must be equal.
 import { expect, it } from "vitest";
 import { viewOf } from "../../src/base/byte-ranges.js";
 import { concatBytes, fromUtf8, utf8 } from "../../src/base/bytes.js";

@@ -140,7 +140,9 @@ it("limits concurrent loads to the origin's budget and notifies the other caller
   expect(await send("one", { wait_ms: 0 })).toMatchObject({ ...busy, origin_busy: false });
   const client = await connect({ endpoints: [node.address] });
   const strings = client.namespace(namespace, { codec: text });
-  const refused = strings.getOrLoad("three", () => "v", { hardTimeout: 200 });
+  // Without any response in time, the client would load as in an outage.
+  await strings.get("three");
+  const refused = strings.getOrLoad("three", () => "v", { hardTimeout: 1000 });
   await expect(refused).rejects.toMatchObject({ code: "ORIGIN_BUSY", retryable: true });
   const second = send("two", {});
   const { token } = first["lease"] as Message;

@@ -12,10 +12,11 @@ import { startTwoNodes } from "../../support/two-nodes.js";
 
 /**
  * The frames are the request, the response, the record, and its acknowledgement if that is awaited.
+ * The record of a lease is sent with the next one.
  * The bytes are about 25% above the higher of the figures on Node.js 20 and 26, unoptimized.
  */
 const budgets = {
-  miss: { frames: 3, bytes: 75_000 },
+  miss: { frames: 2, bytes: 75_000 },
   fill: { frames: 3, bytes: 90_000 },
   invalidation: { frames: 4, bytes: 118_000 },
 };
