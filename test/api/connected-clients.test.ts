@@ -29,6 +29,10 @@ function post(path: string, body: string | Buffer): Promise<unknown> {
   return fetch(`${nodes.first.url}${path}`, request).then((response) => response.arrayBuffer());
 }
 
+it("ends CLIENT INFO with the last field of Redis 7.4, since strict clients know no others", async () => {
+  expect(await nodes.first.client().client("INFO")).toMatch(/ resp=\d lib-name=\S* lib-ver=\S*\n$/);
+});
+
 it("lists each connection with its agent and request count, until it closes", async () => {
   const stock = new RawClient(nodes.first.endpoint);
   for (const key of ["a", "b", "c"]) await stock.call(methods.get, item(key));

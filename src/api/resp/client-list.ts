@@ -15,7 +15,10 @@ export function visibleClients(
 }
 
 export function clientLines(services: Services, viewer: Viewer | undefined): string[] {
-  return visibleClients(services, viewer).map(clientInfoLine);
+  return visibleClients(services, viewer).map((client) => {
+    const line = `${clientInfoLine(client)} tot-cmds=${client.requests}`;
+    return "protocol" in client ? `${line} protocol=${client.protocol}` : line;
+  });
 }
 
 function flagsOf({ subscribed, transaction, tracker, waits, isNoTouch }: Client): string {
@@ -31,7 +34,10 @@ function flagsOf({ subscribed, transaction, tracker, waits, isNoTouch }: Client)
   return flags.join("") || "N";
 }
 
-/** Formats the fields in Redis's order, since tools parse them. Buffer fields are always 0. */
+/**
+ * Formats exactly the fields of Redis 7.4, in its order: some clients reject a CLIENT INFO reply
+ * with a field that they do not know. Buffer fields are always 0.
+ */
 export function clientInfoLine(client: Client | ConnectedClient): string {
   const { id, address, localAddress, since, lastCommand } = client;
   const redis = "protocol" in client ? undefined : client;
@@ -69,8 +75,6 @@ export function clientInfoLine(client: Client | ConnectedClient): string {
     resp: redis?.version ?? 2,
     "lib-name": "protocol" in client ? client.agent.replaceAll(" ", "_") : client.library.name,
     "lib-ver": redis?.library.version ?? "",
-    "tot-cmds": client.requests,
-    ...("protocol" in client && { protocol: client.protocol }),
   };
   return Object.entries(fields)
     .map(([field, value]) => `${field}=${value}`)
