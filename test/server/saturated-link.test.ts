@@ -3,10 +3,12 @@
 
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
+import { cacheServiceDefinition as methods } from "../../src/gen/services.js";
 import { slotOf } from "../../src/model/slot.js";
 import { ForwardPacer } from "../../src/service/forward-pacer.js";
 import { OriginWorkers } from "../../src/service/origin/origin-workers.js";
 import { eventually } from "../eventually.js";
+import { RawClient } from "../integration/wire-call.js";
 import { startTwoNodes, type TwoNodes } from "../support/two-nodes.js";
 
 let nodes: TwoNodes;
@@ -66,6 +68,20 @@ it("refuses an HTTP pipeline before its first command, unless it deletes", async
   link.end();
   expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([200, 200]);
   expect(await nodes.first.client().exists(second)).toBe(0);
+});
+
+it.each(["delete", "invalidate"] as const)("lets no %s overtake a waiting set", async (method) => {
+  const [name = ""] = keysOn("n2", method);
+  const [namespace, key] = ["default", Buffer.from(name)];
+  using client = new RawClient(nodes.first.endpoint);
+  const link = saturate();
+  const set = client.call(methods.set, { namespace, key, value: Buffer.from(large) } as never);
+  await eventually(() => expect(link.waits()).toBe(1));
+  if (method === "delete") await client.call(methods.delete, { namespace, key } as never);
+  else await client.call(methods.invalidate, { namespace, keys: [key] } as never);
+  link.end();
+  await set;
+  expect(await nodes.first.client().exists(name)).toBe(0);
 });
 
 it("completes a write-through whose row cannot be cached in time, and leaves no old value", async () => {

@@ -42,7 +42,7 @@ export function runInvalidation(
     return;
   }
   const startedAt = performance.now();
-  invalidations.invalidate(requested, (result) => {
+  invalidations.invalidate({ ...requested, sender: client }, (result) => {
     const ms = performance.now() - startedAt;
     if (client?.isSlow(ms)) {
       const { namespace, namespaces, tags, keys } = requested;

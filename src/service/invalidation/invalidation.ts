@@ -15,7 +15,7 @@ import type { AdminService } from "../admin/admin-service.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import { OneSlots } from "../one-slots.js";
-import type { WaitOptions } from "../request-context.js";
+import type { Sender, WaitOptions } from "../request-context.js";
 import { FanOut } from "./fan-out.js";
 import { forEachNamespace, hasFailed, latestParts } from "./namespace-lists.js";
 import { PeerPolls } from "./peer-polls.js";
@@ -51,6 +51,8 @@ export type Invalidation = WaitOptions & {
   /** Whether it is withheld from linked clusters, and does not wait for them. */
   readonly local?: InvalidateShardRequest["local"];
   readonly fromLink?: boolean;
+  /** For keys: the caller's connection, whose waiting writes are not overtaken. */
+  readonly sender?: Sender | undefined;
   /** The caller's region, if specified. Default: that of this node. */
   readonly region?: string;
   /** The caller's trace context, for logging. */
@@ -258,8 +260,8 @@ export class InvalidationService {
       found: Pick<InvalidationReceipt, "kept" | "existed">,
     ) => void,
   ): void {
-    const { namespace, keys, soft, copyOnly } = invalidation;
-    const options = { mayForward: true, epoch: 0, ...waitOptionsOf(invalidation) };
+    const { namespace, keys, soft, copyOnly, sender } = invalidation;
+    const options = { mayForward: true, epoch: 0, sender, ...waitOptionsOf(invalidation) };
     const scope = this.#scope(invalidation);
     const parts: ReceiptPart[] = [];
     const kept: Uint8Array[] = [];
