@@ -2,7 +2,8 @@
 // let other work run meanwhile. `npm run bench -- stall` measures for how long they block it.
 import { once } from "node:events";
 import { connect } from "node:net";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { TurnBudget } from "../../src/api/admission/turn-budget.js";
 import { limits } from "../../src/model/limits.js";
 import { runInSlices } from "../../src/platform/time-slicer.js";
 import { largeScriptBytes } from "../../src/redis/lua/run-script.js";
@@ -138,4 +139,20 @@ it("runs the items of a full batch in order, and invalidates many long keys", as
   const gets = keys.map((key) => ({ get: { namespace, key } }));
   const after = await own.call("CacheService.Batch", { items: gets });
   expect(after["results"]).toMatchObject(keys.map(() => ({ get: { status: "MISS" } })));
+});
+
+it("lets no later call overtake the items of a batch", async () => {
+  await using own = await startOneNode();
+  const increment = { namespace: "default", key: Buffer.from("count"), delta: 1 };
+  const items = many(2000, () => ({ increment }));
+  await own.call("CacheService.Increment", increment);
+  const isSpent = vi.spyOn(TurnBudget.prototype, "isSpent", "get");
+  onTestFinished(() => isSpent.mockRestore());
+  let checks = 0;
+  isSpent.mockImplementation(() => ++checks % 10 === 0);
+  const batch = own.call("CacheService.Batch", { items });
+  await vi.waitUntil(() => checks > 0, { interval: 1, timeout: 30_000 });
+  expect(await own.call("CacheService.Increment", increment)).toMatchObject({ value: 2002 });
+  await batch;
+  expect(checks).toBeGreaterThan(items.length);
 });

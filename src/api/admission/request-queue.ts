@@ -40,6 +40,9 @@ export class RequestQueue {
   readonly #shedder = new LoadShedder();
   readonly #waiting = new RingBuffer<{ readonly request: QueuedRequest; readonly at: number }>();
   #bytes = 0;
+  /** The remaining steps of the request that has begun. */
+  #steps: Iterator<unknown> | undefined;
+  #isEnqueued = false;
 
   constructor(deps: RequestQueueDeps) {
     this.#deps = deps;
@@ -47,26 +50,54 @@ export class RequestQueue {
 
   /** Whether a new request may run without {@link add}. */
   get isFree(): boolean {
-    return this.#waiting.length === 0 && !this.#deps.share.isSpent;
+    return this.#isEmpty() && !this.#deps.share.isSpent;
   }
 
   add(request: QueuedRequest): void {
-    const { share, clock } = this.#deps;
-    if (this.#waiting.length === 0) share.enqueue(this.#serve);
-    this.#waiting.push({ request, at: clock.now() });
+    this.#waiting.push({ request, at: this.#deps.clock.now() });
+    this.#enqueue();
     this.#bytes += requestBytes + request.bytes;
     // Backpressure: no input is read while this loop runs.
     while (this.#bytes > limits.parkedBytesMax) this.#serveOldest();
   }
 
+  /**
+   * Performs the steps of the running request, over several turns if necessary. Later requests
+   * wait, or a delete would overtake the sets of a batch that was sent before it.
+   * @param steps must not throw
+   */
+  runSteps(steps: Iterator<unknown>): void {
+    while (!steps.next().done) {
+      if (!this.#deps.share.isSpent) continue;
+      this.#steps = steps;
+      this.#enqueue();
+      return;
+    }
+  }
+
+  #isEmpty(): boolean {
+    return this.#waiting.length === 0 && this.#steps === undefined;
+  }
+
   /** The whole queue counts as a single waiter for the time share. */
+  #enqueue(): void {
+    if (this.#isEnqueued) return;
+    this.#isEnqueued = true;
+    this.#deps.share.enqueue(this.#serve);
+  }
+
   readonly #serve = (): void => {
     const { share } = this.#deps;
-    while (this.#waiting.length > 0 && !share.isSpent) this.#serveOldest();
-    if (this.#waiting.length > 0) share.enqueue(this.#serve);
+    while (!this.#isEmpty() && !share.isSpent) this.#serveOldest();
+    this.#isEnqueued = false;
+    if (!this.#isEmpty()) this.#enqueue();
   };
 
   #serveOldest(): void {
+    if (this.#steps !== undefined) {
+      if (this.#steps.next().done) this.#steps = undefined;
+      return;
+    }
     const oldest = this.#waiting.shift();
     if (oldest === undefined) return;
     const { request, at } = oldest;

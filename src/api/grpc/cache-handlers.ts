@@ -12,7 +12,6 @@ import type { ShardMap } from "../../model/shard-map.js";
 import type { TraceContext } from "../../model/trace-context.js";
 import { withFingerprint } from "../../model/write-fingerprint.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
-import { runInSlices } from "../../platform/time-slicer.js";
 import { leaseOf } from "../../service/cache-service.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
@@ -70,7 +69,7 @@ export type CacheBackend = {
  * envelope.
  */
 const batchReplyBytesMax = limits.messageBytesMax - 1024 * 1024;
-/** A larger batch runs in time slices. */
+/** A larger batch may take several turns. */
 const batchItemsAtOnce = 128;
 /** About how many keys a scan returns by default. */
 const defaultScanCount = 100;
@@ -121,7 +120,8 @@ export function cacheHandlers(
       (request, deadline, reply, caller, trace) => {
         const refusal = (one: DataRequest) => checkDataAccess(context.guard, caller, one);
         const readYourWrites = connections.forPeer(reply.peer, context.clock.now());
-        runBatch({ ...backend, refusal, trace, leases, readYourWrites }, request, deadline, reply);
+        const batch = { ...backend, refusal, trace, leases, readYourWrites, queue: context.queue };
+        runBatch(batch, request, deadline, reply);
       },
     ),
     invalidate: invalidateHandler(context, backend, connections),
@@ -241,6 +241,7 @@ function runBatch(
     readonly refusal: (one: DataRequest) => CacheError | undefined;
     readonly trace: TraceContext | undefined;
     readonly leases: HeldLeases;
+    readonly queue: CallContext["queue"];
     readonly readYourWrites: ReadYourWrites | undefined;
   },
   request: cache.v1.BatchRequest,
@@ -291,11 +292,14 @@ function runBatch(
     }
   };
   function* startAll(): Generator<void> {
-    for (const [at, item] of items.entries()) yield start(at, item);
+    try {
+      for (const [at, item] of items.entries()) yield start(at, item);
+    } catch (error) {
+      reply.fail(error);
+    }
   }
-  runInSlices(startAll(), batchItemsAtOnce)?.catch((error: unknown) =>
-    reply.fail(asCacheError(error)),
-  );
+  if (items.length > batchItemsAtOnce && backend.queue) backend.queue.runSteps(startAll());
+  else for (const [at, item] of items.entries()) start(at, item);
 }
 
 function replyTooLarge(): CacheError {
