@@ -15,6 +15,18 @@ const rows: Readonly<Record<string, Row>> = {
     laneTest,
     "a backlog is repeated only after it has drained",
   ],
+  "link-backlog-never-ends": [
+    "link-repeats-in-rounds",
+    replaced("continues = true", "closedAt = distantFuture"),
+    laneTest,
+    "a lasting backlog is repeated in rounds",
+  ],
+  "link-repeats-before-retry": [
+    "link-round-awaits-retry",
+    dropped,
+    laneTest,
+    "a round includes the retries of its requests",
+  ],
   "link-confirms-before-repeat": [
     "link-confirms-after-repeat",
     valued("undefined"),

@@ -1,5 +1,6 @@
 // What a lane delivers from a backlog, and how fast, in simulated time.
 import { expect, it } from "vitest";
+import { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";
 import { Lane, type LaneOptions } from "../../../src/core/changes/link/lane.js";
 import type { Batch } from "../../../src/core/changes/link/name-set.js";
@@ -149,4 +150,69 @@ it("confirms the other shards while one shard's log cannot be read, and repeats 
   expect(step(5)).toEqual(["product"]);
   end("product");
   expect([...step(5), ...step(5)].toSorted()).toEqual(["page", "product"]);
+});
+
+/**
+ * Invalidates a key every 20 ms for 20 s, while some requests are late and some are lost.
+ * Returns the longest lag, and when each key first and last reached the target.
+ */
+function stream(seed: number, lateShare: number, lostShare: number) {
+  const lane = new Lane({ replicas: 0, isSelf: false });
+  const random = new Random(seed);
+  const keys: { first: number; last: number }[] = [];
+  let responses: { at: number; batch: Batch; isLost: boolean }[] = [];
+  let lagMs = 0;
+  for (let now = 0; now < 20_000 || (lane.size > 0 && now < 40_000); now += 4) {
+    const names = [`${now / 20}`];
+    if (now % 20 === 0 && now < 20_000)
+      lane.add({ namespace: "pages", kind: "keys", soft: false, names }, instant(now));
+    for (const { batch, isLost } of responses.filter(({ at }) => at <= now)) {
+      lane.onSent(batch, !isLost, instant(now));
+      for (const key of isLost ? [] : batch.names.map(Number))
+        keys[key] = { first: keys[key]?.first ?? now, last: now };
+    }
+    responses = responses.filter(({ at }) => at > now);
+    for (const task of lane.ready(instant(now))) {
+      if (task.kind !== "send") continue;
+      const at = now + 80 + (random.chance(lateShare) ? 900 * random.float() : 0);
+      responses.push({ at, batch: task.batch, isLost: random.chance(lostShare) });
+    }
+    lagMs = Math.max(lagMs, lane.lagMs(instant(now)));
+  }
+  return { lagMs, keys };
+}
+
+it.each([
+  [0.02, 0],
+  [0.3, 0],
+  [0.9, 0],
+  [0.3, 0.02],
+])(
+  "keeps confirming, and repairs the order, with %f of requests late and %f lost",
+  (late, lost) => {
+    for (let seed = 1; seed <= 5; seed++) {
+      const { lagMs, keys } = stream(seed, late, lost);
+      expect(lagMs).toBeLessThan(lost > 0 ? 8000 : 3500);
+      expect(Object.keys(keys)).toHaveLength(1000);
+      let productsAt = 0;
+      for (const [at, page] of keys.slice(25).entries()) {
+        productsAt = Math.max(productsAt, keys[at]?.first ?? 0);
+        expect(page.last).toBeGreaterThanOrEqual(productsAt);
+      }
+    }
+  },
+);
+
+it("repeats a page only after the retry of a product that fails later", () => {
+  const { step, add, end } = driven();
+  for (const name of ["other", "product", "page"]) add(name);
+  step(5);
+  end("page");
+  step(400);
+  end("other");
+  step(5);
+  end("product", false);
+  expect([step(100), step(100), step(100)]).toEqual([["product"], [], []]);
+  end("product");
+  expect([...step(5), ...step(5)]).toContain("page");
 });

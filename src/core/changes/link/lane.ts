@@ -203,6 +203,8 @@ export class Lane {
       if (!isRepeat) this.#repeats.onConfirmed(batch, now);
       return;
     }
+    // ⚑ link-round-awaits-retry
+    if (!isRepeat) this.#repeats.onFailure(sentAt);
     // ⚑ link-retries
     (isRepeat ? this.#repeats.due : this.#pending).add(batch);
     this.#backoffMs = Math.min(backoffMsMax, Math.max(backoffMsMin, 2 * this.#backoffMs));
