@@ -59,6 +59,48 @@ it("confirms many subscriptions in order, ahead of the next reply", async () => 
   expect(await other.call("PUBSUB", "CHANNELS")).toEqual([]);
 });
 
+it("counts the subscribers of many channels, also of a repeated one", async () => {
+  using subscriber = await open();
+  using client = await open();
+  await subscriber.call("SUBSCRIBE", "counted");
+  const names = many(10_000, (at) => (at % 1000 === 0 ? "counted" : `idle:${at}`));
+  const expected = names.flatMap((name) => [name, name === "counted" ? 1 : 0]);
+  expect(await client.call("PUBSUB", "NUMSUB", ...names)).toEqual(expected);
+  await subscriber.call("UNSUBSCRIBE");
+});
+
+it("describes the settings and commands that a long list names", async () => {
+  using client = await open();
+  const patterns = [...many(20_000, (at) => `*unknown${at}`), "MAXMEM*"];
+  const settings = await client.call("CONFIG", "GET", "maxmem*");
+  expect(settings).toContain("maxmemory");
+  expect(await client.call("CONFIG", "GET", ...patterns)).toEqual(settings);
+  const all = (await client.call("COMMAND")) as [string][];
+  const names = many(3000, (at) => ["get", "unknown", "set"][at % 3] ?? "");
+  const expected = names.map((name) => all.find(([one]) => one === name) ?? null);
+  expect(await client.call("COMMAND", "INFO", ...names)).toEqual(expected);
+});
+
+it("tracks many prefixes, and finds an overlap among them", async () => {
+  using client = await open();
+  using writer = await open();
+  const track = (prefixes: string[]) =>
+    client.call("CLIENT", "TRACKING", "ON", "BCAST", ...prefixes.flatMap((one) => ["PREFIX", one]));
+  await client.call("HELLO", 3);
+  const prefixes = many(20_000, (at) => `t${at}:`);
+  expect(await track([...prefixes, "t777"])).toContain(
+    "'t777:' overlaps with another provided prefix 't777'",
+  );
+  expect(await track(prefixes)).toBe("OK");
+  expect(await track(["u", "t5:x"])).toContain("'t5:x' overlaps with an existing prefix 't5:'");
+  const tracked = ["t0:", "t19999:a", "t9:a", "t9:b"];
+  await writer.pipeline(["a", "t9", "t20000:", "u", ...tracked].map((key) => ["SET", key, 1]));
+  await eventually(() => {
+    const keys = client.pushed.flat(2).filter((one) => one !== "invalidate");
+    expect(keys.toSorted()).toEqual(tracked);
+  });
+});
+
 it("keeps no subscription of a client that leaves during its command", async () => {
   using other = await open();
   {

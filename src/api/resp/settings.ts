@@ -3,6 +3,7 @@
 
 import type { Action } from "../../model/access.js";
 import { matchesGlob } from "../../model/glob.js";
+import { TimeSlicer } from "../../platform/time-slicer.js";
 import type { ErrorReply } from "../../protocol/resp/reply.js";
 import { formatEventFlags, parseEventFlags } from "../../redis/key-events.js";
 import { bytesOf, CommandError } from "../../redis/types/args.js";
@@ -174,16 +175,22 @@ export class Settings {
   }
 
   /** Settings with names that match one of the patterns, and their values. */
-  matching(
+  async matching(
     patterns: readonly string[],
     client: Client,
-  ): (readonly [name: string, value: string])[] {
-    const globs = patterns.map((pattern) => bytesOf(pattern.toLowerCase()));
+  ): Promise<(readonly [name: string, value: string])[]> {
     const names = [fixedSettings, noOpSettings, aliases, this.#live].flatMap((all) =>
       Object.keys(all),
     );
+    const unmatched = new Map(names.map((name) => [name, bytesOf(name)]));
+    const slicer = new TimeSlicer();
+    for (const pattern of patterns) {
+      const glob = bytesOf(pattern.toLowerCase());
+      for (const [name, bytes] of unmatched) if (matchesGlob(glob, bytes)) unmatched.delete(name);
+      if (slicer.shouldYield) await slicer.pause();
+    }
     return names
-      .filter((name) => globs.some((glob) => matchesGlob(glob, bytesOf(name))))
+      .filter((name) => !unmatched.has(name))
       .sort()
       .map((name) => [name, this.#valueOf(name, client) ?? ""] as const);
   }

@@ -84,6 +84,8 @@ const keyCases: Record<string, Case> = {
   ]),
   blpop: repeated(() => [["BLPOP", ...slotKeys(argsMax), 0.2]]),
   scan: repeated(() => [["SCAN", 0, "COUNT", largeCount]], storeSpread(300_000)),
+  "config-get": repeated(() => [["CONFIG", "GET", ...many(argsMax, (at) => `*a*${at}`)]]),
+  "command-info": repeated(() => [["COMMAND", "INFO", ...many(argsMax, () => "set")]]),
   "keys-all": repeated(() => [["KEYS", "*"]], storeSpread(300_000)),
   async mget({ client }) {
     await client.load(largeValues());
@@ -131,6 +133,12 @@ const pushCases: Record<string, Case> = {
   subscribe: subscription("", "", true),
   "subscribe-close": subscription("", "", false),
   psubscribe: subscription("P", ":*", true),
+  numsub: repeated(() => [["PUBSUB", "NUMSUB", ...spreadKeys(argsMax)]]),
+  prefixes: repeated(() => [
+    ["CLIENT", "TRACKING", "ON", "BCAST", ...many(pairsMax, (at) => ["PREFIX", `${at}:`]).flat()],
+    ["MSET", ...withValues(slotKeys(1000))],
+    ["CLIENT", "TRACKING", "OFF"],
+  ]),
   async subscribers({ client, basePort, use }) {
     const subscribe = async (): Promise<void> => {
       const subscriber = use(await RespClient.open(basePort + proxyOffset));

@@ -66,6 +66,17 @@ function checkModeChange(from: TrackingMode, to: TrackingMode): void {
   throw new CommandError(`ERR You can't switch ${what} ${condition} with a different mode.`);
 }
 
+/** The prefixes that overlap another. Once sorted, a prefix is followed by all that extend it. */
+function overlapping(prefixes: readonly string[]): Set<string> {
+  const found = new Set<string>();
+  let shortest: string | undefined;
+  for (const one of prefixes.toSorted()) {
+    if (shortest !== undefined && one.startsWith(shortest)) found.add(shortest).add(one);
+    else shortest = one;
+  }
+  return found;
+}
+
 /** @throws {CommandError} when prefixes overlap, which would notify the client twice */
 function requireDisjoint(existing: readonly string[], added: readonly string[]): void {
   const overlap = (a: string, b: string) => a.startsWith(b) || b.startsWith(a);
@@ -73,7 +84,9 @@ function requireDisjoint(existing: readonly string[], added: readonly string[]):
     const rule = "Prefixes for a single client must not overlap.";
     throw new CommandError(`ERR Prefix '${one}' overlaps with ${kind} prefix '${other}'. ${rule}`);
   };
+  const suspects = overlapping([...existing, ...added]);
   for (const [at, one] of added.entries()) {
+    if (!suspects.has(one)) continue;
     const old = existing.find((other) => overlap(one, other));
     if (old !== undefined) fail(one, "an existing", old);
     const other = added.slice(at + 1).find((next) => overlap(one, next));

@@ -3,6 +3,7 @@
 import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
 import { errorReply, type Reply } from "../../../protocol/resp/reply.js";
+import { encodeReplies } from "../../../protocol/resp/reply-writer.js";
 import { keyIndexesOf } from "../../../redis/commands/command.js";
 import {
   type Args,
@@ -101,7 +102,8 @@ function docsOf({ name, summary, group }: Command): readonly [Reply, Reply] {
 export function command(client: Client, args: Args): Reply {
   const { commands } = client.services;
   const names = args.slice(2).map((arg) => textOf(arg).toLowerCase());
-  const lookup = (name: string) => commands.find((one) => one.name === name);
+  const byName = new Map(commands.map((one) => [one.name, one]));
+  const lookup = (name: string) => byName.get(name);
   switch (upper(args[1])) {
     case "":
       return commands.map(describeCommand);
@@ -111,10 +113,13 @@ export function command(client: Client, args: Args): Reply {
       return listCommands(commands, args);
     case "INFO": {
       if (names.length === 0) return commands.map(describeCommand);
-      return names.map((name): Reply => {
-        const command = lookup(name);
-        return command === undefined ? null : describeCommand(command);
-      });
+      // A request may repeat a name 131,000 times.
+      const replies = new Map<string, Reply>();
+      for (const command of [...new Set(names)].flatMap((name) => lookup(name) ?? [])) {
+        const [bytes = none] = encodeReplies([describeCommand(command)], client.version);
+        replies.set(command.name, { kind: "encoded", bytes });
+      }
+      return names.map((name) => replies.get(name) ?? null);
     }
     case "DOCS": {
       const selected = names.length === 0 ? commands : names.flatMap((name) => lookup(name) ?? []);

@@ -1,5 +1,6 @@
 // Redis Pub/Sub commands: SUBSCRIBE, PUBLISH, PUBSUB and their pattern and shard variants.
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
 import { runInSlices } from "../../../platform/time-slicer.js";
@@ -7,10 +8,13 @@ import type { Reply } from "../../../protocol/resp/reply.js";
 import { type Args, bytesOf, textOf, upper } from "../../../redis/types/args.js";
 import { type Client, type ClientCommand, type Confirmations, clientCommands } from "../client.js";
 import { viewerOf } from "../client-visibility.js";
+import type { PeerRows } from "../peers.js";
 import { type ChannelKind, namesAtOnce } from "../push/pubsub.js";
 import { mayMatchEvents } from "../push/remote-subscribers.js";
 
 const none = emptyBytes;
+/** The channels whose subscribers are counted in one turn. */
+const countedAtOnce = 4096;
 const prefixes: { readonly [Kind in ChannelKind]: string } = {
   channel: "",
   pattern: "p",
@@ -91,18 +95,32 @@ const publish =
     services.pubsub.publish([{ namespace, channel, message, isSharded }]);
 
 /** Cluster clients query each node; all other clients expect a cluster-wide result. */
+async function rowsOf(client: Client, kind: ChannelKind, names: Args): Promise<PeerRows> {
+  const { pubsub: hub } = client.services;
+  const requested = [kind, names, viewerOf(client)] as const;
+  return client.kind === "cluster" ? hub.rows(...requested) : hub.clusterRows(...requested);
+}
+
+/** One count for each name, even a repeated one. */
+async function countSubscribers(client: Client, kind: ChannelKind, names: Args): Promise<Reply> {
+  const reply: Reply[] = [];
+  for (let at = 0; at < names.length; at += countedAtOnce) {
+    if (at > 0) await nextTurn();
+    const part = names.slice(at, at + countedAtOnce);
+    const distinct = new Map(part.map((name) => [textOf(name), name]));
+    const rows = await rowsOf(client, kind, [...distinct.values()]);
+    const counts = new Map(rows.map(({ name, count }) => [textOf(name), count]));
+    for (const name of part) reply.push(name, counts.get(textOf(name)) ?? 0);
+  }
+  return reply;
+}
+
 async function pubsub(client: Client, args: Args): Promise<Reply> {
   const name = upper(args[1]);
   const kind = name === "NUMPAT" ? "pattern" : name.startsWith("SHARD") ? "shard" : "channel";
-  const isCount = name.endsWith("NUMSUB");
-  const names = isCount ? args.slice(2) : [];
-  if (isCount && names.length === 0) return [];
-  const { pubsub: hub } = client.services;
-  const requested = [kind, names, viewerOf(client)] as const;
-  const rows =
-    client.kind === "cluster" ? hub.rows(...requested) : await hub.clusterRows(...requested);
+  if (name.endsWith("NUMSUB")) return countSubscribers(client, kind, args.slice(2));
+  const rows = await rowsOf(client, kind, []);
   if (name === "NUMPAT") return rows.length;
-  if (isCount) return rows.flatMap((row): Reply[] => [row.name, row.count]);
   const [, , pattern] = args;
   return rows
     .map((row) => row.name)

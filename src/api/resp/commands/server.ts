@@ -62,7 +62,7 @@ async function config(client: Client, args: Args): Promise<Reply> {
   const rest = args.slice(2).map(textOf);
   switch (upper(args[1])) {
     case "GET":
-      return { kind: "map", entries: settings.matching(rest, client) };
+      return { kind: "map", entries: await settings.matching(rest, client) };
     case "RESETSTAT":
       info.reset();
       return ok;

@@ -19,7 +19,7 @@ export type TrackingMode = "default" | "optin" | "optout" | "bcast";
 /** A client that uses client-side caching. */
 export type Tracker = {
   mode: TrackingMode;
-  /** Only with `bcast`: key prefixes; empty means all. Names as in {@link textOf}. */
+  /** Only with `bcast`: sorted key prefixes; empty means all. Names as in {@link textOf}. */
   prefixes: readonly string[];
   /** Whether the client is notified of changes in a namespace. */
   tracksNamespace(namespace: string): boolean;
@@ -432,11 +432,23 @@ function notifyPrefixes(
   { prefixes, invalidate }: Tracker,
   keys: readonly Pick<ChangedKey, "name" | "key">[],
 ): void {
-  for (const prefix of prefixes.length === 0 ? [""] : prefixes) {
-    const matches = new Map(keys.map(({ name, key }) => [name, key]));
-    for (const name of matches.keys()) if (!name.startsWith(prefix)) matches.delete(name);
-    if (matches.size > 0) invalidate([...matches.values()]);
+  const byPrefix = new Map<number, Uint8Array[]>();
+  for (const [name, key] of new Map(keys.map(({ name, key }) => [name, key]))) {
+    const at = prefixes.length === 0 ? 0 : indexOfPrefix(prefixes, name);
+    if (at >= 0) appendTo(byPrefix, at, key);
   }
+  for (const [, matches] of [...byPrefix].sort(([a], [b]) => a - b)) invalidate(matches);
+}
+
+/** Since prefixes never overlap, only the last one that sorts before a name can match. Or -1. */
+function indexOfPrefix(prefixes: readonly string[], name: string): number {
+  let [low, high] = [0, prefixes.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((prefixes[middle] ?? "") <= name) low = middle + 1;
+    else high = middle;
+  }
+  return name.startsWith(prefixes[low - 1] ?? "") ? low - 1 : -1;
 }
 
 function notifyTracker(tracker: Tracker, all: readonly ChangedKey[]): void {
