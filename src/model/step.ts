@@ -111,8 +111,11 @@ export type PlainItems = {
   readonly last: Sequence;
   get(key: Uint8Array): StepItem | undefined;
   set(key: Uint8Array, value: Uint8Array, options: StepWrite): void;
-  /** Returns whether there was an item. */
-  delete(key: Uint8Array): boolean;
+  /**
+   * Returns whether there was an item.
+   * @param isWrite whether the key is absent as the result of a write, such as a list's last pop
+   */
+  delete(key: Uint8Array, isWrite?: boolean): boolean;
   /** Changes an item's expiry. Returns whether there was one. */
   expire(key: Uint8Array, ttl: TtlChoice): boolean;
 };

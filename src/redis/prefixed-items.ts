@@ -54,8 +54,8 @@ export class PrefixedItems implements StepItems {
     this.#items.set(this.#storedKey(key), value, options);
   }
 
-  delete(key: Uint8Array): boolean {
-    return this.#items.delete(this.#storedKey(key));
+  delete(key: Uint8Array, isWrite?: boolean): boolean {
+    return this.#items.delete(this.#storedKey(key), isWrite);
   }
 
   expire(key: Uint8Array, ttl: TtlChoice): boolean {

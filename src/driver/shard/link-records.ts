@@ -2,6 +2,7 @@
 // (PROTOCOL §20). Everything that a primary logs passes through here, so no command or protocol
 // needs to know about links.
 
+import { byteText } from "../../base/bytes.js";
 import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
@@ -10,6 +11,7 @@ import {
   flattenRecord,
   type LinkInvalidation,
   type LinkRecord,
+  type SetRecord,
 } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
@@ -36,6 +38,8 @@ export type WriteCause = {
   readonly request: MutationRequest;
   /** Keys that an atomic operation deleted and then wrote again. */
   readonly recreated?: readonly Uint8Array[] | undefined;
+  /** Keys that its writes have left absent, such as a list after its last pop. */
+  readonly emptied?: readonly Uint8Array[] | undefined;
 };
 
 /** The memory for all shards' link logs, and the minimum and maximum per shard. */
@@ -124,7 +128,7 @@ export class LinkRecords {
   }
 
   #targetsOfWrite(
-    { request, recreated = [] }: WriteCause,
+    { request, recreated = [], emptied }: WriteCause,
     records: readonly DataRecord[],
     now: Instant,
   ): LinkInvalidation[] {
@@ -147,7 +151,7 @@ export class LinkRecords {
     // With `writes`, it counts as written, since the repeat of a delete would remove it.
     const sendsRecreated = this.#linked.get(id)?.mode === "deletes" && recreated.length > 0;
     const deleted = sendsRecreated ? this.#targets(id, { keys: recreated }) : [];
-    return [...deleted, ...this.#targetsOfRecords(records)];
+    return [...deleted, ...this.#targetsOfRecords(records, emptied)];
   }
 
   /** What a worker may have to repeat here for failed-over clients, such as the changes of CDC. */
@@ -164,8 +168,20 @@ export class LinkRecords {
     return this.#targetsOfRecords(records).map((target) => ({ ...target, cause: "local" }));
   }
 
-  #targetsOfRecords(records: readonly DataRecord[]): LinkInvalidation[] {
-    return records.flatMap(flattenRecord).flatMap((record) => this.#targetsOfRecord(record));
+  #targetsOfRecords(
+    records: readonly DataRecord[],
+    emptied?: readonly Uint8Array[],
+  ): LinkInvalidation[] {
+    const written = emptied && new Set(emptied.map((key) => byteText(key)));
+    return records.flatMap(flattenRecord).flatMap((record) => {
+      // As a delete, its repeat would remove the elements that were added since.
+      const isWrite = record.kind === "delete" && written?.has(byteText(record.key));
+      return isWrite ? this.#targetsOfWritten(record) : this.#targetsOfRecord(record);
+    });
+  }
+
+  #targetsOfWritten({ namespace, key }: Pick<SetRecord, "namespace" | "key">): LinkInvalidation[] {
+    return this.#targets(namespace, { keys: [key], cause: this.#hasCauses ? "write" : undefined });
   }
 
   #targetsOfRecord(record: DataRecord): LinkInvalidation[] {
@@ -173,10 +189,7 @@ export class LinkRecords {
       case "set":
         // ⚑ link-sends-writes
         if (!this.sendsWrites(record.namespace)) return [];
-        return this.#targets(record.namespace, {
-          keys: [record.key],
-          cause: this.#hasCauses ? "write" : undefined,
-        });
+        return this.#targetsOfWritten(record);
       case "delete":
         return this.#targets(record.namespace, { keys: [record.key] });
       case "soften-key":

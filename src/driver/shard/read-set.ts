@@ -180,7 +180,7 @@ function isExpiredWrite(write: LongWrite, read: Read | undefined, items: StepIte
 
 function replay(write: LongWrite, items: StepItems, pages: StepPages | undefined): void {
   const { key, isDeleted, value, tags, expiresAt } = write;
-  if (isDeleted) items.delete(key);
+  if (isDeleted) items.delete(key, write.isEmptied);
   const ttl = tags === undefined ? "keep" : "none";
   if (value !== undefined) items.set(key, value, { ttl, tags: tags ?? [], pages });
   if (expiresAt === undefined) return;

@@ -276,8 +276,9 @@ export class ShardWrites {
   ): CommitOutcome {
     const { step, elsewhere, records } = evaluation;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
+    const emptied = step?.emptied;
     // ⚑ link-sends-absent
-    const source = { request, call, insync, needsRegions, recreated: step?.recreated };
+    const source = { request, call, insync, needsRegions, emptied, recreated: step?.recreated };
     const sequence = this.commit(records, elsewhere, minInSync, call.now, source);
     if (typeof sequence !== "number" || request.kind !== "step") return sequence;
     if (request.identity && step && hasLargeResult(evaluation)) {

@@ -75,6 +75,8 @@ const write = struct({
   key: bytes,
   /** Whether the key was deleted, before any value was set. */
   isDeleted: flag,
+  /** Whether all those deletes were the results of writes. */
+  isEmptied: flag,
   value: optional(bytes),
   /** The tags of a new item; absent means that the stored item is modified. */
   tags: optional(list(text())),

@@ -22,13 +22,13 @@ export const exempt: ReadonlySet<string> = new Set([
 
 /**
  * Call this after a write command has succeeded without changing anything. It deletes the absent
- * keys that the command would have written, and the link forwards these deletes.
+ * keys that the command would have written, and the link forwards that as a write.
  */
 export function forwardNoOpWrite(items: Items, command: ItemCommand, args: Args): void {
   if (!items.forwardsWrites() || exempt.has(command.name)) return;
   if (isRenewal(command.name, args, items.wall)) return;
   for (const key of writtenKeys(command, args)) {
-    if (items.item(key) === undefined) items.invalidate(key);
+    if (items.item(key) === undefined) items.invalidate(key, true);
   }
 }
 

@@ -175,7 +175,7 @@ function delex(items: Items, args: Args): Reply {
   if (typeof condition !== "object") {
     throw new CommandError("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
   }
-  return isConditionMet(items, key, condition) && items.remove(key) ? 1 : 0;
+  return isConditionMet(items, key, condition) && items.invalidate(key) ? 1 : 0;
 }
 
 function setWithTtl(unit: Unit, command: string) {
@@ -326,7 +326,7 @@ export const stringCommands = itemCommands("string", {
     {
       writes: true,
       run: (items, [, key = none, value = none]) =>
-        isConditionMet(items, key, { isEqual: true, value }) && items.remove(key) ? 1 : 0,
+        isConditionMet(items, key, { isEqual: true, value }) && items.invalidate(key) ? 1 : 0,
     },
   ],
   getex: [

@@ -491,15 +491,18 @@ export class Items {
     return { item, write: { ttl: Number.isFinite(ms) ? boundedTtl(ms) : "none", tags } };
   }
 
-  /** Returns whether the key existed. */
+  /** Removes a key whose new value is empty. Returns whether it existed. */
   remove(key: Uint8Array): boolean {
-    return this.#items.get(key) !== undefined && this.invalidate(key);
+    return this.#items.get(key) !== undefined && this.invalidate(key, true);
   }
 
-  /** Removes a key, and invalidates running loads, even if it is absent. */
-  invalidate(key: Uint8Array): boolean {
+  /**
+   * Removes a key, and invalidates running loads, even if it is absent.
+   * @param isWrite see {@link StepItems.delete}
+   */
+  invalidate(key: Uint8Array, isWrite = false): boolean {
     this.#recordChange(key);
-    return this.#items.delete(key);
+    return this.#items.delete(key, isWrite);
   }
 
   /** Milliseconds until it expires; infinite means never, undefined means that there is no item. */
@@ -515,9 +518,9 @@ export class Items {
 
   /** Sets the key's TTL in milliseconds. A TTL of 0 or less expires it immediately. */
   expireIn(key: Uint8Array, ms: number | "none"): boolean {
-    if (ms !== "none" && ms <= 0) return this.remove(key);
     const item = this.#items.get(key);
     if (item === undefined) return false;
+    if (ms !== "none" && ms <= 0) return this.invalidate(key);
     if (expiresWithElements(item.value)) {
       this.#putExpiring(key, this.expiringHash(key), ms === "none" ? 0 : this.now + boundedTtl(ms));
       return true;

@@ -30,7 +30,8 @@ const settle = () => itemsOf(eu, "deletes").invalidateKeys(["settle"], { wait: "
 
 async function untilIdle(one: LinkWorker): Promise<void> {
   await eventually(() => {
-    expect(one.status()).toMatchObject([{ pending: 0, following: { shards: 8 } }]);
+    const idle = { pending: 0, following: { shards: 8 } };
+    expect(one.status()).toMatchObject(one.status().length > 1 ? [idle, idle] : [idle]);
   });
 }
 
@@ -189,6 +190,38 @@ describe.each(modes)("a namespace with link %s", (name) => {
     const expected = name === "writes" ? Object.keys(writes) : [];
     expect(await forwardedActions({ ...writes, ...local })).toEqual(expected);
   });
+});
+
+it("repeats a write that has left no key without removing the next write, unlike a delete", async () => {
+  await worker.close();
+  worker = await LinkWorker.start({ ...options, delay: "1s" }, noopLogger);
+  const redis = new Redis(redisPort, "127.0.0.1", { db: modes.indexOf("writes") + 1 });
+  const longPop = "for i = 1, 3000000 do end return redis.call('lpop', KEYS[1])";
+  const removals: Record<string, (key: string) => Promise<unknown>> = {
+    absent: (key) => redis.hdel(key, "field"),
+    trimmed: (key) => redis.zremrangebyscore(key, 0, 1),
+    popped: (key) => redis.rpush(key, 1).then(() => redis.lpop(key)),
+    long: (key) => redis.rpush(key, 1).then(() => redis.eval(longPop, 1, key)),
+    deleted: (key) => redis.del(key),
+    expired: (key) => redis.rpush(key, 1).then(() => redis.expire(key, 0)),
+    both: (key) => redis.multi().del(key).rpush(key, 1).lpop(key).exec(),
+  };
+  try {
+    await untilIdle(worker);
+    for (const [key, remove] of Object.entries(removals)) {
+      await remove(`own:${key}`);
+      await redis.set(`own:${key}`, "next");
+    }
+    await itemsOf(eu, "writes").invalidateKeys(["settle"], { wait: "region" });
+    await untilIdle(worker);
+    const kept = await redis.keys("own:*");
+    expect(kept.toSorted()).toEqual(["own:absent", "own:long", "own:popped", "own:trimmed"]);
+  } finally {
+    redis.disconnect();
+    await worker.close();
+    await eu.admin.removeLink("self");
+    worker = await LinkWorker.start(options, noopLogger);
+  }
 });
 
 it("keeps a soft invalidation soft, and binary keys intact", async () => {

@@ -56,8 +56,9 @@ export function runDetached(
 /** One key. The stored item is fetched on first use, so a blind write locks nothing. */
 class Entry implements StepItem {
   readonly key: Uint8Array;
-  /** See {@link LongWrite} for the next four fields. */
+  /** See {@link LongWrite} for the next five fields. */
   isDeleted = false;
+  isEmptied = false;
   written: Uint8Array | undefined = undefined;
   newTags: readonly string[] | undefined = undefined;
   expiry: ShardTime | undefined = undefined;
@@ -168,9 +169,10 @@ class DetachedView implements StepItems {
     entry.pages = pages as DraftPages | undefined;
   }
 
-  delete(key: Uint8Array): boolean {
+  delete(key: Uint8Array, isWrite = false): boolean {
     const entry = this.#entryForWrite(key);
     const existed = entry.exists;
+    entry.isEmptied = isWrite && (entry.isEmptied || !entry.isDeleted);
     entry.isDeleted = true;
     entry.written = undefined;
     entry.expiry = undefined;
@@ -241,10 +243,10 @@ class DetachedView implements StepItems {
   outcome(result: Uint8Array): LongOutcome {
     const writes: LongWrite[] = [];
     for (const entry of this.#entries.values()) {
-      const { key, isDeleted, written: value, newTags: tags, expiry } = entry;
+      const { key, isDeleted, isEmptied, written: value, newTags: tags, expiry } = entry;
       if (!entry.isReplaced && expiry === undefined) continue;
       const pages = value && entry.pages && this.#pageWrites(entry.pages);
-      writes.push({ key, isDeleted, value, tags, expiresAt: expiry, pages });
+      writes.push({ key, isDeleted, isEmptied, value, tags, expiresAt: expiry, pages });
     }
     return {
       kind: "done",

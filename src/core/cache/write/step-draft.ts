@@ -28,6 +28,8 @@ export class Draft implements StepItem {
   hasDeleted = false;
   /** Whether the step has deleted the key, stored or not. */
   wasDeleted = false;
+  /** Whether all those deletes were the results of writes. */
+  wasEmptied = false;
   /** The pages of the current value, once they were requested. */
   pages: DraftPages | undefined = undefined;
   /** The expiry by the shard's clock; 0 means never. */
@@ -127,7 +129,8 @@ export class Draft implements StepItem {
     this.change = "set";
   }
 
-  delete(): void {
+  delete(isWrite: boolean): void {
+    this.wasEmptied = isWrite && (this.wasEmptied || !this.wasDeleted);
     this.exists = false;
     this.pages = undefined;
     this.change = "delete";

@@ -165,10 +165,10 @@ export class StepView implements StepItems {
     draft.pages = pages as DraftPages | undefined;
   }
 
-  delete(key: Uint8Array): boolean {
+  delete(key: Uint8Array, isWrite = false): boolean {
     const draft = this.#draftForWrite(key);
     const existed = draft.exists;
-    draft.delete();
+    draft.delete(isWrite);
     return existed;
   }
 
@@ -272,6 +272,18 @@ export class StepView implements StepItems {
     let keys: Uint8Array[] | undefined;
     for (const { key, wasDeleted, exists } of this.#drafts) {
       if (!wasDeleted || !exists) continue;
+      keys ??= [];
+      keys.push(key);
+    }
+    return keys;
+  }
+
+  /** The keys that are absent as the result of a write, if the namespace forwards writes. */
+  emptied(): Uint8Array[] | undefined {
+    let keys: Uint8Array[] | undefined;
+    for (const { key, wasEmptied, exists } of this.#drafts) {
+      if (!wasEmptied || exists) continue;
+      if (keys === undefined && !this.forwardsWrites()) return undefined;
       keys ??= [];
       keys.push(key);
     }

@@ -101,7 +101,7 @@ function commit(
     acceptsFewReplicas: !isRequired,
     outcome: storedOutcome,
     existed: false,
-    step: { result, dependsOn, recreated: view.recreated() },
+    step: { result, dependsOn, recreated: view.recreated(), emptied: view.emptied() },
   };
 }
 
