@@ -211,7 +211,11 @@ it("repeats a page only after the retry of a product that fails later", () => {
   step(400);
   end("other");
   step(5);
+  add("later");
+  step(5);
   end("product", false);
+  // This ends the backoff, which would hold the repeats back too.
+  end("later");
   expect([step(100), step(100), step(100)]).toEqual([["product"], [], []]);
   end("product");
   expect([...step(5), ...step(5)]).toContain("page");
