@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { decodeTextFile } from "../src/base/saved-text.js";
+import { decodeTextFile } from "../src/base/text-files.js";
 import { UsageError } from "./exit-code.js";
 
 export type Profile = {

@@ -1,7 +1,7 @@
 // Reads a text file or stdin, accepting the encodings that common editors produce.
 
 import { readFile } from "node:fs/promises";
-import { decodeTextFile } from "../src/base/saved-text.js";
+import { decodeTextFile } from "../src/base/text-files.js";
 import { UsageError } from "./exit-code.js";
 import type { Terminal } from "./terminal.js";
 

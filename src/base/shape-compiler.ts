@@ -1,9 +1,9 @@
-// Generates a codec for each frequently used message schema (a shape; see shape.ts). One loop that
+// Generates a codec for each frequently used message schema (a shape; see schema.ts). One loop that
 // serves all shapes sees every object layout, so V8 looks each field up by name; generated code
 // sees one layout. The generated text contains only field names from our own descriptions, never
 // data.
 
-import type { FieldCodec, FieldRow, ShapeCompiler, SparseCodec, SparseRow } from "./shape.js";
+import type { FieldCodec, FieldRow, ShapeCompiler, SparseCodec, SparseRow } from "./schema.js";
 
 /** Returns undefined where the process forbids code generation; the shape then keeps its loop. */
 function evaluate<Codec>(rows: readonly FieldRow[], methods: string): Codec | undefined {

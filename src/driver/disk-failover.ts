@@ -3,7 +3,7 @@
 // write Raft entries. Letting a lease expire is always safe, but helps only if the failover can be
 // committed and the successor is better off, so the node first asks its peers to test their disks.
 
-import { flag, message, struct } from "../base/shape.js";
+import { flag, message, struct } from "../base/schema.js";
 import { after, type Duration, distantPast, type Instant } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { isEligible } from "../core/control/state/registry.js";

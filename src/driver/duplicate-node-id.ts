@@ -1,7 +1,7 @@
 // Detects two processes with the same node id, as after cloning a machine or its configuration.
 // Each node decides which one to accept as a peer, and the leader decides which may register.
 
-import { flag, message, struct, text } from "../base/shape.js";
+import { flag, message, struct, text } from "../base/schema.js";
 import { after, type Duration, type Instant } from "../base/time.js";
 import type { Command, CommandResult } from "../core/control/commands/command.js";
 import type { ControlState, NodeRecord } from "../core/control/state/control-state.js";

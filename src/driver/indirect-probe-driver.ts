@@ -1,7 +1,7 @@
 // Handles the leader's indirect probe requests (PROTOCOL §13). It pings each peer, because an
 // unsolicited message would prove only one direction of the link.
 
-import { counter, message, struct } from "../base/shape.js";
+import { counter, message, struct } from "../base/schema.js";
 import { after, type Instant } from "../base/time.js";
 import type { IndirectProbeQuery, LeaseMessage } from "../core/control/lease/message.js";
 import type { Incarnation, NodeId } from "../model/ids.js";

@@ -3,7 +3,7 @@
 // blocked. If one fails, the whole message counts as lost.
 
 import { emptyBytes } from "../base/bytes.js";
-import { bytes, counter, enumOf, intRange, message, struct } from "../base/shape.js";
+import { bytes, counter, enumOf, intRange, message, struct } from "../base/schema.js";
 import { after, type Instant } from "../base/time.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";

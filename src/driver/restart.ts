@@ -2,7 +2,7 @@
 // checkpoint, loads the replicas, and has Raft record their activation. Until then it serves and
 // acknowledges nothing, so the checkpoint stays usable for another start.
 
-import { counter, double, message, struct, text } from "../base/shape.js";
+import { counter, double, message, struct, text } from "../base/schema.js";
 import { after, type Duration, distantPast, type Instant } from "../base/time.js";
 import {
   type Command,

@@ -2,7 +2,7 @@
 // status, Redis prefix and description. A test keeps docs/reference/errors.md equal to the table.
 
 import { unreachable } from "../base/assert.js";
-import { text as described } from "../base/shape.js";
+import { text as described } from "../base/schema.js";
 
 /** `refused`: the request had no effect. `indeterminate`: it may or may not have been applied. */
 export type Outcome = "refused" | "indeterminate";

@@ -3,7 +3,7 @@
 // nodes support that. Until then, an older release may be started again on any node. It decodes
 // strictly and hashes its state, so no format or rule unknown to it may be used. To add something:
 //
-// - a field or a kind described by base/shape.ts: `since(10, …)`, `kindSince(10, …)`;
+// - a field or a kind described by base/schema.ts: `since(10, …)`, `kindSince(10, …)`;
 // - another outcome of `apply` for a known command: compare `draft.clusterVersion` with a new entry
 //   in feature-versions.ts;
 // - a request that needs the new version: refuse it with {@link versionRequiredError}.

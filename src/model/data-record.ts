@@ -26,7 +26,7 @@ import {
   union,
   type ValueOf,
   without,
-} from "../base/shape.js";
+} from "../base/schema.js";
 import type { ClientId, Epoch, NamespaceId, Sequence, ShardTime, Slot } from "./ids.js";
 import { limits } from "./limits.js";
 import { linkPosition } from "./links.js";

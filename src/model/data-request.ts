@@ -20,8 +20,9 @@ import {
   union,
   unused,
   type ValueOf,
-} from "../base/shape.js";
+} from "../base/schema.js";
 import { assertValid, numberProblem } from "./argument-check.js";
+import { payloadBytes, type StepPayload, type StepProgram } from "./atomic-operation.js";
 import {
   type ClientId,
   type Epoch,
@@ -35,7 +36,6 @@ import {
 import { keyHold } from "./key-hold.js";
 import { limits } from "./limits.js";
 import type { ReadMode, WriteConcern } from "./namespace-config.js";
-import { payloadBytes, type StepPayload, type StepProgram } from "./step.js";
 
 /** An item's TTL: milliseconds, no expiry, or the namespace's default. */
 export type TtlChoice = number | "none" | "default";

@@ -3,7 +3,7 @@
 
 import { assert } from "../base/assert.js";
 import type { Brand } from "../base/brand.js";
-import { encodedAs, text as plainText } from "../base/shape.js";
+import { encodedAs, text as plainText } from "../base/schema.js";
 
 /** A node's name in its cluster: 1–64 characters of [a-z0-9-], such as `n1`. */
 export type NodeId = Brand<string, "NodeId">;

@@ -5,7 +5,7 @@
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { viewOf } from "../base/byte-ranges.js";
 import { concatBytes } from "../base/bytes.js";
-import type { Shape, ValueOf } from "../base/shape.js";
+import type { Shape, ValueOf } from "../base/schema.js";
 import {
   expiryBit,
   graceBit,
@@ -17,10 +17,10 @@ import {
   tagsBit,
   transferredItem,
 } from "./data-record.js";
+import { PlainItem } from "./fast-path-item.js";
 import type { NamespaceId, Sequence, ShardTime } from "./ids.js";
 import { hasInvalidTags } from "./invalid-items.js";
 import { limits } from "./limits.js";
-import { PlainItem } from "./plain-item.js";
 
 type TransferredItem = ValueOf<typeof transferredItem>;
 

@@ -1,6 +1,6 @@
 // How an atomic operation takes, uses and releases an exclusive hold on its key (PROTOCOL §16).
 
-import { enumOf, struct, text, type ValueOf } from "../base/shape.js";
+import { enumOf, struct, text, type ValueOf } from "../base/schema.js";
 
 export const keyHold = struct({
   /** Unique in the cluster, and never used again after a hold was lost. */

@@ -1,7 +1,7 @@
 // Links between clusters (PROTOCOL §20): what the control state and the shards store about them,
 // and when one counts as a problem.
 
-import { counter, flag, list, struct, text, type ValueOf } from "../base/shape.js";
+import { counter, flag, list, struct, text, type ValueOf } from "../base/schema.js";
 import type { Sequence } from "./ids.js";
 import { formatDuration } from "./quantity.js";
 

@@ -10,7 +10,7 @@ import {
   since,
   struct,
   text,
-} from "../base/shape.js";
+} from "../base/schema.js";
 import type { ClusterVersion } from "./cluster-version.js";
 import { introducedIn } from "./feature-versions.js";
 import { limits } from "./limits.js";

@@ -2,7 +2,7 @@
 // as write-through (PROTOCOL §14). A set of a row changes only the columns that it names, so it
 // supersedes neither an earlier set nor an earlier delete.
 
-import { counter, flag, list, optional, struct, text, type ValueOf } from "../base/shape.js";
+import { counter, flag, list, optional, struct, text, type ValueOf } from "../base/schema.js";
 import type { FlushRow } from "./flush.js";
 import type { Sequence } from "./ids.js";
 import { mergeRows, parseRow, type Row } from "./row-value.js";

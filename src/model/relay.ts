@@ -12,7 +12,7 @@ import {
   text,
   union,
   type ValueOf,
-} from "../base/shape.js";
+} from "../base/schema.js";
 import { errorCode } from "./cache-error.js";
 import { dataReply, dataRequest } from "./data-request.js";
 

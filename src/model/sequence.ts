@@ -3,7 +3,7 @@
 // everything before it (PROTOCOL §1).
 
 import { assert } from "../base/assert.js";
-import { intRange, type Shape } from "../base/shape.js";
+import { intRange, type Shape } from "../base/schema.js";
 import type { Sequence } from "./ids.js";
 
 const countersPerEpoch = 2 ** 32;

@@ -13,7 +13,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../base/shape.js";
+} from "../base/schema.js";
 import type { Duration } from "../base/time.js";
 import { incomingLink } from "./links.js";
 import { registeredJob } from "./worker-jobs.js";

@@ -13,7 +13,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../base/shape.js";
+} from "../base/schema.js";
 import type {
   ConfigVersion,
   Epoch,

@@ -1,7 +1,7 @@
 // The parts of a shard's record (shard-map.ts): its members and slots, and the details that only
 // merges and recoveries need.
 
-import { counter, flag, list, type Shape, struct, text, type ValueOf } from "../base/shape.js";
+import { counter, flag, list, type Shape, struct, text, type ValueOf } from "../base/schema.js";
 import type {
   Epoch,
   Incarnation,

@@ -10,7 +10,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../base/shape.js";
+} from "../base/schema.js";
 
 /** `reader` and `writer` concern items, `operator` the cluster and its settings, `admin` all. */
 export const roles = ["reader", "writer", "operator", "admin"] as const;

@@ -12,7 +12,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../base/shape.js";
+} from "../base/schema.js";
 import type { NamespaceId } from "./ids.js";
 
 /** What replicas compare of one item, or of one page of a collection. */

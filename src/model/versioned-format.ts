@@ -2,7 +2,7 @@
 // rest, so that a reader knows which fields to expect, or that it cannot read them.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
-import type { Shape } from "../base/shape.js";
+import type { Shape } from "../base/schema.js";
 import { type ClusterVersion, supportedVersions } from "./cluster-version.js";
 
 /** Thrown for data written in a later release's format. */

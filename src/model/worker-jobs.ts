@@ -1,7 +1,7 @@
 // The jobs that workers do for a cluster. Health is judged by job and not by worker, since a
 // worker's name may change with each restart, and any worker may take over from another.
 
-import { enumOf, struct, text, type ValueOf } from "../base/shape.js";
+import { enumOf, struct, text, type ValueOf } from "../base/schema.js";
 import { limits } from "./limits.js";
 
 /** The kinds that no setting implies. The cluster registers such a job once a worker reports it. */

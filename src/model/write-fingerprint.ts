@@ -3,9 +3,9 @@
 
 import { emptyBytes, utf8 } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";
+import { payloadBytes } from "./atomic-operation.js";
 import type { DataRequest, RequestIdentity } from "./data-request.js";
 import type { NamespaceId } from "./ids.js";
-import { payloadBytes } from "./step.js";
 
 /**
  * A nonzero 32-bit hash of a client's write. It omits what a retry may change, such as the TTL.

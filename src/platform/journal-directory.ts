@@ -20,8 +20,8 @@ import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
 import type { JournalFiles, SetAsideJournal } from "../ports/journal-files.js";
 import type { StoreError } from "../ports/log-store.js";
-import { DurableMark, decodeMark } from "./durable-mark.js";
 import { SetAsideFolder } from "./set-aside-folder.js";
+import { DurableMark, decodeMark } from "./sync-counter.js";
 import { syncPath } from "./sync-path.js";
 
 /** Disk space reserved for the Raft log; the node stops if that cannot be written. */

@@ -20,12 +20,12 @@ import type {
   StoreError,
 } from "../ports/log-store.js";
 import { DataDirectoryError } from "./data-directory-error.js";
-import { DurableMark } from "./durable-mark.js";
 import { freeBytesIn } from "./journal-directory.js";
 import { checkLevelFiles, hasLevelFiles } from "./level-files.js";
 import { makeDirectory } from "./make-directory.js";
 import { randomIdentity } from "./random-identity.js";
 import { changeFormat, markPath, readFormat } from "./store-format.js";
+import { DurableMark } from "./sync-counter.js";
 import { renameDurably } from "./sync-path.js";
 import { requireFinished } from "./unfinished-recovery.js";
 

@@ -1,5 +1,5 @@
 // Records which cluster version is needed to read a data directory. In version 1, the sync counter
-// (durable-mark.ts) is a plain file. In later versions, it is a folder of the same name, which the
+// (sync-counter.ts) is a plain file. In later versions, it is a folder of the same name, which the
 // first release cannot open. So that release stops at once instead of misreading the data.
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";

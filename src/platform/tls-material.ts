@@ -3,7 +3,7 @@
 
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
-import { decodeTextFile } from "../base/saved-text.js";
+import { decodeTextFile } from "../base/text-files.js";
 import {
   type CertificateIdentity,
   coversNodeId,

@@ -3,11 +3,16 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import type { Random } from "../base/random.js";
+import {
+  payloadBytes,
+  type StepItem,
+  type StepItems,
+  type StepProgram,
+} from "../model/atomic-operation.js";
 import { CacheError } from "../model/cache-error.js";
 import { coordinate, isCoordination } from "../model/coordination/coordinate.js";
 import { errorFor } from "../model/error-reason.js";
 import { limits } from "../model/limits.js";
-import { payloadBytes, type StepItem, type StepItems, type StepProgram } from "../model/step.js";
 import { errorReply, type Reply } from "../protocol/resp/reply.js";
 import { encodeReplies, type RespVersion } from "../protocol/resp/reply-writer.js";
 import { keysOf, syntaxProblem } from "./commands/command.js";

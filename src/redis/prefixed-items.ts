@@ -3,7 +3,6 @@
 
 import { copyBytes, pooledBytes } from "../base/byte-pool.js";
 import { emptyBytes } from "../base/bytes.js";
-import type { TtlChoice } from "../model/data-request.js";
 import type {
   StepItem,
   StepItems,
@@ -11,7 +10,8 @@ import type {
   StepPages,
   StepWait,
   StepWrite,
-} from "../model/step.js";
+} from "../model/atomic-operation.js";
+import type { TtlChoice } from "../model/data-request.js";
 
 export class PrefixedItems implements StepItems {
   readonly namespace: StepItems["namespace"];

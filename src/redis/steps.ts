@@ -18,10 +18,10 @@ import {
   text,
   union,
   type ValueOf,
-} from "../base/shape.js";
+} from "../base/schema.js";
+import { codedResult, codedResultFormat } from "../model/atomic-operation.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
 import { introducedIn } from "../model/feature-versions.js";
-import { codedResult, codedResultFormat } from "../model/step.js";
 import { replyOfCode } from "../protocol/resp/reply-code.js";
 import { encodeReplies, type RespVersion } from "../protocol/resp/reply-writer.js";
 import type { Args } from "./types/args.js";

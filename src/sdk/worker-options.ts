@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { redactInput, unknownFieldName } from "../base/redaction.js";
-import { decodeTextFile } from "../base/saved-text.js";
+import { decodeTextFile } from "../base/text-files.js";
 import { CacheError, invalid } from "../model/cache-error.js";
 import { parseToken } from "../model/user.js";
 import { type ConnectOptions, endpointsProblem } from "./options.js";

@@ -13,7 +13,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../base/shape.js";
+} from "../base/schema.js";
 import type { CallMethod } from "../driver/peer-calls.js";
 import { CacheError, errorCode } from "../model/cache-error.js";
 import type { ClusterVersion } from "../model/cluster-version.js";

@@ -1,7 +1,7 @@
 // Forwards a read to a replica in the same region when this node has none, to avoid a cross-region
 // round trip to the primary.
 
-import { counter, flag, message, optional, struct } from "../base/shape.js";
+import { counter, flag, message, optional, struct } from "../base/schema.js";
 import { after, earlier, type Instant } from "../base/time.js";
 import {
   dataReply,

@@ -2,7 +2,7 @@
 // this, so the fault suite tests the stack that ships.
 
 import { Random } from "../base/random.js";
-import { useShapeCompiler } from "../base/shape.js";
+import { useShapeCompiler } from "../base/schema.js";
 import { shapeCompiler } from "../base/shape-compiler.js";
 import type { NodeDriver } from "../driver/node.js";
 import type { LinkHealth } from "../model/links.js";

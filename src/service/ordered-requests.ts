@@ -6,7 +6,7 @@
 // lost, this node repeats its requests with the same identities, so each takes effect once even
 // while the other node is still running them.
 
-import { bytes, list, message } from "../base/shape.js";
+import { bytes, list, message } from "../base/schema.js";
 import { after, type Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";

@@ -2,7 +2,7 @@
 // when their callers disconnect.
 
 import { emptyBytes } from "../base/bytes.js";
-import { counter, message, struct, text } from "../base/shape.js";
+import { counter, message, struct, text } from "../base/schema.js";
 import { after, type Instant } from "../base/time.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";

@@ -5,7 +5,7 @@
 //   suspect → unavailable: one lease and five seconds pass without a sign of a serving primary
 //   any → available: the primary serves, a new one is installed, or this node regains its lease
 
-import { counter, message, optional } from "../base/shape.js";
+import { counter, message, optional } from "../base/schema.js";
 import { after, type Duration, distantPast, type Instant } from "../base/time.js";
 import { isEligible } from "../core/control/state/registry.js";
 import type { NodeDriver } from "../driver/node.js";

@@ -1,6 +1,6 @@
 // The routing information that errors carry, so that the caller can retry at the right node.
 
-import { counter, struct, text, type ValueOf } from "../base/shape.js";
+import { counter, struct, text, type ValueOf } from "../base/schema.js";
 import { slotRange } from "../model/data-request.js";
 import {
   type ConfigVersion,

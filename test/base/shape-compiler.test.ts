@@ -18,7 +18,7 @@ import {
   text,
   useShapeCompiler,
   usesBeforeCompiling,
-} from "../../src/base/shape.js";
+} from "../../src/base/schema.js";
 import { shapeCompiler } from "../../src/base/shape-compiler.js";
 
 function describeRecord() {

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";
-import { list } from "../../src/base/shape.js";
+import { list } from "../../src/base/schema.js";
 import { checkRecords } from "../../src/core/cache/write/request-check.js";
 import {
   dataRecord,

@@ -4,9 +4,9 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { DurableMark } from "../../src/platform/durable-mark.js";
 import { openLogStore } from "../../src/platform/level-log-store.js";
 import { changeFormat, readFormat } from "../../src/platform/store-format.js";
+import { DurableMark } from "../../src/platform/sync-counter.js";
 
 /** Runs `work`, letting only `steps` disk changes succeed. Returns whether it completed. */
 function withSteps(steps: number, work: () => void): boolean {

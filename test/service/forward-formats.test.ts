@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
 import { step } from "../../jepsen-like/scenarios/directed/steps.js";
-import { message } from "../../src/base/shape.js";
+import { message } from "../../src/base/schema.js";
 import { supportedVersions } from "../../src/model/cluster-version.js";
 import { dataRequest } from "../../src/model/data-request.js";
 import { epoch } from "../../src/model/ids.js";

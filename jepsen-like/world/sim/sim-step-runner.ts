@@ -2,7 +2,7 @@
 // so that writes and faults fall in between.
 
 import { runDetached } from "../../../src/core/cache/write/detached-view.js";
-import type { StepProgram } from "../../../src/model/step.js";
+import type { StepProgram } from "../../../src/model/atomic-operation.js";
 import type { StepRunner } from "../../../src/ports/step-runner.js";
 import type { Timers } from "../../../src/ports/timers.js";
 

@@ -2,7 +2,7 @@
 // the rules of CLIENT LIST and SLOWLOG.
 
 import { utf8 } from "../../base/bytes.js";
-import { counter, flag, list, message, since, struct, text } from "../../base/shape.js";
+import { counter, flag, list, message, since, struct, text } from "../../base/schema.js";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { CallMethod } from "../../driver/peer-calls.js";

@@ -14,7 +14,7 @@ import {
   text,
   union,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { after, distantPast, type Instant, isSameInterval } from "../../base/time.js";
 import type { PeerCalls } from "../../driver/peer-calls.js";
 import { introducedIn } from "../../model/feature-versions.js";

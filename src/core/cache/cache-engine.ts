@@ -1,12 +1,12 @@
 // The cache engine of a node. It opens and drops the stores of its shards, which share its memory.
 
 import { assert } from "../../base/assert.js";
+import type { StepProgram } from "../../model/atomic-operation.js";
 import { supportedVersions } from "../../model/cluster-version.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { itemsFraction } from "../../model/memory/room.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
-import type { StepProgram } from "../../model/step.js";
 import { nextAllowance } from "../compat/allowances.js";
 import { type Amount, subtract, unlimited, zeroAmount } from "./budget/shared-budget.js";
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";

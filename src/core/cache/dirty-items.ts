@@ -14,7 +14,7 @@ import {
   since,
   struct,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../model/ids.js";
 import { pendingAfter, pendingChanges } from "../../model/pending-changes.js";
 import type { SlotRange } from "../../model/shard-map.js";

@@ -15,7 +15,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import {
   type LinkInvalidation,
   type LinkRecord,

@@ -2,7 +2,7 @@
 // key, which prevents cache stampedes. They are indexed by key hash, and replicated so that they
 // survive a planned handover.
 
-import { bits32, counter, double, list, pair, struct, type ValueOf } from "../../base/shape.js";
+import { bits32, counter, double, list, pair, struct, type ValueOf } from "../../base/schema.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 

@@ -3,7 +3,7 @@
 // shard, which their hash slot identifies.
 
 import { getOrCreate } from "../../base/maps.js";
-import { counter, list, struct, type ValueOf } from "../../base/shape.js";
+import { counter, list, struct, type ValueOf } from "../../base/schema.js";
 import type { Sequence, Slot } from "../../model/ids.js";
 import type { StoreHistory } from "../../model/shard-store.js";
 import { WriteTimes } from "./write-times.js";

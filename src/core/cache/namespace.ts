@@ -2,9 +2,10 @@
 // usage.
 
 import { hashIn } from "../../base/hash.js";
-import type { ValueOf } from "../../base/shape.js";
+import type { ValueOf } from "../../base/schema.js";
 import { isLockInUse, isRateLimit } from "../../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../../model/data-record.js";
+import type { PlainItem } from "../../model/fast-path-item.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import type { MemoryAccount } from "../../model/memory/room.js";
 import {
@@ -14,7 +15,6 @@ import {
   isVolatile,
   type StoredConfig,
 } from "../../model/namespace-config.js";
-import type { PlainItem } from "../../model/plain-item.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
 import {
   countNames,

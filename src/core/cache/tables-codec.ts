@@ -13,7 +13,7 @@ import {
   since,
   struct,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { supportedVersions } from "../../model/cluster-version.js";
 import { namespaceSettings } from "../../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../model/ids.js";

@@ -2,7 +2,7 @@
 // exchange store ids, and start once all have agreed on one membership. Pure: it takes the peers'
 // responses and returns the next action.
 
-import { list, struct, text, union, type ValueOf } from "../../base/shape.js";
+import { list, struct, text, union, type ValueOf } from "../../base/schema.js";
 import { type NodeId, nodeName } from "../../model/ids.js";
 import { type GroupMember, groupMember } from "./membership.js";
 

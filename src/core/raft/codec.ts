@@ -1,6 +1,6 @@
 // The encoding of Raft messages. It begins with a format version.
 
-import { message } from "../../base/shape.js";
+import { message } from "../../base/schema.js";
 import { raftMessage } from "./message.js";
 
 /** Decoded entries and chunks are views of the frame, not copies. */

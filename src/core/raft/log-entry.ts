@@ -10,7 +10,7 @@ import {
   type Shape,
   struct,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import type { LogIndex, Term } from "../../model/ids.js";
 
 /** No valid index or term is higher. This leaves room for arithmetic (R8). */

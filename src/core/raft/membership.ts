@@ -11,7 +11,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { type LogIndex, type NodeId, nodeName, type StoreId } from "../../model/ids.js";
 
 /** A node, identified together with its data directory. */

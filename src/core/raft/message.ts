@@ -12,7 +12,7 @@ import {
   text,
   union,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { nodeName, type StoreId } from "../../model/ids.js";
 import { index, storedEntry, term } from "./log-entry.js";
 import { snapshotMeta } from "./snapshot.js";

@@ -1,7 +1,7 @@
 // The contract between the pure Raft state machine and its driver: the effects that the driver
 // carries out (`Ready`), their order, and the initial state.
 
-import { optional, struct, type ValueOf } from "../../base/shape.js";
+import { optional, struct, type ValueOf } from "../../base/schema.js";
 import { type LogIndex, type NodeId, nodeName, type Term } from "../../model/ids.js";
 import { index, type LogEntry, term } from "./log-entry.js";
 import type { Membership } from "./membership.js";

@@ -2,7 +2,7 @@
 // with a format version. Malformed input throws a DecodeError.
 
 import { DecodeError } from "../../base/binary.js";
-import { message } from "../../base/shape.js";
+import { message } from "../../base/schema.js";
 import { checksummed, storedEntry } from "./log-entry.js";
 import { hardState } from "./ready.js";
 import { isIntact, type Snapshot, snapshot } from "./snapshot.js";

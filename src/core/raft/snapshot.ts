@@ -2,7 +2,7 @@
 // membership, under one checksum (PROTOCOL R6).
 
 import { crc32c } from "../../base/checksum.js";
-import { bits32, bytes, counter, message, struct, type ValueOf } from "../../base/shape.js";
+import { bits32, bytes, counter, message, struct, type ValueOf } from "../../base/schema.js";
 import type { LogIndex, Term } from "../../model/ids.js";
 import { index, term } from "./log-entry.js";
 import { type Membership, membership } from "./membership.js";

@@ -1,7 +1,7 @@
 // Validates a voter change against the followers' progress, and rejects one that would leave the
 // group without a quorum (PROTOCOL §3).
 
-import { flag, list, struct, type ValueOf } from "../../base/shape.js";
+import { flag, list, struct, type ValueOf } from "../../base/schema.js";
 import type { Instant } from "../../base/time.js";
 import { type NodeId, nodeName } from "../../model/ids.js";
 import { majority } from "./quorum.js";

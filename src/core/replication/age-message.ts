@@ -1,7 +1,7 @@
 // The request and response from which a replica bounds its staleness. One exchange covers all
 // shards that two nodes share, and lists only those whose position changed.
 
-import { counter, double, list, message, struct, type ValueOf } from "../../base/shape.js";
+import { counter, double, list, message, struct, type ValueOf } from "../../base/schema.js";
 import { position } from "../../model/data-request.js";
 import type { Incarnation, ShardId } from "../../model/ids.js";
 

@@ -5,6 +5,7 @@
 import { DecodeError, Reader, Writer } from "../../base/binary.js";
 import { bytesIn, viewOf } from "../../base/byte-ranges.js";
 import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../../base/large-buffers.js";
+import type { PlainItem } from "../../model/fast-path-item.js";
 import {
   epoch,
   type Incarnation,
@@ -15,7 +16,6 @@ import {
 } from "../../model/ids.js";
 import { hasInvalidTags } from "../../model/invalid-items.js";
 import { limits } from "../../model/limits.js";
-import type { PlainItem } from "../../model/plain-item.js";
 import { streamSequence } from "../../model/sequence.js";
 import {
   type FrameAck,

@@ -2,7 +2,7 @@
 // lineages yields the last common sequence (PROTOCOL §6.5; Kafka KIP-101 and KIP-279).
 
 import { assert } from "../../base/assert.js";
-import { counter, list, struct, type ValueOf } from "../../base/shape.js";
+import { counter, list, struct, type ValueOf } from "../../base/schema.js";
 import type { Epoch, Sequence } from "../../model/ids.js";
 import { streamSequence } from "../../model/sequence.js";
 import type { Merge } from "../../model/shard-map.js";

@@ -13,7 +13,7 @@ import {
   struct,
   union,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import {
   type DataRecord,
   dataRecord,

@@ -4,8 +4,8 @@
 import { assert } from "../../base/assert.js";
 import { after, type Duration, distantPast, type Instant, later } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
+import type { PlainItem } from "../../model/fast-path-item.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
-import type { PlainItem } from "../../model/plain-item.js";
 import { firstSequence, nextSequence, noSequence } from "../../model/sequence.js";
 import { congestedTimeoutMs } from "../../model/settings.js";
 import {

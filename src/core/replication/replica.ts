@@ -4,8 +4,8 @@
 import { assert } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
+import type { PlainItem } from "../../model/fast-path-item.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
-import type { PlainItem } from "../../model/plain-item.js";
 import { noSequence } from "../../model/sequence.js";
 import {
   allReplicasOf,

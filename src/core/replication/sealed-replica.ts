@@ -13,7 +13,7 @@ import {
   struct,
   union,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import type { Instant } from "../../base/time.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { itemRun } from "../../model/item-run.js";

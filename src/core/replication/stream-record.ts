@@ -4,9 +4,9 @@
 import { Reader, Writer } from "../../base/binary.js";
 import { countChanges, type DataRecord, groupSlice } from "../../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../model/data-record-codec.js";
+import { PlainItem } from "../../model/fast-path-item.js";
 import { shardTime } from "../../model/ids.js";
 import { countInvalidItems, withoutInvalidItems } from "../../model/invalid-items.js";
-import { PlainItem } from "../../model/plain-item.js";
 import { streamSequence } from "../../model/sequence.js";
 import type { StreamRecord } from "./message.js";
 import { plainSizeMax } from "./plain-record.js";

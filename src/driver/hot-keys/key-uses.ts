@@ -1,7 +1,7 @@
 // Counts the reads and writes of keys in one shard replica.
 
 import { type HotHint, valueBytesOf } from "../../model/data-request.js";
-import type { PlainItem } from "../../model/plain-item.js";
+import type { PlainItem } from "../../model/fast-path-item.js";
 import type {
   Evaluation,
   MutationRequest,

@@ -18,7 +18,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import type {
   Incarnation,
   NamespaceId,

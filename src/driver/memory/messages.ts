@@ -12,7 +12,7 @@ import {
   struct,
   union,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import type { Incarnation, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { memoryGrant, shardUsage } from "../../model/memory/room.js";

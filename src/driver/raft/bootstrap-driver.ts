@@ -1,7 +1,7 @@
 // Drives cluster bootstrap (PROTOCOL R10): polls the other initial voters, persists the agreed
 // membership, and starts Raft, or joins the cluster if it exists. It also responds to their polls.
 
-import { message } from "../../base/shape.js";
+import { message } from "../../base/schema.js";
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import {

@@ -2,7 +2,7 @@
 // request expires unless renewed, so after an interrupted change the placement reverts to the
 // current home region.
 
-import { message, struct, text } from "../../base/shape.js";
+import { message, struct, text } from "../../base/schema.js";
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import { voterSpreadProblem } from "../../core/control/leader/vote-spread.js";
 import type { ControlState } from "../../core/control/state/control-state.js";

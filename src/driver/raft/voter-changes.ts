@@ -1,7 +1,7 @@
 // Changes of the control plane's voters. Any node accepts the request, the leader starts the
 // change, and later leaders complete it (PROTOCOL §3, joint consensus).
 
-import { encodedAs, message, struct, text, type ValueOf } from "../../base/shape.js";
+import { encodedAs, message, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, distantFuture, distantPast, type Instant } from "../../base/time.js";
 import { type Command, firstVersionOf } from "../../core/control/commands/command.js";
 import type { Coordinator } from "../../core/control/leader/coordinator.js";

@@ -16,11 +16,11 @@ import {
   valueBytesOf,
 } from "../../model/data-request.js";
 import { errorFor } from "../../model/error-reason.js";
+import { PlainItem } from "../../model/fast-path-item.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { holdMs, type KeyHold } from "../../model/key-hold.js";
 import { limits } from "../../model/limits.js";
 import { unaliasEmptyKey } from "../../model/one-slot.js";
-import { PlainItem } from "../../model/plain-item.js";
 import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
 import { WaitQueue } from "../../model/wait-queue.js";
 import type { Clock } from "../../ports/clock.js";

@@ -3,7 +3,7 @@
 // the permit.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { counter, enumOf, message, struct, text, type ValueOf } from "../../base/shape.js";
+import { counter, enumOf, message, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, type Instant } from "../../base/time.js";
 import type { Origins } from "../../core/control/origin/origins.js";
 import type { NamespaceId, NodeId, Slot } from "../../model/ids.js";

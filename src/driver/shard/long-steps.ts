@@ -12,6 +12,12 @@ import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
 import type { LogMemory } from "../../core/replication/log-memory.js";
 import type { Replica } from "../../core/replication/replica.js";
+import {
+  payloadBytes,
+  type StepItems,
+  type StepPayload,
+  type StepProgram,
+} from "../../model/atomic-operation.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity } from "../../model/data-request.js";
@@ -27,12 +33,6 @@ import {
 } from "../../model/long-steps/messages.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { MutationRequest, StoreWrites } from "../../model/shard-store.js";
-import {
-  payloadBytes,
-  type StepItems,
-  type StepPayload,
-  type StepProgram,
-} from "../../model/step.js";
 import { WaitQueue } from "../../model/wait-queue.js";
 import type { Clock } from "../../ports/clock.js";
 import type { StepRunner } from "../../ports/step-runner.js";

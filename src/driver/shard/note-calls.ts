@@ -1,7 +1,7 @@
 // The peer calls that carry notes from a primary to their keeper, and from there to the standby
 // (PROTOCOL §6.10). Every node serves them, since even a witness can be a keeper.
 
-import { counter, message, optional, struct } from "../../base/shape.js";
+import { counter, message, optional, struct } from "../../base/schema.js";
 import { after } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { OutgoingNotes } from "../../core/replication/ready.js";

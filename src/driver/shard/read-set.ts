@@ -3,6 +3,7 @@
 // it had run entirely at the moment of its commit.
 
 import { byteText } from "../../base/bytes.js";
+import type { StepItem, StepItems, StepPages } from "../../model/atomic-operation.js";
 import { CacheError } from "../../model/cache-error.js";
 import { groupSlice } from "../../model/data-record.js";
 import {
@@ -16,7 +17,6 @@ import {
 import { unaliasEmptyKey } from "../../model/one-slot.js";
 import { pageNumberIn } from "../../model/page-key.js";
 import { slotOf } from "../../model/slot.js";
-import type { StepItem, StepItems, StepPages } from "../../model/step.js";
 
 /** A `version` of 0 means that the key was absent. */
 type Read = { readonly key: Uint8Array; readonly version: number; readonly expiresAt: number };

@@ -2,7 +2,7 @@
 // reply was lost just before, its retry reaches the next primary, which has only the record.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { bytes, counter, message, struct, text } from "../../base/shape.js";
+import { bytes, counter, message, struct, text } from "../../base/schema.js";
 import { after } from "../../base/time.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { ClientId, Sequence, ShardId } from "../../model/ids.js";

@@ -3,11 +3,11 @@
 // nodes resend them with the time already waited, which preserves that order.
 
 import { after, distantPast, type Instant } from "../../base/time.js";
+import type { StepWait } from "../../model/atomic-operation.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity, StepRequest } from "../../model/data-request.js";
 import type { NamespaceId } from "../../model/ids.js";
 import type { ShardStore } from "../../model/shard-store.js";
-import type { StepWait } from "../../model/step.js";
 import { overloaded, primaryChangedError, ReplacedAttemptError } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 import type { LoadWaiters } from "./shard-loads.js";

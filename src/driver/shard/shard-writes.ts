@@ -14,9 +14,9 @@ import {
   valueBytesOf,
 } from "../../model/data-request.js";
 import { errorFor, hasReason } from "../../model/error-reason.js";
+import { PlainItem } from "../../model/fast-path-item.js";
 import type { Sequence } from "../../model/ids.js";
 import { isUnevictable } from "../../model/namespace-config.js";
-import { PlainItem } from "../../model/plain-item.js";
 import { counterOf, counterThresholds } from "../../model/sequence.js";
 import type {
   Evaluation,

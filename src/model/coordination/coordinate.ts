@@ -12,12 +12,12 @@ import {
   text,
   union,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { assertValid, numberProblem } from "../argument-check.js";
+import type { PlainItems, StepItems, StepPayload, StepProgram } from "../atomic-operation.js";
 import { type CacheError, invalid } from "../cache-error.js";
 import type { RequestIdentity, StepRequest } from "../data-request.js";
 import { limits } from "../limits.js";
-import type { PlainItems, StepItems, StepPayload, StepProgram } from "../step.js";
 import {
   evaluateLock,
   type LockRequest,

@@ -1,7 +1,7 @@
 // The state of a lock: its holder and a FIFO queue of waiters. Expiry uses the shard clock, so it
 // does not depend on which node is primary.
 
-import { counter, list, optional, struct, text, type ValueOf } from "../../base/shape.js";
+import { counter, list, optional, struct, text, type ValueOf } from "../../base/schema.js";
 import { CacheError } from "../cache-error.js";
 import { limits } from "../limits.js";
 import { LockWaiters } from "./lock-waiters.js";

@@ -4,7 +4,7 @@
 
 import { Reader, Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
-import type { Shape } from "../../base/shape.js";
+import type { Shape } from "../../base/schema.js";
 
 /** A queued caller, and the shard time at which its entry expires. */
 type Waiter = { readonly owner: string; readonly until: number };

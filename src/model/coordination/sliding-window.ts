@@ -2,7 +2,7 @@
 // Events close in time are merged at the later time, so no period admits more than `max`, and quota
 // is released at most 1/32 of a period late.
 
-import { counter, list, struct, type ValueOf } from "../../base/shape.js";
+import { counter, list, struct, type ValueOf } from "../../base/schema.js";
 import { invalid } from "../cache-error.js";
 
 /** Above this many marks, adjacent ones are merged. */

@@ -13,7 +13,7 @@ import {
   text,
   union,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { errorCode } from "../cache-error.js";
 import { pageChange } from "../data-record.js";
 import type { Sequence, ShardTime } from "../ids.js";

@@ -1,7 +1,7 @@
 // Types and constants for memory grants (PROTOCOL §C2). Each node grants memory to the primaries of
 // its replicas, and a write must fit the grant of every node that hosts its shard.
 
-import { counter, flag, signed, struct, type ValueOf } from "../../base/shape.js";
+import { counter, flag, signed, struct, type ValueOf } from "../../base/schema.js";
 import { introducedIn } from "../feature-versions.js";
 
 /** The fraction of memory for items. The rest allows for fragmentation (PROTOCOL §C2: 12 %). */

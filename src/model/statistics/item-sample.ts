@@ -9,7 +9,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 
 /** Shards track all items of at least this size, so that no sample misses the largest. */
 export const largeItemBytes = 16 * 1024;

@@ -1,6 +1,6 @@
 // Miss ratio curves: the counts that nodes collect, and the misses estimated for other sizes.
 
-import { counter, double, list, struct, type ValueOf } from "../../base/shape.js";
+import { counter, double, list, struct, type ValueOf } from "../../base/schema.js";
 
 /** The sizes that are simulated, as multiples of the current one. */
 export const curveScales: readonly number[] = [0.5, 1, 1.5, 2, 4];

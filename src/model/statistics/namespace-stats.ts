@@ -1,6 +1,6 @@
 // The per-namespace counters of a shard replica, and their aggregation.
 
-import { counter, encodedAs, struct, type ValueOf } from "../../base/shape.js";
+import { counter, encodedAs, struct, type ValueOf } from "../../base/schema.js";
 import type { NamespaceId } from "../ids.js";
 
 const count = encodedAs<number, number>(counter(), { to: Math.round, from: (value) => value });

@@ -2,7 +2,7 @@
 // encode them. It compares several bytes at a time, and leaves everything else, including errors,
 // to the general parser. Hot path: `npm run bench -- mix`.
 
-import type { PlainItem } from "../../model/plain-item.js";
+import type { PlainItem } from "../../model/fast-path-item.js";
 
 const wordOf = (text: string): number =>
   [...text].reduceRight((word, letter) => (word << 8) | letter.charCodeAt(0), 0);

@@ -3,9 +3,9 @@
 
 import { DecodeError } from "../../base/binary.js";
 import type { Random } from "../../base/random.js";
+import type { StepItem, StepItems, StepKeys, StepWrite } from "../../model/atomic-operation.js";
 import { limits } from "../../model/limits.js";
 import { slotOf } from "../../model/slot.js";
-import type { StepItem, StepItems, StepKeys, StepWrite } from "../../model/step.js";
 import { bytesOf, CommandError, crossSlot, textOf, unsupported, wrongType } from "./args.js";
 import {
   type Elements,

@@ -10,7 +10,7 @@ import {
   type SecureContext,
 } from "node:tls";
 import { CallCredentials, type ChannelCredentials, Metadata } from "@grpc/grpc-js";
-import { decodeTextFile } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/text-files.js";
 import { invalid } from "../../model/cache-error.js";
 import { parseCertificateIdentity } from "../../model/certificate-identity.js";
 import { parseToken } from "../../model/user.js";

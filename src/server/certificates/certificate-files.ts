@@ -4,7 +4,7 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
-import { decodeTextFile } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/text-files.js";
 import { parseCertificateIdentity } from "../../model/certificate-identity.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { PemError, parseCertificates, parseKeyPair } from "../../protocol/tls/pem.js";

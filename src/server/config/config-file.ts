@@ -3,7 +3,7 @@
 
 import { readFileSync } from "node:fs";
 import { parse, type ValueNode } from "@humanwhocodes/momoa";
-import { decodeTextFile } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/text-files.js";
 import { UsageError } from "./flags.js";
 
 /**

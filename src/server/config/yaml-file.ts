@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { parse, YAMLParseError } from "yaml";
-import { decodeTextFile } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/text-files.js";
 import { pasteProblem, withLineFeeds } from "../../base/yaml-text.js";
 import { UsageError } from "./flags.js";
 import { withVariables } from "./variables.js";

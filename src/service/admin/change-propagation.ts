@@ -1,7 +1,7 @@
 // Makes a change to users wait until every reachable node has applied it, so that a revoked token
 // is rejected on whichever node it is tried next.
 
-import { counter, message, struct } from "../../base/shape.js";
+import { counter, message, struct } from "../../base/schema.js";
 import { after, earlier } from "../../base/time.js";
 import type { Command } from "../../core/control/commands/command.js";
 import type { NodeDriver } from "../../driver/node.js";

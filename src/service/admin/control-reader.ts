@@ -1,7 +1,7 @@
 // Linearizable reads of the control state. Without a leader, a node can return its local state
 // together with its age.
 
-import { counter, message, optional } from "../../base/shape.js";
+import { counter, message, optional } from "../../base/schema.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";

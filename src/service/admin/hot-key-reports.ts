@@ -9,7 +9,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { CacheError } from "../../model/cache-error.js";

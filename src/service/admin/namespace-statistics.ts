@@ -12,7 +12,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { unknownNamespace } from "../../driver/shard/refusals.js";

@@ -13,7 +13,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import type { Role } from "../../core/raft/ready.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, nodeNameOrNone, type ShardId } from "../../model/ids.js";

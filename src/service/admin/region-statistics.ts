@@ -1,6 +1,6 @@
 // Aggregates per-region statistics: replica reads, replica staleness and cross-region traffic.
 
-import { counter, message, optional, struct, type ValueOf } from "../../base/shape.js";
+import { counter, message, optional, struct, type ValueOf } from "../../base/schema.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { introducedIn } from "../../model/feature-versions.js";

@@ -1,7 +1,7 @@
 // A primary's report of shard sizes and running transfers. These are not in the Raft log, so an
 // operation's progress must be collected from the nodes.
 
-import { counter, list, message, struct, text, type ValueOf } from "../../base/shape.js";
+import { counter, list, message, struct, text, type ValueOf } from "../../base/schema.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { counterOf } from "../../model/sequence.js";

@@ -8,12 +8,12 @@ import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
 import { checkTtl } from "../../core/cache/write/request-check.js";
 import { computeExpiry, isSooner } from "../../core/cache/write/ttl.js";
 import type { BatchChange, ShardFastPath } from "../../driver/shard/fast-path.js";
+import type { StepItem, StepItems, StepPages, StepWrite } from "../../model/atomic-operation.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { RequestIdentity, TtlChoice } from "../../model/data-request.js";
+import { noClient } from "../../model/fast-path-item.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { noClient } from "../../model/plain-item.js";
-import type { StepItem, StepItems, StepPages, StepWrite } from "../../model/step.js";
 import type { FastPath, FastPathRoute } from "../fast-path.js";
 
 const keyBytesMax = 512;

@@ -4,6 +4,7 @@
 
 import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
+import { payloadBytes } from "../../model/atomic-operation.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
@@ -13,7 +14,6 @@ import type { RelayRequest } from "../../model/relay.js";
 import { unconditionalStamp } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
-import { payloadBytes } from "../../model/step.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Timers } from "../../ports/timers.js";
 import type { ClientCache } from "../client-cache.js";

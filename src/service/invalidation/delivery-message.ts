@@ -12,7 +12,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
 

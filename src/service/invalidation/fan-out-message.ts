@@ -16,7 +16,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import type { CallMethod } from "../../driver/peer-calls.js";
 import {
   type InvalidateShardRequest,

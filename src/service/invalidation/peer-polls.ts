@@ -12,7 +12,7 @@ import {
   text,
   union,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import { after, type Instant } from "../../base/time.js";
 import type { CallMethod } from "../../driver/peer-calls.js";
 import { slotRange } from "../../model/data-request.js";

@@ -2,7 +2,7 @@
 // that operators can check on any node whether a purge is complete.
 
 import { appendTo } from "../../base/maps.js";
-import { counter, list, message, optional, struct, text, type ValueOf } from "../../base/shape.js";
+import { counter, list, message, optional, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import { isNodeId, type NodeId, type ShardId, sequence } from "../../model/ids.js";
 import {

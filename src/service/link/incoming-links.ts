@@ -3,7 +3,7 @@
 // is relative to a reading of the node's own clock, so a delayed heartbeat cannot understate the
 // lag.
 
-import { double, list, message, pair, struct, text, type ValueOf } from "../../base/shape.js";
+import { double, list, message, pair, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { AllowedNamespaces } from "../../model/access.js";

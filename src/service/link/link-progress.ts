@@ -2,7 +2,7 @@
 // remote cluster, for callers that wait for them, and the lag, for status and metrics. Positions
 // are also stored in the shards, for the next worker. A link may have several workers.
 
-import { counter, flag, list, message, struct, text, type ValueOf } from "../../base/shape.js";
+import { counter, flag, list, message, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { introducedIn } from "../../model/feature-versions.js";

@@ -1,7 +1,7 @@
 // Checks before a drain that the remaining nodes can hold the data that cannot be evicted. Only the
 // primaries know how much that is, so the control plane cannot decide it.
 
-import { list, message } from "../../base/shape.js";
+import { list, message } from "../../base/schema.js";
 import { after } from "../../base/time.js";
 import { budgetSites, withReserve } from "../../core/control/commands/budget.js";
 import type { ControlState } from "../../core/control/state/control-state.js";

@@ -10,7 +10,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../base/shape.js";
+} from "../../base/schema.js";
 import type { Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";

@@ -2,7 +2,7 @@
 // console sums the histories of all nodes.
 
 import { latencyBuckets } from "../../base/latencies.js";
-import { counter, list, message, since, struct, text, type ValueOf } from "../../base/shape.js";
+import { counter, list, message, since, struct, text, type ValueOf } from "../../base/schema.js";
 import { distantPast, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { introducedIn } from "../../model/feature-versions.js";

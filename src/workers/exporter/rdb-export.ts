@@ -6,6 +6,7 @@ import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
 import { displayKey } from "../../base/display-key.js";
 import { Random } from "../../base/random.js";
 import type { Position } from "../../driver/journal/segment-format.js";
+import type { StepItems, StepProgram } from "../../model/atomic-operation.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isCoordinationValue } from "../../model/coordination/coordinate.js";
 import type { NamespaceId } from "../../model/ids.js";
@@ -15,7 +16,6 @@ import { namespaceTagOf, unaliasEmptyKey } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import { type ResolvedNamespace, type ShardStore, scanEnd } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
-import type { StepItems, StepProgram } from "../../model/step.js";
 import {
   auxFields,
   type ExportedNamespace,

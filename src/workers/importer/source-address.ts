@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectSecurely } from "node:tls";
-import { decodeTextFile } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/text-files.js";
 import { invalid } from "../../model/cache-error.js";
 import { ServerError } from "../../protocol/resp/reply-parser.js";
 import { PemError, type PemText, parseCertificates, parseKeyPair } from "../../protocol/tls/pem.js";

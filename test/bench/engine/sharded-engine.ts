@@ -7,6 +7,7 @@ import { Background } from "../../../src/driver/background.js";
 import { Reclaimer } from "../../../src/driver/shard/reclaimer.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import type { SetRequest } from "../../../src/model/data-request.js";
+import { PlainItem } from "../../../src/model/fast-path-item.js";
 import {
   type ClientId,
   epoch,
@@ -20,7 +21,6 @@ import {
   type EvictionPolicy,
 } from "../../../src/model/namespace-config.js";
 import { shareOf } from "../../../src/model/namespace-schema.js";
-import { PlainItem } from "../../../src/model/plain-item.js";
 import type { MutationRequest, ShardStore } from "../../../src/model/shard-store.js";
 import { slotCount, slotOf } from "../../../src/model/slot.js";
 import { nodeTimers } from "../../../src/platform/node-timers.js";

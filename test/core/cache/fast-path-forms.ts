@@ -6,8 +6,8 @@ import { PlainReader } from "../../../src/core/replication/plain-record.js";
 import { bytesOfRecord } from "../../../src/core/replication/stream-record.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import type { FillRequest, SetRequest } from "../../../src/model/data-request.js";
+import { noClient, PlainItem } from "../../../src/model/fast-path-item.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../../src/model/ids.js";
-import { noClient, PlainItem } from "../../../src/model/plain-item.js";
 import type {
   EvaluationContext,
   MutationRequest,

@@ -6,9 +6,9 @@ import { emptyBytes, utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { noEpochCode } from "../../../src/core/cache/item/epoch-codes.js";
 import { Arena } from "../../../src/core/cache/memory/arena.js";
+import type { StepItems } from "../../../src/model/atomic-operation.js";
 import { type DataRecord, groupSlice } from "../../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../../src/model/ids.js";
-import type { StepItems } from "../../../src/model/step.js";
 import { setRequest } from "./requests.js";
 import { SingleShard, type SingleShardOptions } from "./single-shard.js";
 

@@ -3,11 +3,12 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
-import { counter, list, message, struct, text } from "../../../src/base/shape.js";
+import { counter, list, message, struct, text } from "../../../src/base/schema.js";
 import type { Instant } from "../../../src/base/time.js";
 import type { ShardCall } from "../../../src/driver/shard/shard-call.js";
 import { LoadWaiters } from "../../../src/driver/shard/shard-loads.js";
 import { ShardWaits } from "../../../src/driver/shard/shard-waits.js";
+import { payloadBytes } from "../../../src/model/atomic-operation.js";
 import {
   coordinate,
   coordinationStep,
@@ -17,7 +18,6 @@ import type { LockRequest } from "../../../src/model/coordination/lock-queue.js"
 import { LockWaiters } from "../../../src/model/coordination/lock-waiters.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { namespaceId, sequence } from "../../../src/model/ids.js";
-import { payloadBytes } from "../../../src/model/step.js";
 import { invalidateRequest, setRequest } from "./requests.js";
 import { SingleShard } from "./single-shard.js";
 

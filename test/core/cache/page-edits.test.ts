@@ -3,9 +3,9 @@
 import { expect, it } from "vitest";
 import { concatBytes, utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
+import type { StepPages } from "../../../src/model/atomic-operation.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { isPageKey, pageNumberIn } from "../../../src/model/page-key.js";
-import type { StepPages } from "../../../src/model/step.js";
 import { SingleShard, type SingleShardOptions } from "./single-shard.js";
 
 const key = utf8("k");

@@ -2,7 +2,7 @@
 // pages hold the notes.
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
-import type { StepItems } from "../../../src/model/step.js";
+import type { StepItems } from "../../../src/model/atomic-operation.js";
 
 /** Notes per page. */
 const notesMax = 3;

@@ -3,13 +3,13 @@
 import { describe, expect, it } from "vitest";
 import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { payloadBytes, type StepProgram } from "../../../src/model/atomic-operation.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../../src/model/ids.js";
 import { ItemRun } from "../../../src/model/item-run.js";
 import { isPageKey } from "../../../src/model/page-key.js";
 import { scanEnd, type TransferredItem } from "../../../src/model/shard-store.js";
 import { slotOfText } from "../../../src/model/slot.js";
-import { payloadBytes, type StepProgram } from "../../../src/model/step.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
 import { SingleShard, type SingleShardOptions } from "./single-shard.js";
 import { textSteps } from "./text-steps.js";

@@ -1,9 +1,9 @@
 // A minimal interpreter for testing atomic operations. A call is a verb followed by keys.
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { payloadBytes, type StepProgram } from "../../../src/model/atomic-operation.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { coordinate, isCoordination } from "../../../src/model/coordination/coordinate.js";
-import { payloadBytes, type StepProgram } from "../../../src/model/step.js";
 import { addNote, dropNotes, notesOf } from "./paged-notes.js";
 
 /**

@@ -10,7 +10,7 @@ import {
   writePlain,
 } from "../../../src/core/replication/plain-record.js";
 import { bytesOfRecord, decodeStreamRecord } from "../../../src/core/replication/stream-record.js";
-import { PlainItem } from "../../../src/model/plain-item.js";
+import { PlainItem } from "../../../src/model/fast-path-item.js";
 
 const number = fc.oneof(
   fc.nat(300),

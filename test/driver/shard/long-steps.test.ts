@@ -6,12 +6,12 @@ import { instant } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { LogMemory } from "../../../src/core/replication/log-memory.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
+import type { StepProgram } from "../../../src/model/atomic-operation.js";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { IdentitySource } from "../../../src/model/identity-source.js";
 import { clientId, shardId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
-import type { StepProgram } from "../../../src/model/step.js";
 import { nodeTimers } from "../../../src/platform/node-timers.js";
 import { backup, rethrow, self, shard, standaloneDriver, state } from "./single-primary.js";
 

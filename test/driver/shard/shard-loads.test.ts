@@ -5,9 +5,9 @@ import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/data-request.js";
+import { PlainItem } from "../../../src/model/fast-path-item.js";
 import { epoch, namespaceId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
-import { PlainItem } from "../../../src/model/plain-item.js";
 import { ReadResult } from "../../../src/model/shard-store.js";
 import { backup, primary, self, shard, state } from "./single-primary.js";
 

@@ -1,6 +1,7 @@
 // Locks and rate limits against a model, with many callers and random timing.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import type { StepItems } from "../../../src/model/atomic-operation.js";
 import {
   type CoordinationRequest,
   coordinate,
@@ -17,7 +18,6 @@ import {
   type WindowBuckets,
 } from "../../../src/model/coordination/sliding-window.js";
 import type { NamespaceConfig } from "../../../src/model/namespace-config.js";
-import type { StepItems } from "../../../src/model/step.js";
 
 const periodMs = 1000;
 

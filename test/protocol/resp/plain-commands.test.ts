@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
-import { PlainItem } from "../../../src/model/plain-item.js";
+import { PlainItem } from "../../../src/model/fast-path-item.js";
 import { PlainCommands } from "../../../src/protocol/resp/plain-commands.js";
 import { RequestParser } from "../../../src/protocol/resp/request-parser.js";
 

@@ -3,7 +3,7 @@
 // Hot path: `npm run bench -- mix`.
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
-import type { PlainItem } from "../../../model/plain-item.js";
+import type { PlainItem } from "../../../model/fast-path-item.js";
 import { Lookahead } from "../../../protocol/resp/lookahead.js";
 import { PlainCommands } from "../../../protocol/resp/plain-commands.js";
 import { keysOf, syntaxProblem } from "../../../redis/commands/command.js";

@@ -12,7 +12,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../../base/shape.js";
+} from "../../../base/schema.js";
 import type { NodeId } from "../../../model/ids.js";
 import type { ShardMap } from "../../../model/shard-map.js";
 import type { Clock } from "../../../ports/clock.js";

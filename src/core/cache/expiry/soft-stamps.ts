@@ -11,7 +11,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../../base/shape.js";
+} from "../../../base/schema.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 
 /** The sequence and shard time of a soft invalidation. */

@@ -7,7 +7,7 @@
 
 import { Reader, Writer } from "../../../base/binary.js";
 import { pooledCopy } from "../../../base/byte-pool.js";
-import type { ValueOf } from "../../../base/shape.js";
+import type { ValueOf } from "../../../base/schema.js";
 import { hasOptionalFields, optionalFields } from "../../../model/data-record.js";
 import type { Sequence } from "../../../model/ids.js";
 import type { TransferredItem } from "../../../model/shard-store.js";

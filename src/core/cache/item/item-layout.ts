@@ -22,8 +22,8 @@ import {
   viewOf,
 } from "../../../base/byte-ranges.js";
 import { hashRange } from "../../../base/hash.js";
+import type { PlainItem } from "../../../model/fast-path-item.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
-import type { PlainItem } from "../../../model/plain-item.js";
 import type { ReadResult } from "../../../model/shard-store.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { SharedItems } from "../eviction/shard-order.js";

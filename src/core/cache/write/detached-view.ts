@@ -6,6 +6,15 @@ import { pooledBytes } from "../../../base/byte-pool.js";
 import { byteText } from "../../../base/bytes.js";
 import { hash32 } from "../../../base/hash.js";
 import { assertValid } from "../../../model/argument-check.js";
+import type {
+  StepItem,
+  StepItems,
+  StepKeys,
+  StepPages,
+  StepProgram,
+  StepWait,
+  StepWrite,
+} from "../../../model/atomic-operation.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { TtlChoice } from "../../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
@@ -21,15 +30,6 @@ import {
 } from "../../../model/long-steps/messages.js";
 import { pagesId } from "../../../model/page-key.js";
 import { slotOf } from "../../../model/slot.js";
-import type {
-  StepItem,
-  StepItems,
-  StepKeys,
-  StepPages,
-  StepProgram,
-  StepWait,
-  StepWrite,
-} from "../../../model/step.js";
 import { ReadAhead } from "./read-ahead.js";
 import { checkKey, checkTtl, checkValue } from "./request-check.js";
 import { withOwnChanges } from "./step-keys.js";

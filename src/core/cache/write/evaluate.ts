@@ -3,10 +3,10 @@
 // idempotent.
 
 import { unreachable } from "../../../base/assert.js";
+import { codedResult, type StepProgram } from "../../../model/atomic-operation.js";
 import type { RequestIdentity } from "../../../model/data-request.js";
 import { failureFor } from "../../../model/error-reason.js";
 import type { Evaluation, EvaluationContext, MutationRequest } from "../../../model/shard-store.js";
-import { codedResult, type StepProgram } from "../../../model/step.js";
 import { isOtherWrite, reusedIdentityText } from "../../../model/write-fingerprint.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";

@@ -3,11 +3,11 @@
 // large value. Hot path: `npm run bench -- mix`.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
+import type { StepItem } from "../../../model/atomic-operation.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { GroupChange, PageRef, rareFields } from "../../../model/data-record.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 import { columnStateOf } from "../../../model/pending-changes.js";
-import type { StepItem } from "../../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import { type Extras, noExtras } from "../item/item-extras.js";
 import { unflushedRow } from "../item-reads.js";

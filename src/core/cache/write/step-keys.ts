@@ -1,7 +1,7 @@
 // Key scans inside an atomic operation (step), which see the step's own changes.
 
+import type { StepKeys } from "../../../model/atomic-operation.js";
 import { matchesGlob } from "../../../model/glob.js";
-import type { StepKeys } from "../../../model/step.js";
 
 /** A key that the step has used. */
 export type UsedKey = {

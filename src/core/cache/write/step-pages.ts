@@ -3,12 +3,12 @@
 // is copied if it is read again. Hot path: `npm run bench -- mix`.
 
 import { emptyBytes } from "../../../base/bytes.js";
+import type { StepPages } from "../../../model/atomic-operation.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { PageChange, PageEdit, PageRef } from "../../../model/data-record.js";
 import type { Sequence } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import { pageKey } from "../../../model/page-key.js";
-import type { StepPages } from "../../../model/step.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { plainFootprint } from "../footprint.js";
 import type { Namespace } from "../namespace.js";

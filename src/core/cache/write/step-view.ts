@@ -3,6 +3,14 @@
 
 import { bytesEqual, byteText, emptyBytes, utf8Length } from "../../../base/bytes.js";
 import { assertValid } from "../../../model/argument-check.js";
+import type {
+  StepItem,
+  StepItems,
+  StepKeys,
+  StepPages,
+  StepWait,
+  StepWrite,
+} from "../../../model/atomic-operation.js";
 import { CacheError, invalid } from "../../../model/cache-error.js";
 import type { GroupChange, PageChange, PageRef } from "../../../model/data-record.js";
 import type { StepRequest, TtlChoice } from "../../../model/data-request.js";
@@ -14,14 +22,6 @@ import { aliasEmptyKey } from "../../../model/one-slot.js";
 import { pagesId } from "../../../model/page-key.js";
 import { scanEnd } from "../../../model/shard-store.js";
 import { slotOf } from "../../../model/slot.js";
-import type {
-  StepItem,
-  StepItems,
-  StepKeys,
-  StepPages,
-  StepWait,
-  StepWrite,
-} from "../../../model/step.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
 import { scanKeys } from "../scan.js";

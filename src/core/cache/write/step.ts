@@ -1,6 +1,7 @@
 // Evaluates an atomic operation (a step) without changing the shard (PROTOCOL §16). Its program
 // reads and writes through a view, and the buffered changes become one record.
 
+import type { StepProgram } from "../../../model/atomic-operation.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { versionRequiredError } from "../../../model/cluster-version.js";
 import { isRateLimitCall } from "../../../model/coordination/coordinate.js";
@@ -9,7 +10,6 @@ import type { StepRequest } from "../../../model/data-request.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import { limits } from "../../../model/limits.js";
 import type { Evaluation } from "../../../model/shard-store.js";
-import type { StepProgram } from "../../../model/step.js";
 import { reusePageBuffers } from "../page-edits.js";
 import { type Decision, storedOutcome } from "./decision.js";
 import { type RequestRefusal, refuse } from "./request-check.js";

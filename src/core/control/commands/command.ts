@@ -18,7 +18,7 @@ import {
   text,
   union,
   type ValueOf,
-} from "../../../base/shape.js";
+} from "../../../base/schema.js";
 import { errorCode } from "../../../model/cache-error.js";
 import type { ClusterVersion } from "../../../model/cluster-version.js";
 import type {

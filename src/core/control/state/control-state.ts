@@ -18,7 +18,7 @@ import {
   struct,
   text,
   type ValueOf,
-} from "../../../base/shape.js";
+} from "../../../base/schema.js";
 import { SortedMap } from "../../../base/sorted-map.js";
 import type { ClusterVersion } from "../../../model/cluster-version.js";
 import type {

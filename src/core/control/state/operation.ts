@@ -15,7 +15,7 @@ import {
   text,
   union,
   type ValueOf,
-} from "../../../base/shape.js";
+} from "../../../base/schema.js";
 import { SortedMap } from "../../../base/sorted-map.js";
 import type { Epoch, NodeId, ShardId, Slot } from "../../../model/ids.js";
 import { choice, member, type Shard, sameMember } from "../../../model/shard-map.js";

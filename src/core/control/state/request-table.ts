@@ -2,7 +2,7 @@
 // order of arrival. Immutable; the cost of a change does not depend on the size.
 
 import { assert } from "../../../base/assert.js";
-import { counter, pair, struct, text, type ValueOf } from "../../../base/shape.js";
+import { counter, pair, struct, text, type ValueOf } from "../../../base/schema.js";
 import { SortedMap } from "../../../base/sorted-map.js";
 import { commandResult } from "../commands/command.js";
 

@@ -4,7 +4,7 @@
 import { Writer } from "../../../base/binary.js";
 import { hash32, mix32 } from "../../../base/hash.js";
 import { getOrCreate } from "../../../base/maps.js";
-import { counter, type Shape, since, struct } from "../../../base/shape.js";
+import { counter, type Shape, since, struct } from "../../../base/schema.js";
 import { type MapPart, memoizeByPart, SortedMap } from "../../../base/sorted-map.js";
 import type { ClusterVersion } from "../../../model/cluster-version.js";
 import { introducedIn } from "../../../model/feature-versions.js";

@@ -12,7 +12,7 @@
 
 import { unreachable } from "../../../base/assert.js";
 import { Reader, Writer } from "../../../base/binary.js";
-import { bytes, counter, list, optional, struct, type ValueOf } from "../../../base/shape.js";
+import { bytes, counter, list, optional, struct, type ValueOf } from "../../../base/schema.js";
 import { type DataRecord, flattenRecord } from "../../../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../../model/data-record-codec.js";
 import type { NamespaceId, ShardTime } from "../../../model/ids.js";

@@ -3,7 +3,7 @@
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
-import type { StepPages } from "../../../model/step.js";
+import type { StepPages } from "../../../model/atomic-operation.js";
 import type { Entry, EntryTree, TreePosition } from "./entry-tree.js";
 import {
   compareEntry,

@@ -3,8 +3,8 @@
 import { emptyBytes } from "../../../base/bytes.js";
 import { displayKey } from "../../../base/display-key.js";
 import type { Random } from "../../../base/random.js";
+import type { StepPages } from "../../../model/atomic-operation.js";
 import { CacheError } from "../../../model/cache-error.js";
-import type { StepPages } from "../../../model/step.js";
 import type { WorkMeter } from "../work.js";
 import { PageTree, type TreeHost, type TreeState } from "./page-tree.js";
 

@@ -1,11 +1,11 @@
 // Atomic operations: a program changes several items of one slot in a single record.
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../../src/base/bytes.js";
+import { payloadBytes, type StepProgram } from "../../../../src/model/atomic-operation.js";
 import type { DataRecord } from "../../../../src/model/data-record.js";
 import type { StepRequest } from "../../../../src/model/data-request.js";
 import { namespaceId, sequence, shardTime } from "../../../../src/model/ids.js";
 import type { Evaluation } from "../../../../src/model/shard-store.js";
-import { payloadBytes, type StepProgram } from "../../../../src/model/step.js";
 import { identityOf, setRequest } from "../requests.js";
 import { SingleShard, type SingleShardOptions } from "../single-shard.js";
 import { textSteps } from "../text-steps.js";

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { DurableMark } from "../../src/platform/durable-mark.js";
+import { DurableMark } from "../../src/platform/sync-counter.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-mark-"));
 const path = join(folder, "mark");

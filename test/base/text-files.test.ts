@@ -1,6 +1,6 @@
 // Text files in the encodings in which editors, Windows and PowerShell save them.
 import { expect, it } from "vitest";
-import { decodeTextFile } from "../../src/base/saved-text.js";
+import { decodeTextFile } from "../../src/base/text-files.js";
 
 const text = "zone: münchen\r\n";
 const marked = `\ufeff${text}`;

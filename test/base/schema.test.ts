@@ -24,7 +24,7 @@ import {
   union,
   type ValueOf,
   without,
-} from "../../src/base/shape.js";
+} from "../../src/base/schema.js";
 
 const isLetter = (value: string): value is "a" | "b" => value === "a" || value === "b";
 

@@ -2,7 +2,7 @@
 // items of one slot on the shard's primary (PROTOCOL §16). The Redis engine implements it, and is
 // injected at startup.
 
-import { counter, message } from "../base/shape.js";
+import { counter, message } from "../base/schema.js";
 import type { PageEdit } from "./data-record.js";
 import type { Sequence, ShardTime } from "./ids.js";
 import type { NamespaceConfig, StoredConfig } from "./namespace-config.js";
