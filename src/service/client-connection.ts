@@ -5,8 +5,8 @@ import { after, type Duration, type Instant } from "../base/time.js";
 import type { NearPolicy } from "../model/data-request.js";
 import type { DelayMeter } from "./admin/delay-meter.js";
 import type { CacheService } from "./cache-service.js";
-import type { OneSlots } from "./one-slots.js";
 import type { HeldLease } from "./release-lease.js";
+import type { OneSlots } from "./single-slot-namespaces.js";
 
 /** The interval at which the load rate is sent to a client that has only hits. */
 const rateIntervalMs: Duration = 5000;

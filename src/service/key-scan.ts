@@ -17,8 +17,8 @@ import { scanEnd } from "../model/shard-store.js";
 import { slotCount } from "../model/slot.js";
 import type { Clock } from "../ports/clock.js";
 import type { CacheService } from "./cache-service.js";
-import type { OneSlots } from "./one-slots.js";
 import type { ExecuteOptions } from "./request-context.js";
+import type { OneSlots } from "./single-slot-namespaces.js";
 
 export type KeyScanRequest = {
   readonly namespace: string;

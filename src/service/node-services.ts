@@ -33,11 +33,11 @@ import { IncomingLinks } from "./link/incoming-links.js";
 import { MemoryBalancer } from "./memory/memory-balancer.js";
 import { MemoryReports } from "./memory/memory-reports.js";
 import { OneSlotCache } from "./one-slot-cache.js";
-import { OneSlots } from "./one-slots.js";
 import { OrderedRequests } from "./ordered-requests.js";
 import { Flushes } from "./origin/flushes.js";
 import { OriginCache } from "./origin/origin-cache.js";
 import { OriginWorkers, type WorkerView } from "./origin/origin-workers.js";
+import { OneSlots } from "./single-slot-namespaces.js";
 import { MeteredCache, meteredInvalidations } from "./traffic/metered-cache.js";
 import { RequestMeter } from "./traffic/request-meter.js";
 

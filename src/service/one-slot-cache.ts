@@ -5,8 +5,8 @@ import type { Respond } from "../driver/shard/shard-call.js";
 import type { DataRequest } from "../model/data-request.js";
 import { withNamespaceTag } from "../model/one-slot.js";
 import type { ClientCache } from "./client-cache.js";
-import type { OneSlots } from "./one-slots.js";
 import type { ExecuteOptions } from "./request-context.js";
+import type { OneSlots } from "./single-slot-namespaces.js";
 
 export class OneSlotCache implements ClientCache {
   readonly #cache: ClientCache;

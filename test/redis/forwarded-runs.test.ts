@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vite
 import { TurnBudget } from "../../src/api/admission/turn-budget.js";
 import { BatchExecutor } from "../../src/api/resp/batch/batch-executor.js";
 import { Backoff } from "../../src/api/resp/batch/operation.js";
-import { Data } from "../../src/api/resp/data.js";
+import { Data } from "../../src/api/resp/command-dispatch.js";
 import { ReplyQueue } from "../../src/api/resp/reply-queue.js";
 import { SlotQueues } from "../../src/api/resp/slot-queues.js";
 import { utf8 } from "../../src/base/bytes.js";

@@ -4,7 +4,7 @@ import { EventEmitter } from "node:events";
 import { openGuard } from "../../../src/api/admission/guard.js";
 import { RateLimiters } from "../../../src/api/admission/rate-limiter.js";
 import { RedisListener } from "../../../src/api/resp/listener.js";
-import type { Wire } from "../../../src/api/resp/wire.js";
+import type { Wire } from "../../../src/api/resp/transport.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type {
   Connection,

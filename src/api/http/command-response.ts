@@ -4,7 +4,7 @@
 import { EventEmitter } from "node:events";
 import type { ServerResponse } from "node:http";
 import { runInSlices } from "../../platform/time-slicer.js";
-import type { Wire } from "../resp/wire.js";
+import type { Wire } from "../resp/transport.js";
 import type { ResponseForm } from "./command-request.js";
 import { JsonReplies, type JsonToken } from "./json-replies.js";
 

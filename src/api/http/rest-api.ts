@@ -15,7 +15,7 @@ import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { RequestQueue } from "../admission/request-queue.js";
 import { connectionOf, crossSiteProblem, type NodeAddresses } from "../console/site.js";
 import type { ApiCalls } from "../grpc/api-calls.js";
-import { errorOf } from "../resp/data.js";
+import { errorOf } from "../resp/command-dispatch.js";
 import type { Database } from "../resp/databases.js";
 import type { RedisListener } from "../resp/listener.js";
 import {

@@ -11,7 +11,7 @@ import { certificateOf } from "../admission/presented-credentials.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";
 import { unknownCommand } from "./all-commands.js";
 import { type Client, type Command, isClientCommand, noAuthError } from "./client.js";
-import { errorOf } from "./data.js";
+import { errorOf } from "./command-dispatch.js";
 import { permissionOf } from "./permissions.js";
 
 const subscriberModeHint =

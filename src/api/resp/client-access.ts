@@ -7,9 +7,9 @@ import type { Caller } from "../admission/guard.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";
 import { noAuthReply } from "./admission.js";
 import { ClientState } from "./client-state.js";
+import { errorOf } from "./command-dispatch.js";
 import type { ConnectionOptions, SharedDeps } from "./connection-options.js";
-import { errorOf } from "./data.js";
-import { authenticateSocket, type Wire } from "./wire.js";
+import { authenticateSocket, type Wire } from "./transport.js";
 
 export abstract class ClientAccess extends ClientState {
   caller: Caller | undefined;

@@ -18,10 +18,11 @@ import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { ConnectionQueue } from "../../service/request-context.js";
 import type { ConnectedClients } from "../admission/connected-clients.js";
 import type { Caller } from "../admission/guard.js";
+import type { BlockingState } from "./blocking.js";
 import type { ClusterView } from "./cluster-view.js";
+import type { Data } from "./command-dispatch.js";
 import type { CommandStats } from "./command-stats.js";
 import type { Completion } from "./completion.js";
-import type { Data } from "./data.js";
 import type { Database, Databases } from "./databases.js";
 import type { Keyspace } from "./keyspace.js";
 import type { NodeInfo } from "./node-info.js";
@@ -30,7 +31,6 @@ import type { Tracker, Tracking } from "./push/tracking.js";
 import type { Readiness } from "./readiness.js";
 import type { ScriptStore } from "./script-store.js";
 import type { Settings } from "./settings.js";
-import type { BlockingState } from "./waiting.js";
 import type { WrittenShards } from "./written-shards.js";
 
 /** Commands queued for EXEC. `failed` means that one was rejected, so EXEC will abort. */

@@ -2,7 +2,7 @@
 // (batch/command-batch.ts), and wait here as a pending run only if some were forwarded to other
 // primaries. The rest, and those that a run failed to serve, are processed individually:
 //
-//   1. split    a multi-slot command becomes one part per slot (spread.ts)
+//   1. split    a multi-slot command becomes one part per slot (multi-key.ts)
 //   2. order    a command waits while its slot is busy (slot-queues.ts)
 //   3. group    adjacent commands share a step (shared-steps.ts, batch/joined-writes.ts)
 //   4. execute  as a batch of one, a native request or a step, on the node that owns the slot
@@ -26,17 +26,17 @@ import type { CommandBatch } from "./batch/command-batch.js";
 import type { GroupWriter, JoinedStep, JoinedWrites } from "./batch/joined-writes.js";
 import type { PendingRun } from "./batch/pending-run.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
+import { errorOf, type StepResponse } from "./command-dispatch.js";
 import type { Call } from "./command-stats.js";
 import { isScript } from "./commands/scripting.js";
-import { errorOf, type StepResponse } from "./data.js";
 import type { MaybeAsync } from "./maybe-async.js";
 import { mayMove, moveAcrossSlots } from "./moves/cross-slot-moves.js";
+import { groupBySlot, runPerSlot, type SlotKeys } from "./multi-key.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
-import { isNativeDelete, runNative } from "./plain.js";
+import { isNativeDelete, runNative } from "./native-commands.js";
 import type { ReplyEntry } from "./reply-queue.js";
 import { batchableCount, concurrentCount, mayJoin, perCommandErrors } from "./shared-steps.js";
 import { type SlotCommand, SlotQueues } from "./slot-queues.js";
-import { groupBySlot, runPerSlot, type SlotKeys } from "./spread.js";
 
 /** The pipeline's interface to its connection. */
 export type ReplySink = {

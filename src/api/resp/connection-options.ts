@@ -10,7 +10,7 @@ import type { TurnBudget } from "../admission/turn-budget.js";
 import type { Command, Services } from "./client.js";
 import type { ClientMemory } from "./client-memory.js";
 import type { PipelineDeps } from "./command-pipeline.js";
-import type { TunneledClient } from "./wire.js";
+import type { TunneledClient } from "./transport.js";
 
 /** The dependencies of one client connection. */
 export type ConnectionOptions = {

@@ -12,6 +12,7 @@ import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import { saturatedBytesMax } from "../../service/forward-pacer.js";
 import { admissionError, failureReply, rateLimitError } from "./admission.js";
+import { BlockingState } from "./blocking.js";
 import {
   type Client,
   type Command,
@@ -34,8 +35,7 @@ import { type ReplyEntry, ReplyQueue } from "./reply-queue.js";
 import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
 import { enqueue } from "./transaction-check.js";
 import { recordFailedWatch } from "./transaction-watch.js";
-import { BlockingState } from "./waiting.js";
-import { canReadAhead, closeGracefully, type Wire } from "./wire.js";
+import { canReadAhead, closeGracefully, type Wire } from "./transport.js";
 
 /** A turn's replies are sent in chunks of about this size. */
 const chunkBytes = 256 * 1024;

@@ -7,7 +7,7 @@ import { idleDescriptor, tryWrite } from "../../protocol/stream/descriptor.js";
 import { borrowedEvent } from "../../protocol/stream/frame-stream.js";
 import { takeOver } from "../../protocol/stream/read-buffer.js";
 import type { DeferredReplies, WriteTarget } from "./batch/deferred-replies.js";
-import type { Wire } from "./wire.js";
+import type { Wire } from "./transport.js";
 
 /** Takes over a connection that has not been read from. If that fails, it is left unchanged. */
 export function directSocket(accepted: Socket, deferred: DeferredReplies): Wire {

@@ -10,8 +10,8 @@ import { type ParsedReply, parseReply, ServerError } from "../../protocol/resp/r
 import { bytesOf } from "../../redis/types/args.js";
 import { type CollectionKind, kindOf, type ValueKind } from "../../redis/types/collections.js";
 import type { ClientCache } from "../../service/client-cache.js";
-import type { OneSlots } from "../../service/one-slots.js";
-import { commandsOf, type Data } from "./data.js";
+import type { OneSlots } from "../../service/single-slot-namespaces.js";
+import { commandsOf, type Data } from "./command-dispatch.js";
 
 export type ItemQuery = {
   readonly namespace: string;

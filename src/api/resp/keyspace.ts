@@ -24,7 +24,7 @@ import type {
 } from "../../service/invalidation/invalidation.js";
 import type { KeyScan, ScannedKeys } from "../../service/key-scan.js";
 import type { ClusterView } from "./cluster-view.js";
-import type { DataClient } from "./data.js";
+import type { DataClient } from "./command-dispatch.js";
 import type { Databases } from "./databases.js";
 
 export type KeyFilter = {

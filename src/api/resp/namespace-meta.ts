@@ -8,7 +8,7 @@ import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { SlotOf } from "../../redis/commands/command.js";
 import { hasCommandEvents } from "../../redis/key-events.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
-import type { OneSlots } from "../../service/one-slots.js";
+import type { OneSlots } from "../../service/single-slot-namespaces.js";
 import type { Databases } from "./databases.js";
 
 export type NamespaceMeta = {

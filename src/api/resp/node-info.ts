@@ -5,13 +5,13 @@ import { totalmem } from "node:os";
 import { keysOf } from "../../redis/commands/command.js";
 import { textOf } from "../../redis/types/args.js";
 import { redisVersion } from "../../redis/types/version.js";
+import type { BlockingState } from "./blocking.js";
 import type { CommandStats } from "./command-stats.js";
 import type { Databases } from "./databases.js";
 import type { Notifications } from "./push/notifications.js";
 import type { PubSub } from "./push/pubsub.js";
 import type { Tracking } from "./push/tracking.js";
 import type { ScriptStore } from "./script-store.js";
-import type { BlockingState } from "./waiting.js";
 
 export type NodeInfoOptions = {
   readonly version: string;

@@ -7,7 +7,7 @@ import { TimeSlicer } from "../../platform/time-slicer.js";
 import type { ErrorReply } from "../../protocol/resp/reply.js";
 import { formatEventFlags, parseEventFlags } from "../../redis/key-events.js";
 import { bytesOf, CommandError } from "../../redis/types/args.js";
-import { errorOf } from "./data.js";
+import { errorOf } from "./command-dispatch.js";
 import { redisPolicyOf, resolvePolicy } from "./database/eviction-setting.js";
 import type { Databases } from "./databases.js";
 

@@ -7,8 +7,8 @@ import { type ErrorReply, errorReply, queued, type Reply } from "../../protocol/
 import { keysOf, requireOneSlot } from "../../redis/commands/command.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
 import { type Client, type Command, isClientCommand, type Transaction } from "./client.js";
+import { errorOf } from "./command-dispatch.js";
 import { isScript, mayUseSeveralSlots } from "./commands/scripting.js";
-import { errorOf } from "./data.js";
 
 /** Queues a command of this many bytes for EXEC. Returns the reply. */
 export function enqueue(

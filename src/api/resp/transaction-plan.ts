@@ -7,12 +7,12 @@ import type { Slot } from "../../model/ids.js";
 import { slotCount } from "../../model/slot.js";
 import { errorReply, ok, type Reply } from "../../protocol/resp/reply.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
-import type { OneSlots } from "../../service/one-slots.js";
+import type { OneSlots } from "../../service/single-slot-namespaces.js";
 import type { WatchedKey } from "./client.js";
 import { type Client, type Command, isClientCommand, type QueuedCommand } from "./client.js";
 import { isScript, noScript, parseScriptCall, type ScriptCall } from "./commands/scripting.js";
 import type { Database } from "./databases.js";
-import { argsForSlot, groupBySlot, mergeReplies } from "./spread.js";
+import { argsForSlot, groupBySlot, mergeReplies } from "./multi-key.js";
 
 /** A command, a script, or one slot's part of a multi-slot command. */
 export type Piece = {

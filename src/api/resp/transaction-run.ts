@@ -18,8 +18,6 @@ import {
   type QueuedCommand,
   type WatchedKey,
 } from "./client.js";
-import { runPushes } from "./commands/pubsub.js";
-import { isScript, type ScriptCall } from "./commands/scripting.js";
 import {
   cachesReads,
   checkStepSize,
@@ -28,7 +26,9 @@ import {
   type Rejection,
   type StepOptions,
   type StepResponse,
-} from "./data.js";
+} from "./command-dispatch.js";
+import { runPushes } from "./commands/pubsub.js";
+import { isScript, type ScriptCall } from "./commands/scripting.js";
 import type { Database } from "./databases.js";
 import { andThen, inSequence, type MaybeAsync, withCleanup } from "./maybe-async.js";
 import { checkPermission } from "./permissions.js";

@@ -9,7 +9,7 @@ import { noSequence, ordinalOf } from "../../model/sequence.js";
 import { isShardIdReused, lastRenumbering, type Shard } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import { PreparedCall } from "../../redis/steps.js";
-import type { Data } from "./data.js";
+import type { Data } from "./command-dispatch.js";
 
 /** The polling interval while too few replicas are in sync. */
 const pollMs = 100;

@@ -17,7 +17,7 @@ import { versionRequiredError } from "../../model/cluster-version.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, nodeName, type ShardId } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
-import { OneSlots } from "../one-slots.js";
+import { OneSlots } from "../single-slot-namespaces.js";
 import type { AdminService } from "./admin-service.js";
 import { flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";

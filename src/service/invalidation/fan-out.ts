@@ -17,6 +17,7 @@ import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import type { ExecuteOptions, WaitOptions } from "../request-context.js";
 import { hasPrimaryFailed, resendTimer } from "../resends.js";
+import { awaitedLinks, type DeliveryObserver } from "./delivery-status.js";
 import {
   type FanOutRequest,
   type PartResult,
@@ -24,7 +25,6 @@ import {
   responseFormats,
   type SharedRequest,
 } from "./fan-out-message.js";
-import { awaitedLinks, type DeliveryObserver } from "./reach.js";
 import { confirmedPart, partOf, type ReceiptPart } from "./receipt-part.js";
 import type { Recipients, RoundNotices } from "./round-notices.js";
 

@@ -20,8 +20,8 @@ import {
   deliveryResponse,
   encodeRequest,
 } from "./delivery-message.js";
+import type { DeliveryObserver } from "./delivery-status.js";
 import { acksOf, type FoldedTimes, NearTimes, SharedNames } from "./near-times.js";
-import type { DeliveryObserver } from "./reach.js";
 
 /** One shard's part of an invalidation. */
 const tracedPart = struct({

@@ -19,7 +19,7 @@ import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { type SampleQuota, type Steps, sampledItem } from "../../model/statistics/item-sample.js";
 import { curveCounts } from "../../model/statistics/miss-curve.js";
-import { OneSlots } from "../one-slots.js";
+import { OneSlots } from "../single-slot-namespaces.js";
 import { PacedWork } from "./paced-work.js";
 
 const requestShape = struct({

@@ -3,8 +3,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { Data } from "../../../src/api/resp/command-dispatch.js";
 import { parseFill } from "../../../src/api/resp/commands/load-requests.js";
-import { Data } from "../../../src/api/resp/data.js";
 import { CacheShardStore } from "../../../src/core/cache/shard-store.js";
 import { bytesOf } from "../../../src/redis/types/args.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";

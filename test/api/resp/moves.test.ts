@@ -1,7 +1,7 @@
 // RENAME between slots, with another client or a lost hold between its steps.
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
-import { Data } from "../../../src/api/resp/data.js";
+import { Data } from "../../../src/api/resp/command-dispatch.js";
 import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
 import { ReplicaRequirements } from "../../../src/driver/shard/replica-requirements.js";
 import { CacheError } from "../../../src/model/cache-error.js";

@@ -4,8 +4,8 @@
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import { TurnBudget } from "../../../src/api/admission/turn-budget.js";
+import { Data } from "../../../src/api/resp/command-dispatch.js";
 import { CommandStats } from "../../../src/api/resp/command-stats.js";
-import { Data } from "../../../src/api/resp/data.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { ShardResponses } from "../../../src/driver/shard/shard-responses.js";

@@ -1,7 +1,7 @@
 // WATCH fails closed: a transaction either checks and writes atomically, or has no effect.
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
-import { Data } from "../../../src/api/resp/data.js";
+import { Data } from "../../../src/api/resp/command-dispatch.js";
 import { errorReply } from "../../../src/protocol/resp/reply.js";
 import { PlainClient, type Request } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";

@@ -9,7 +9,7 @@ import type { Slot } from "../../../model/ids.js";
 import { keysOf } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";
 import type { Client } from "../client.js";
-import { commandsOf, type DataClient, type StepResponse } from "../data.js";
+import { commandsOf, type DataClient, type StepResponse } from "../command-dispatch.js";
 import type { MaybeAsync } from "../maybe-async.js";
 import type { SlotCommand } from "../slot-queues.js";
 

@@ -17,12 +17,12 @@ import type { ItemCommand } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";
 import { RemoteCommand, type Run } from "../../../service/batch/run-frames.js";
 import type { Client } from "../client.js";
+import { errorOf } from "../command-dispatch.js";
 import { type Call, callOf } from "../command-stats.js";
-import { errorOf } from "../data.js";
 import { andThen } from "../maybe-async.js";
+import { runPerSlot } from "../multi-key.js";
 import type { ReplyEntry } from "../reply-queue.js";
 import type { SlotCommand, SlotQueues } from "../slot-queues.js";
-import { runPerSlot } from "../spread.js";
 import type { BatchCommand } from "./operation.js";
 
 /** A client's request, with its place in the run's input and among the local replies. */

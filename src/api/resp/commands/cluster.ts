@@ -6,7 +6,7 @@ import { slotCount, slotOf } from "../../../model/slot.js";
 import { errorReply, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, integerOf, textOf, upper } from "../../../redis/types/args.js";
 import { type Client, clientCommands } from "../client.js";
-import { errorOf } from "../data.js";
+import { errorOf } from "../command-dispatch.js";
 
 function cluster(client: Client, args: Args): Reply | Promise<Reply> {
   const { cluster: view } = client.services;

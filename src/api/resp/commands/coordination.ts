@@ -12,7 +12,7 @@ import { parseDuration } from "../../../model/quantity.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import { type Args, CommandError, integerOf, textOf, upper } from "../../../redis/types/args.js";
 import { type Client, clientCommands } from "../client.js";
-import { errorOf } from "../data.js";
+import { errorOf } from "../command-dispatch.js";
 
 /** How long a waiter keeps its queue position without polling. */
 const queueTtlMs = 5000;

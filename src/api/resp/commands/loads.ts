@@ -14,7 +14,7 @@ import { type Args, wrongType } from "../../../redis/types/args.js";
 import { kindOf } from "../../../redis/types/collections.js";
 import { releaseLease } from "../../../service/release-lease.js";
 import { type Client, clientCommands } from "../client.js";
-import { errorOf } from "../data.js";
+import { errorOf } from "../command-dispatch.js";
 import { andThen, type MaybeAsync } from "../maybe-async.js";
 import { LoadOrder } from "./load-order.js";
 import { parseFill, parseLease, parseLoad } from "./load-requests.js";

@@ -16,7 +16,7 @@ import {
   upper,
 } from "../../../redis/types/args.js";
 import { type Client, clientCommands } from "../client.js";
-import { cachesReads, onlyReply } from "../data.js";
+import { cachesReads, onlyReply } from "../command-dispatch.js";
 import { andThen, type MaybeAsync } from "../maybe-async.js";
 
 const none = emptyBytes;

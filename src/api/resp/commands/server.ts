@@ -11,7 +11,7 @@ import { MicrosecondClock } from "../../../redis/microsecond-clock.js";
 import { type Args, syntaxError, textOf, upper, wrongArity } from "../../../redis/types/args.js";
 import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, clientCommands } from "../client.js";
-import { errorOf } from "../data.js";
+import { errorOf } from "../command-dispatch.js";
 import { redisPolicyOf } from "../database/eviction-setting.js";
 import { allKeysFilter, type Sizes } from "../keyspace.js";
 import { command } from "./command-info.js";

@@ -6,7 +6,7 @@ import { limits } from "../../../model/limits.js";
 import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, syntaxError, upper } from "../../../redis/types/args.js";
 import { type Client, clientCommands } from "../client.js";
-import { errorOf } from "../data.js";
+import { errorOf } from "../command-dispatch.js";
 
 function tagsIn(args: Args): string[] {
   return args.slice(2).map((arg) => Buffer.from(arg).toString("utf8"));

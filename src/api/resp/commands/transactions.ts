@@ -7,7 +7,7 @@ import type { Slot } from "../../../model/ids.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, textOf } from "../../../redis/types/args.js";
 import { type Client, clientCommands, type WatchedKey } from "../client.js";
-import { encodedText } from "../data.js";
+import { encodedText } from "../command-dispatch.js";
 import { withCleanup } from "../maybe-async.js";
 import { runTransaction } from "../transaction-run.js";
 import { recordFailedWatch, watchedAtOnce, watchedNames } from "../transaction-watch.js";

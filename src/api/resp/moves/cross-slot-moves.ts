@@ -8,7 +8,7 @@ import type { Reply } from "../../../protocol/resp/reply.js";
 import type { ItemCommand } from "../../../redis/commands/command.js";
 import { type Args, CommandError } from "../../../redis/types/args.js";
 import type { Client } from "../client.js";
-import { errorOf } from "../data.js";
+import { errorOf } from "../command-dispatch.js";
 import type { NamespaceMeta } from "../namespace-meta.js";
 import { attemptWithHolds } from "./held-move.js";
 import { Move } from "./move.js";

@@ -11,7 +11,7 @@ import { type ParsedReply, parseReply, ServerError } from "../../../protocol/res
 import { copyReplaces } from "../../../redis/commands/keys.js";
 import { type Args, bytesOf, CommandError, crossSlot, textOf } from "../../../redis/types/args.js";
 import type { Client } from "../client.js";
-import type { StepOptions } from "../data.js";
+import type { StepOptions } from "../command-dispatch.js";
 
 export type MovedValue = {
   /** Changes whenever the key does. */

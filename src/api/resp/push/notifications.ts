@@ -5,7 +5,7 @@ import { concatBytes } from "../../../base/bytes.js";
 import type { RemovalCause, RemovalListener } from "../../../model/shard-store.js";
 import { isEventEnabled, type KeyEvent } from "../../../redis/key-events.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
-import type { OneSlots } from "../../../service/one-slots.js";
+import type { OneSlots } from "../../../service/single-slot-namespaces.js";
 import type { Databases } from "../databases.js";
 import type { PubSubMessage } from "../peers.js";
 import type { ExpiryReports } from "./expiry-reports.js";

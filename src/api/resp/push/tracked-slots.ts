@@ -4,7 +4,7 @@ import type { Slot } from "../../../model/ids.js";
 import type { SlotRange } from "../../../model/shard-map.js";
 import { slotCount } from "../../../model/slot.js";
 import { bytesOf } from "../../../redis/types/args.js";
-import type { OneSlots } from "../../../service/one-slots.js";
+import type { OneSlots } from "../../../service/single-slot-namespaces.js";
 
 export class TrackedSlots {
   readonly #slots: OneSlots;

@@ -7,7 +7,7 @@ import type { Sequence, Slot } from "../../../model/ids.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { TrackedKey } from "../../../redis/types/items.js";
-import type { OneSlots } from "../../../service/one-slots.js";
+import type { OneSlots } from "../../../service/single-slot-namespaces.js";
 import type { ExpiredKey } from "./expiry-reports.js";
 import type { OwnChanges, ShardRecord } from "./own-changes.js";
 import type { RemoteSubscribers } from "./remote-subscribers.js";

@@ -6,8 +6,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, v
 import { TurnBudget } from "../../../../src/api/admission/turn-budget.js";
 import { CommandBatch } from "../../../../src/api/resp/batch/command-batch.js";
 import { JoinedWrites } from "../../../../src/api/resp/batch/joined-writes.js";
+import { Data } from "../../../../src/api/resp/command-dispatch.js";
 import { Connection } from "../../../../src/api/resp/connection.js";
-import { Data } from "../../../../src/api/resp/data.js";
 import { Random } from "../../../../src/base/random.js";
 import { eventually } from "../../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../../redis/redis-node.js";

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { TrackedSlots } from "../../../../src/api/resp/push/tracked-slots.js";
 import type { Slot } from "../../../../src/model/ids.js";
 import { slotOfText } from "../../../../src/model/slot.js";
-import { OneSlots } from "../../../../src/service/one-slots.js";
+import { OneSlots } from "../../../../src/service/single-slot-namespaces.js";
 
 it("reports a database that is created with a single slot after a miss was cached", () => {
   let namespaces = new Map();

@@ -16,7 +16,7 @@ import { itemCommand } from "../../redis/commands/item-commands.js";
 import { lastIdIndexes } from "../../redis/commands/stream-reads.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import { DisconnectSignal } from "../../service/request-context.js";
-import type { BlockingAttempt, Data, DataClient } from "./data.js";
+import type { BlockingAttempt, Data, DataClient } from "./command-dispatch.js";
 
 /** The interval at which a blocked request is resent to the primary. */
 const renewalMs = 30_000;

@@ -14,7 +14,7 @@ import { type Args, bigintOf, wrongType } from "../../redis/types/args.js";
 import { kindOf } from "../../redis/types/collections.js";
 import { boundedTtl } from "../../redis/types/items.js";
 import type { Client } from "./client.js";
-import { type DataClient, errorOf } from "./data.js";
+import { type DataClient, errorOf } from "./command-dispatch.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
 import { filtersOwnWrites } from "./push/tracking.js";

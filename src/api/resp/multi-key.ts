@@ -13,7 +13,7 @@ import {
   type SlotOf,
 } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
-import { errorOf } from "./data.js";
+import { errorOf } from "./command-dispatch.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import { runInRounds } from "./slot-rounds.js";
 

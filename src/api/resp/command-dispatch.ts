@@ -36,7 +36,6 @@ import { LocalCall, type StepCall, type StepResult, type Watched } from "../../r
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
-import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import {
   type ConnectionQueue,
@@ -44,6 +43,7 @@ import {
   type ExecuteOptions,
   redisTimeoutMs,
 } from "../../service/request-context.js";
+import type { OneSlots } from "../../service/single-slot-namespaces.js";
 import type { Completion, SentRequest, Writer } from "./completion.js";
 import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
 import type { Databases } from "./databases.js";
