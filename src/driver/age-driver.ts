@@ -6,14 +6,14 @@ import { appendTo } from "../base/maps.js";
 import { after, distantPast, type Instant, isSameInterval } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { type AgeRequest, ageRequest, ageResponse } from "../core/replication/age-message.js";
+import { AgeResponses, unservedPosition } from "../core/replication/age-responses.js";
+import { contactMs } from "../core/replication/contacts.js";
 import {
   type AgeProof,
   AgeProofs,
   ageOf,
   type RequestTime,
-} from "../core/replication/age-proofs.js";
-import { AgeResponses, unservedPosition } from "../core/replication/age-responses.js";
-import { contactMs } from "../core/replication/contacts.js";
+} from "../core/replication/staleness-bounds.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { allReplicasOf, type Member, sameMember } from "../model/shard-map.js";

@@ -4,7 +4,7 @@ import { connect as dial } from "node:net";
 import { afterEach, expect, it, vi } from "vitest";
 import { assert } from "../../src/base/assert.js";
 import { Random } from "../../src/base/random.js";
-import { Decision } from "../../src/core/cache/write/decision.js";
+import { Decision } from "../../src/core/cache/write/write-context.js";
 import { Primary } from "../../src/core/replication/primary.js";
 import { cache as messages } from "../../src/gen/messages.js";
 import { RequestParser } from "../../src/protocol/resp/request-parser.js";

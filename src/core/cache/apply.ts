@@ -37,7 +37,7 @@ import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
 import { editInPlace, planPages } from "./page-edits.js";
 import type { ShardState } from "./shard-state.js";
-import { dirtyContent, dirtyRowOf } from "./write/behind.js";
+import { dirtyContent, dirtyRowOf } from "./write/write-behind.js";
 
 export type ApplyContext = {
   readonly sequence: Sequence;

@@ -9,13 +9,13 @@ import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import { nextAllowance } from "../compat/allowances.js";
 import { type Amount, subtract, unlimited, zeroAmount } from "./budget/shared-budget.js";
+import type { WaitingItems } from "./item-migration.js";
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";
 import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
 import { RetiredCounters } from "./retired-counters.js";
 import type { ItemHolder } from "./shard-state.js";
 import { CacheShardStore } from "./shard-store.js";
-import type { WaitingItems } from "./waiting-items.js";
 
 export type CacheEngineOptions = {
   /**

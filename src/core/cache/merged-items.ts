@@ -9,11 +9,11 @@ import { DedupeTable } from "./dedupe.js";
 import { DirtyItems } from "./dirty-items.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { neverFresh } from "./expiry/expirations.js";
+import { WaitingItems } from "./item-migration.js";
 import { copyDeleteLimits } from "./limits.js";
 import { MergeHistory } from "./merge-history.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
-import { WaitingItems } from "./waiting-items.js";
 
 /** A source shard of a merge. */
 export type MergedState = StoreHistory & { readonly state: ShardState };

@@ -39,7 +39,7 @@ import { TagSkips } from "./tags/tag-skips.js";
 import { TagStamps } from "./tags/tag-stamps.js";
 import { WriteTimes } from "./write-times.js";
 
-/** Items awaiting transfer after a split or merge; see waiting-items.ts. */
+/** Items awaiting transfer after a split or merge; see item-migration.ts. */
 export type ItemSupply = {
   claim(
     child: ShardState,

@@ -1,4 +1,4 @@
-// What the shards that result from a split inherit. Their items follow later (waiting-items.ts).
+// What the shards that result from a split inherit. Their items follow later (item-migration.ts).
 
 import type { SlotRange } from "../../model/shard-map.js";
 import { LinkLog } from "./link-log.js";

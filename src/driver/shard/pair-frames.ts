@@ -3,8 +3,8 @@
 
 import type { Allowances } from "../../core/compat/allowances.js";
 import { FrameEncoder } from "../../core/replication/codec.js";
+import { Ledger, PendingAck } from "../../core/replication/frame-acks.js";
 import type { Ack, FrameAck, ReplicationMessage } from "../../core/replication/message.js";
-import { Ledger, PendingAck } from "../../core/replication/pair-stream.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";

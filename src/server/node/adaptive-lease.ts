@@ -2,7 +2,7 @@
 // measurements, so it is not part of the simulated node.
 
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
-import { LagMonitor } from "../../core/control/lease/slowness.js";
+import { LagMonitor } from "../../core/control/lease/lag-monitor.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { isValidLease } from "../../model/cluster-settings.js";
 import { introducedIn } from "../../model/feature-versions.js";

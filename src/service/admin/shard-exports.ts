@@ -5,7 +5,7 @@
 import { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
-import { storedOutcome } from "../../core/cache/write/decision.js";
+import { storedOutcome } from "../../core/cache/write/write-context.js";
 import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
 import type { StreamRecord } from "../../core/replication/message.js";
 import { encodeStreamRecord, estimatedSize } from "../../core/replication/stream-record.js";

@@ -5,7 +5,7 @@
 
 import { assert } from "../../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";
-import { dueUnit, dueUnitMs, neverDue } from "./due-column.js";
+import { dueUnit, dueUnitMs, neverDue } from "./expiry-hints.js";
 import type { IndexedItems } from "./indexed-items.js";
 import type { SegmentTable } from "./segment-table.js";
 import { IndexSegments } from "./segments.js";

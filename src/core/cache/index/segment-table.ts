@@ -3,7 +3,7 @@
 // Hot path: `npm run bench -- engine`.
 
 import { none } from "../eviction/item-access.js";
-import { neverDue } from "./due-column.js";
+import { neverDue } from "./expiry-hints.js";
 import { IndexPages, pageSlots } from "./slot-pages.js";
 
 /** The words per record: one CPU cache line. */

@@ -4,7 +4,7 @@
 
 import { assert } from "../../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";
-import { columnMax, driftMax, dueUnit, encodeDueUnit, neverDue } from "./due-column.js";
+import { columnMax, driftMax, dueUnit, encodeDueUnit, neverDue } from "./expiry-hints.js";
 import type { IndexedItems } from "./indexed-items.js";
 import { type SegmentTable, scratchEntries } from "./segment-table.js";
 import { pageSlots } from "./slot-pages.js";

@@ -10,8 +10,6 @@ import type { Evaluation, EvaluationContext, MutationRequest } from "../../../mo
 import { isOtherWrite, reusedIdentityText } from "../../../model/write-fingerprint.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
-import { decideWriteBehind } from "./behind.js";
-import { Decision, dirtyMessage, type WriterOptions } from "./decision.js";
 import { decideFill } from "./fill.js";
 import {
   decideDelete,
@@ -22,6 +20,8 @@ import {
 import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
 import { decideIncrement, decideSet, decideTouch, rejectLateSet } from "./set.js";
 import { decideStep } from "./step.js";
+import { decideWriteBehind } from "./write-behind.js";
+import { Decision, dirtyMessage, type WriterOptions } from "./write-context.js";
 
 /** See {@link ShardStore.evaluate}. */
 export function evaluate(

@@ -9,8 +9,8 @@ import { limits } from "../../../model/limits.js";
 import { loadedJitterPct } from "../../../model/loaded-ttl.js";
 import type { StoredConfig } from "../../../model/namespace-config.js";
 import type { Evaluation } from "../../../model/shard-store.js";
-import { type Decision, storedOutcome, type Target } from "./decision.js";
 import { decideSet, outdatedBy } from "./set.js";
+import { type Decision, storedOutcome, type Target } from "./write-context.js";
 
 const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_MET" };
 

@@ -7,12 +7,12 @@ import { deleteOutcome } from "../../../model/delete-outcome.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { ShardTime } from "../../../model/ids.js";
 import type { Evaluation } from "../../../model/shard-store.js";
-import { isOnlyCopy, isWritten, mayHaveOnlyCopies } from "../copies.js";
 import { none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
+import { isOnlyCopy, isWritten, mayHaveOnlyCopies } from "../reloadable-items.js";
 import type { ShardState } from "../shard-state.js";
-import { type Decision, dirtyMessage, storedOutcome, type Target } from "./decision.js";
 import { checkTags, refuse } from "./request-check.js";
+import { type Decision, dirtyMessage, storedOutcome, type Target } from "./write-context.js";
 
 /** Logs a record even for an absent key: fills whose load began earlier must be refused. */
 export function decideDelete(

@@ -5,7 +5,7 @@ import type { NamespaceId, Sequence, ShardTime } from "../../../model/ids.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
-import type { Decision } from "./decision.js";
+import type { Decision } from "./write-context.js";
 
 /**
  * The expiry that a live item gets if `requested` is requested. The limit never shortens its TTL.

@@ -11,9 +11,9 @@ import { columnStateOf } from "../../../model/pending-changes.js";
 import { none } from "../eviction/item-access.js";
 import { type Extras, noExtras } from "../item/item-extras.js";
 import { unflushedRow } from "../item-reads.js";
-import type { Decision, Target } from "./decision.js";
 import { renewedStamp } from "./renewal.js";
 import type { DraftPages } from "./step-pages.js";
+import type { Decision, Target } from "./write-context.js";
 
 const partialRowMessage =
   "the row is only partly cached until its flush; retry, or GET it outside a transaction or script";

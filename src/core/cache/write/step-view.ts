@@ -25,14 +25,14 @@ import { slotOf } from "../../../model/slot.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
 import { scanKeys } from "../scan.js";
-import { type Decision, dirtyMessage, type Target } from "./decision.js";
+import type { ItemWrite } from "./capacity-check.js";
 import { renewedExpiry, wasSpared } from "./renewal.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
-import type { ItemWrite } from "./room.js";
 import { Draft } from "./step-draft.js";
 import { withOwnChanges } from "./step-keys.js";
 import { DraftPages, storedPages, tooManyPages } from "./step-pages.js";
 import { isSooner } from "./ttl.js";
+import { type Decision, dirtyMessage, type Target } from "./write-context.js";
 
 /** Up to this many drafts, comparing keys is faster than a Map. */
 const unindexedMax = 24;

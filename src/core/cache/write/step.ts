@@ -11,10 +11,10 @@ import { introducedIn } from "../../../model/feature-versions.js";
 import { limits } from "../../../model/limits.js";
 import type { Evaluation } from "../../../model/shard-store.js";
 import { reusePageBuffers } from "../page-edits.js";
-import { type Decision, storedOutcome } from "./decision.js";
+import { planEvictions } from "./capacity-check.js";
 import { type RequestRefusal, refuse } from "./request-check.js";
-import { planEvictions } from "./room.js";
 import { StepView } from "./step-view.js";
+import { type Decision, storedOutcome } from "./write-context.js";
 
 export function decideStep(
   decision: Decision,

@@ -12,8 +12,8 @@ import {
 import type { FailoverItem } from "../commands/command.js";
 import type { LeaseGrantor } from "../lease/grantor.js";
 import type { PositionQuery, PositionResponse } from "../lease/message.js";
-import { AwaitedTails, withTail } from "./awaited-tails.js";
 import { chooseSuccessor, primaryCounts } from "./candidates.js";
+import { AwaitedTails, withTail } from "./failover-delay.js";
 import { type PositionRequest, PositionRounds } from "./positions.js";
 import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView, RosterEntry } from "./roster.js";

@@ -4,7 +4,7 @@
 import { after, type Duration, distantPast, earlier, type Instant } from "../../../base/time.js";
 import type { Heartbeat } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
-import { isReportAwaited } from "./effective.js";
+import { isReportAwaited } from "./config-propagation.js";
 import type { PlanTime } from "./plan-time.js";
 import type { Roster, RosterEntry } from "./roster.js";
 

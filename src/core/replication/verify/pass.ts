@@ -9,7 +9,7 @@ import type {
   ReplicaDifference,
   ShardVerification,
 } from "../../../model/verification.js";
-import type { Feeder } from "../feeder.js";
+import type { Feeder } from "../log-sender.js";
 import type { CheckResult } from "../message.js";
 import type { ReplicaProgress } from "../progress.js";
 import type { ReplicaData } from "../replica-data.js";

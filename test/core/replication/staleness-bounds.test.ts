@@ -2,8 +2,8 @@
 // replica.
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
-import { AgeProofs, ageOf } from "../../../src/core/replication/age-proofs.js";
 import { AgeResponses, unservedPosition } from "../../../src/core/replication/age-responses.js";
+import { AgeProofs, ageOf } from "../../../src/core/replication/staleness-bounds.js";
 import {
   epoch,
   incarnation,

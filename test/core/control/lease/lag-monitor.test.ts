@@ -1,7 +1,7 @@
 // Adaptive leases grow while the leader is starved of CPU, and shrink afterwards.
 import { describe, expect, it } from "vitest";
 import type { Instant } from "../../../../src/base/time.js";
-import { LagMonitor } from "../../../../src/core/control/lease/slowness.js";
+import { LagMonitor } from "../../../../src/core/control/lease/lag-monitor.js";
 import { defaultSettings } from "../../../../src/model/settings.js";
 import { threeNodes } from "../machine.js";
 

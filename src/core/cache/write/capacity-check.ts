@@ -13,8 +13,8 @@ import type { Namespace } from "../namespace.js";
 import type { NewItem } from "../node-memory.js";
 import type { ShardState } from "../shard-state.js";
 import { checkItem, checkShard, type Refusal } from "./admission.js";
-import type { Decision } from "./decision.js";
 import { refuse } from "./request-check.js";
+import type { Decision } from "./write-context.js";
 
 /** An item that a write stores, and the item that it replaces, or `none`. */
 export type ItemWrite = NewItem & {

@@ -15,13 +15,13 @@ import { limits } from "../../../model/limits.js";
 import { pendingBytes } from "../../../model/pending-changes.js";
 import { columnsMax } from "../../../model/row-value.js";
 import type { Evaluation } from "../../../model/shard-store.js";
-import { isClientCopy } from "../copies.js";
 import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import { staleness } from "../expiry/stale.js";
 import { footprintOf } from "../footprint.js";
 import type { ItemContent } from "../item/item-extras.js";
-import { type Decision, dirtyMessage, storedOutcome, type Target } from "./decision.js";
+import { isClientCopy } from "../reloadable-items.js";
+import { planEvictions } from "./capacity-check.js";
 import {
   checkCondition,
   checkIncrement,
@@ -31,9 +31,9 @@ import {
   type RequestRefusal,
   refuse,
 } from "./request-check.js";
-import { planEvictions } from "./room.js";
 import { combineChange } from "./row-changes.js";
 import { incrementedValue } from "./set.js";
+import { type Decision, dirtyMessage, storedOutcome, type Target } from "./write-context.js";
 
 /** The fraction of a shard's share that dirty items may fill. Everything else is evictable. */
 const dirtyFraction = 1 / 2;
