@@ -3,7 +3,7 @@
 
 import type { Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
-import { nearTerms } from "../driver/shard/near-terms.js";
+import { nearTerms } from "../driver/shard/near-cache-leases.js";
 import { type Respond, type ShardResult, withRemainingWait } from "../driver/shard/shard-call.js";
 import type { CacheError, ErrorCode } from "../model/cache-error.js";
 import {

@@ -23,8 +23,8 @@ import { type NodeId, nodeNameOrNone } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
-import { HomeVotes } from "./home-votes.js";
 import { lostVoters } from "./voter-absences.js";
+import { HomeVotes } from "./voter-placement.js";
 
 export type VoterChangesOptions = {
   readonly self: NodeId;

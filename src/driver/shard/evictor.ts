@@ -5,7 +5,7 @@ import { after, type Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";
 import type { CacheEngine } from "../../model/shard-store.js";
 import type { MemoryDriver } from "../memory/memory-driver.js";
-import { RoomWaits } from "./room-waits.js";
+import { RoomWaits } from "./eviction-waiters.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 /** The maximum evictions per tick after a budget shrinks; they take a few milliseconds. */

@@ -28,7 +28,7 @@ import type {
 } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import type { DerivedFills } from "./derived-fills.js";
-import type { LoadEnds } from "./load-ends.js";
+import type { LoadEnds } from "./permit-release.js";
 import { type PermitOutcome, type PermitWait, PermitWaits } from "./permit-waits.js";
 import { primaryChangedError, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";

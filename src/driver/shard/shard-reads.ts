@@ -28,7 +28,7 @@ import { slotOf } from "../../model/slot.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { DurableGate } from "./durable-gate.js";
 import type { ShardFastPath } from "./fast-path.js";
-import { nearTerms } from "./near-terms.js";
+import { nearTerms } from "./near-cache-leases.js";
 import { unknownNamespace } from "./refusals.js";
 import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
 import { refuse, type ShardCall } from "./shard-call.js";

@@ -27,6 +27,7 @@ import type {
 } from "../../model/shard-store.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { NodeWarnings } from "../node-warnings.js";
+import type { RoomWaits } from "./eviction-waiters.js";
 import type { AckRequirement } from "./held-replies.js";
 import type { KeyHolds } from "./key-holds.js";
 import type { WriteCause } from "./link-records.js";
@@ -40,7 +41,6 @@ import {
 } from "./replica-requirements.js";
 import { hasLargeResult, type ReplyContext, replyTo } from "./replies.js";
 import type { RetainedResults } from "./retained-results.js";
-import type { RoomWaits } from "./room-waits.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import type { ShardFlushes } from "./shard-flushes.js";
 import type { ShardLoads } from "./shard-loads.js";

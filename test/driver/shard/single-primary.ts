@@ -18,11 +18,11 @@ import {
   type JournalEnvironment,
   ShardJournal,
 } from "../../../src/driver/journal/shard-journal.js";
+import { RoomWaits } from "../../../src/driver/shard/eviction-waiters.js";
 import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
 import { OpenRounds } from "../../../src/driver/shard/open-rounds.js";
 import { RetainedResults } from "../../../src/driver/shard/retained-results.js";
-import { RoomWaits } from "../../../src/driver/shard/room-waits.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import { ShardDriver, type ShardDriverOptions } from "../../../src/driver/shard/shard-driver.js";
 import { LoadWaiters } from "../../../src/driver/shard/shard-loads.js";

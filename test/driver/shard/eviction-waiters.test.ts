@@ -1,7 +1,7 @@
 // Writes that wait for eviction.
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
-import { RoomWaits } from "../../../src/driver/shard/room-waits.js";
+import { RoomWaits } from "../../../src/driver/shard/eviction-waiters.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 
 it("retries a few hundred writes per batch, in order", () => {
