@@ -63,7 +63,6 @@ import type { ClusterMap } from "./map/shard-view.js";
 import type { NamespaceDeps } from "./namespace-deps.js";
 import type { HotNamespace } from "./near/hot-keys.js";
 import { type CachedItem, NearReader } from "./near/near-reader.js";
-import { dropCopy, isUnstorable, withOldValueOutcome } from "./old-value.js";
 import { avoidingTags } from "./outage/tag-checked-read.js";
 import { fallbackTtlOf, freshnessOf, requestedMode } from "./read-freshness.js";
 import { type GetOptions, getOptionNames, loaderOption, type ReadOptions } from "./read-options.js";
@@ -79,6 +78,7 @@ import {
   writeOptionNames,
 } from "./set-fields.js";
 import { warnUnknownOptions } from "./unknown-options.js";
+import { dropCopy, isUnstorable, withOldValueOutcome } from "./unusable-values.js";
 
 export type { GetOptions };
 

@@ -1,7 +1,7 @@
 // Tracks tag revalidations until the cluster has applied them, and retries those that fail, for
 // example during an outage.
 
-import { within } from "../../sdk/load/within.js";
+import { within } from "../../sdk/load/deadlines.js";
 import type { Durations } from "./revalidation-records.js";
 import { callTimeout } from "./tag-guards.js";
 

@@ -2,7 +2,7 @@
 // the session changes, and limits how often the database is asked for a new analysis.
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { QueryBoard } from "../../sdk/query-board.js";
+import type { QueryBoard } from "../../sdk/query-contract.js";
 import type { Batch, Rows, RunSql, SessionState } from "./database-session.js";
 import { busyReason } from "./explain-statement.js";
 import { hasReplayed, replayQuery, standbyLagReason } from "./query-load.js";

@@ -1,7 +1,7 @@
 // Determines the database, role and session settings that query results depend on, for use in cache
 // keys. All connections of a pool are assumed to be identical until a statement changes one.
 
-import { databaseIdQuery } from "../../sdk/query-board.js";
+import { databaseIdQuery } from "../../sdk/query-contract.js";
 import { type Decoders, decodingColumns, decodingHash } from "./decoding.js";
 import { codeChangesSettings, setCommand } from "./sql-lexer.js";
 

@@ -2,7 +2,7 @@
 // seen newer rows than the cached ones, which must not be served during a database outage. Names
 // are unqualified and may include a statement's other identifiers; both are conservative.
 
-import type { QueryBoard } from "../../sdk/query-board.js";
+import type { QueryBoard } from "../../sdk/query-contract.js";
 
 const namesMax = 10_000;
 /** A wildcard for any database or table. No real identifier is empty. */

@@ -2,7 +2,7 @@
 // and index, and the server's lock table is shared by all clients. So only one session per database
 // plans at a time, and only after counting the locks that it would need.
 
-import { type KeyKind, keyKindSql } from "../../sdk/query-board.js";
+import { type KeyKind, keyKindSql } from "../../sdk/query-contract.js";
 import { type Batch, firstUserOid } from "./database-session.js";
 import { type PlanNode, parameterOffset } from "./plan-filters.js";
 import { shiftParameters } from "./sql-lexer.js";

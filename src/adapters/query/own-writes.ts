@@ -9,7 +9,7 @@ import {
   tableWideTags,
   walEndQuery,
   writersKey,
-} from "../../sdk/query-board.js";
+} from "../../sdk/query-contract.js";
 import type { RunSql } from "./database-session.js";
 import { bareName, recordAccess } from "./direct-access.js";
 import type { Write } from "./query-types.js";

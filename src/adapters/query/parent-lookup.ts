@@ -3,7 +3,7 @@
 // runs under the load lease: if the key changes afterwards, the result is invalidated anyway, since
 // it also depends on the row that holds the key.
 
-import type { KeyColumn, KeyKind, TrackedTable } from "../../sdk/query-board.js";
+import type { KeyColumn, KeyKind, TrackedTable } from "../../sdk/query-contract.js";
 import type { Rows, Statement } from "./database-session.js";
 import type { Join, TableUse } from "./query-types.js";
 import { combinationsOf, tagsMax, type UsedTable } from "./result-tags.js";

@@ -2,7 +2,7 @@
 // row outside these values cannot affect the result. PostgreSQL prints conditions in a canonical,
 // fully parenthesized form; one that is not recognized restricts nothing.
 
-import type { KeyKind } from "../../sdk/query-board.js";
+import type { KeyKind } from "../../sdk/query-contract.js";
 import type { Join } from "./query-types.js";
 
 /** A node of `EXPLAIN (VERBOSE, FORMAT JSON)`. */

@@ -11,7 +11,7 @@ import {
   type QueryBoard,
   readersKey,
   standbyReadersKey,
-} from "../../sdk/query-board.js";
+} from "../../sdk/query-contract.js";
 import { type CacheSource, type CopySource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
 import { isDatabaseUnavailable, wasNeverSent } from "./database-errors.js";

@@ -7,7 +7,7 @@ import {
   type TrackedTable,
   tableName,
   tableWideTags,
-} from "../../sdk/query-board.js";
+} from "../../sdk/query-contract.js";
 import type { SessionState } from "./database-session.js";
 import { ParentLookup } from "./parent-lookup.js";
 import type { QueryOptions, ReadQuery, TableUse } from "./query-types.js";

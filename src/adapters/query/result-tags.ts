@@ -11,7 +11,7 @@ import {
   tableTag,
   valueTag,
   wholeTableTag,
-} from "../../sdk/query-board.js";
+} from "../../sdk/query-contract.js";
 import type { TableUse } from "./query-types.js";
 
 export type UsedTable = Pick<TableUse, "only" | "joins"> & {

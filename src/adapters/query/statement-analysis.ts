@@ -2,7 +2,7 @@
 // without running it. The locks that this takes name every table and view, and the plan shows the
 // conditions and function calls after views and policies have been expanded.
 
-import { type QueryBoard, tableName } from "../../sdk/query-board.js";
+import { type QueryBoard, tableName } from "../../sdk/query-contract.js";
 import { type Batch, firstUserOid, type RunSql } from "./database-session.js";
 import { type Explanation, explain } from "./explain-statement.js";
 import { type Filters, nodesOf, PlanFilters, type PlanNode } from "./plan-filters.js";

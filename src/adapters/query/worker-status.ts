@@ -14,7 +14,7 @@ import {
   queriesNamespace,
   type Watermark,
   watermarkKey,
-} from "../../sdk/query-board.js";
+} from "../../sdk/query-contract.js";
 import { accessWarner } from "../access-errors.js";
 import { type CacheSource, type CopySource, ItemSource } from "../item-source.js";
 

@@ -1,7 +1,7 @@
 // Determines which cached tables a write may have changed. Names are matched in all schemas, since
 // the search path of the connection that wrote may be unknown.
 
-import { partitionReason, type QueryBoard } from "../../sdk/query-board.js";
+import { partitionReason, type QueryBoard } from "../../sdk/query-contract.js";
 import { bareName } from "./direct-access.js";
 import type { Write } from "./query-types.js";
 

@@ -3,10 +3,10 @@
 
 import { epoch } from "../../model/ids.js";
 import type { FailedAttempt, Route, Router } from "../map/router.js";
-import type { Detours } from "./detours.js";
 import type { NodeStreams } from "./node-streams.js";
 import type { Operation } from "./operation.js";
 import type { Reachability } from "./reachability.js";
+import type { Detours } from "./relay-routes.js";
 
 export type RouteDeps = {
   readonly router: Router;

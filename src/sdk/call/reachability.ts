@@ -4,8 +4,8 @@
 
 import { limits } from "../../model/limits.js";
 import { failureOf, outageError } from "./call-failure.js";
-import type { Detours } from "./detours.js";
 import type { NodeHealth } from "./node-health.js";
+import type { Detours } from "./relay-routes.js";
 
 export type ReachabilityDeps = {
   readonly health: Pick<NodeHealth, "respondedAt" | "isSuspect" | "recordTimeout">;

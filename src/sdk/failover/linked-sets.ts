@@ -4,10 +4,10 @@ import { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";
 import type { Codec } from "../codec.js";
 import { checkedKey, copyKey, type Key } from "../item-fields.js";
-import { isUnstorable } from "../old-value.js";
 import type { SetOptions } from "../set-fields.js";
 import { hasCondition } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
+import { isUnstorable } from "../unusable-values.js";
 import {
   addClusterMark,
   clusterOf,

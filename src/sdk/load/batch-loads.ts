@@ -4,6 +4,7 @@
 import { assertValid } from "../../model/argument-check.js";
 import { checkedArray, copyKey, type Key, slotOfKey } from "../item-fields.js";
 import { actionFor } from "./claim-action.js";
+import { abortable } from "./deadlines.js";
 import { loadQueryOf } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import {
@@ -28,7 +29,6 @@ import { outdated, unverified } from "./provenance.js";
 import { toStoredForm } from "./run-loader.js";
 import { currentLoader, depthWithin } from "./running-loads.js";
 import { mapKeyOf } from "./shared-by-key.js";
-import { abortable } from "./within.js";
 
 type KeyResult<Value> = { readonly value: Value | undefined; readonly status: LoadStatus };
 

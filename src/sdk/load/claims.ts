@@ -8,14 +8,14 @@ import { CacheError } from "../../model/cache-error.js";
 import { isAccessError } from "../access-errors.js";
 import { failureOf } from "../call/call-failure.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
-import { queriesNamespace } from "../query-board.js";
+import { queriesNamespace } from "../query-contract.js";
+import { within } from "./deadlines.js";
 import type { LoadCalls, LoadHost, LoadQuery } from "./load-calls.js";
 import { type Claim, type NearValue, nearClaim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import { provenanceOf } from "./provenance.js";
 import { checkNoDeadlock } from "./running-loads.js";
 import { mapKeyOf, type SharedByKey } from "./shared-by-key.js";
-import { within } from "./within.js";
 
 const { Loader } = cache.v1.GetRequest;
 

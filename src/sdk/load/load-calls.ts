@@ -19,7 +19,8 @@ import type { Codec } from "../codec.js";
 import { copyKey, type Key, keyBytes, type Ttl, ttlFields } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
 import type { NearStoreCallback } from "../near/near-reader.js";
-import { isUnstorable, withOldValueOutcome } from "../old-value.js";
+import { isUnstorable, withOldValueOutcome } from "../unusable-values.js";
+import { within } from "./deadlines.js";
 import type { Fallback } from "./fallback.js";
 import {
   type Claim,
@@ -33,7 +34,6 @@ import { type InputVersion, type Provenance, provenanceOf } from "./provenance.j
 import type { LoaderResult } from "./run-loader.js";
 import { depthWithin, loadIdOf, type RunningLoader } from "./running-loads.js";
 import { hashOf, type KeyRequest } from "./shared-by-key.js";
-import { within } from "./within.js";
 
 const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
 /** A read of the primary that also returns stale values and negative entries. */

@@ -2,8 +2,8 @@
 // only if a primary has confirmed every input since the load began, and an untagged one unless a
 // primary has reported an input as invalidated.
 
+import { within } from "./deadlines.js";
 import type { InputVersion, Provenance } from "./provenance.js";
-import { within } from "./within.js";
 
 /** `stale` includes everything that is neither known to be valid, nor to be invalidated. */
 export type Inputs = "none" | "valid" | "stale" | "invalidated";

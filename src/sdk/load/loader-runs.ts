@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { invalid } from "../../model/cache-error.js";
 import type { Key } from "../item-fields.js";
 import type { Router } from "../map/router.js";
+import { withTimeout } from "./deadlines.js";
 import { isDeclined } from "./declined-load.js";
 import type { Flight } from "./flight.js";
 import { leasePermit } from "./lease-permit.js";
@@ -15,7 +16,6 @@ import { type Provenance, provenanceOf } from "./provenance.js";
 import { type LoaderResult, loaderResultOf, runLoader } from "./run-loader.js";
 import { currentLoader, RunningLoader } from "./running-loads.js";
 import type { UncachedLoads } from "./uncached-loads.js";
-import { withTimeout } from "./within.js";
 
 /** A key that this caller has to load. */
 export type KeyToLoad<Value> = {

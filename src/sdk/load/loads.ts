@@ -5,10 +5,11 @@
 import { assertValid } from "../../model/argument-check.js";
 import type { Key } from "../item-fields.js";
 import { nextTick } from "../next-tick.js";
-import { queriesNamespace } from "../query-board.js";
+import { queriesNamespace } from "../query-contract.js";
 import { isMutable } from "../stored-form.js";
 import { actionFor } from "./claim-action.js";
 import { Claims } from "./claims.js";
+import { abortable } from "./deadlines.js";
 import type { Fallback } from "./fallback.js";
 import { Flight } from "./flight.js";
 import { LoadCalls, type LoadHost, type LoadQuery, loadQueryOf } from "./load-calls.js";
@@ -44,7 +45,6 @@ import {
 } from "./running-loads.js";
 import { SharedByKey } from "./shared-by-key.js";
 import { UncachedLoads } from "./uncached-loads.js";
-import { abortable } from "./within.js";
 
 /** A key whose first response has arrived. */
 type ClaimedKey<Value> = {

@@ -4,9 +4,9 @@ import type { Codec } from "../codec.js";
 import { tagList, ttlOf } from "../item-fields.js";
 import { StoredForm } from "../stored-form.js";
 import { tagsFor, ttlFor } from "./computed-options.js";
+import { withTimeout } from "./deadlines.js";
 import type { Loader, LoadSettings } from "./load-options.js";
 import type { RunningLoader } from "./running-loads.js";
-import { withTimeout } from "./within.js";
 
 /** The result of a loader. */
 export type LoaderResult<Value> = {

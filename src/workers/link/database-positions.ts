@@ -3,7 +3,7 @@
 // is configured.
 
 import { formatLsn, type LogPosition, parseLsn } from "../../core/changes/log-position.js";
-import { flushWalQuery, walEndQuery } from "../../sdk/query-board.js";
+import { flushWalQuery, walEndQuery } from "../../sdk/query-contract.js";
 import { Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import type { TargetSettings } from "./link-options.js";

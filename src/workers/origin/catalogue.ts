@@ -2,7 +2,7 @@
 // fingerprint that detects schema changes.
 
 import type { Catalogue } from "../../core/changes/schema-snapshot.js";
-import { keyKindSql } from "../../sdk/query-board.js";
+import { keyKindSql } from "../../sdk/query-contract.js";
 import type { Database } from "../postgres/database.js";
 import type { MappedTable, OriginSettings } from "./origin-options.js";
 

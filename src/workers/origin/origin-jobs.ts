@@ -3,7 +3,7 @@
 import { secretsOfUrl } from "../../base/redaction.js";
 import { formatDuration } from "../../model/quantity.js";
 import type { JobReport } from "../../model/worker-jobs.js";
-import { queriesNamespace } from "../../sdk/query-board.js";
+import { queriesNamespace } from "../../sdk/query-contract.js";
 import type { Lag } from "./cdc/lag-meter.js";
 import { followedNamespaces, type OriginSettings } from "./origin-options.js";
 

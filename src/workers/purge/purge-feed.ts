@@ -5,7 +5,7 @@ import type { NearShard } from "../../protocol/near/near-shard.js";
 import type { NearUpdate } from "../../protocol/near/near-table.js";
 import type { SavedPositions } from "../../protocol/near/shard-positions.js";
 import { type FeedSource, InvalidationFeed } from "../../sdk/near/invalidation-feed.js";
-import { queriesNamespace } from "../../sdk/query-board.js";
+import { queriesNamespace } from "../../sdk/query-contract.js";
 
 export type PurgeFeedDeps = {
   readonly source: FeedSource;

@@ -16,7 +16,7 @@ import {
   positionKey,
   type QueryBoard,
   queriesNamespace,
-} from "../../../src/sdk/query-board.js";
+} from "../../../src/sdk/query-contract.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { log, removeOnExit } from "../../support/command-line.js";
 import { postgresBinDir, TestPostgres } from "../../workers/origin/own-postgres.js";

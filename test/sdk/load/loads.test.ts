@@ -10,8 +10,8 @@ import {
   type NamespaceClient,
   text,
 } from "../../../src/sdk/index.js";
+import { withTimeout } from "../../../src/sdk/load/deadlines.js";
 import { Fallback } from "../../../src/sdk/load/fallback.js";
-import { withTimeout } from "../../../src/sdk/load/within.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually, until } from "../../eventually.js";
 import { onVirtualTime } from "../../virtual-time.js";

@@ -12,7 +12,7 @@ import {
   rowTag,
   tableTag,
   wholeTableTag,
-} from "../../../src/sdk/query-board.js";
+} from "../../../src/sdk/query-contract.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { eventually } from "../../eventually.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { holdfastCache } from "../../../src/adapters/kysely.js";
 import { parseLsn } from "../../../src/core/changes/log-position.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
-import { heartbeatKey, queriesNamespace } from "../../../src/sdk/query-board.js";
+import { heartbeatKey, queriesNamespace } from "../../../src/sdk/query-contract.js";
 import { openDatabasePositions } from "../../../src/workers/link/database-positions.js";
 import { type OriginOptions, OriginWorker } from "../../../src/workers/origin/index.js";
 import { checkOrigin } from "../../../src/workers/origin/origin-check.js";

@@ -10,7 +10,7 @@ import { CacheError } from "../../../model/cache-error.js";
 import { slotOfText } from "../../../model/slot.js";
 import type { Cache, CacheClient } from "../../../sdk/cache-client.js";
 import { copyClient } from "../../../sdk/copy-client.js";
-import { queriesNamespace } from "../../../sdk/query-board.js";
+import { queriesNamespace } from "../../../sdk/query-contract.js";
 
 /** Milliseconds before a failed invalidation is retried. */
 const pauseMsMin = 50;

@@ -7,7 +7,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { LogPosition } from "../../../core/changes/log-position.js";
 import { failureOf } from "../../../sdk/call/call-failure.js";
-import { within } from "../../../sdk/load/within.js";
+import { within } from "../../../sdk/load/deadlines.js";
 
 export type NearConfirmationDeps = {
   /** Invalidates with `wait: "all"`. */

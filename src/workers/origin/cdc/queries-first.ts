@@ -1,7 +1,7 @@
 // Orders the invalidations of one change. A loader may read through a cached ORM, so a mapped item
 // that is invalidated before the queries could be loaded again from an old result.
 
-import { within } from "../../../sdk/load/within.js";
+import { within } from "../../../sdk/load/deadlines.js";
 
 /** After this long, mapped items are also sent early, so that a slow shard delays no others. */
 const delayMsMax = 500;

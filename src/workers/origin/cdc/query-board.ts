@@ -28,7 +28,7 @@ import {
   type ViewParts,
   valueTag,
   wholeTableTag,
-} from "../../../sdk/query-board.js";
+} from "../../../sdk/query-contract.js";
 import { checkHint, type Database, describeDbError } from "../../postgres/database.js";
 import { isSameTable, type OriginSettings } from "../origin-options.js";
 import { NewTables } from "./new-tables.js";

@@ -15,7 +15,7 @@ import {
   heartbeatMs,
   type QueryBoard,
   walEndQuery,
-} from "../../../sdk/query-board.js";
+} from "../../../sdk/query-contract.js";
 import type { Database } from "../../postgres/database.js";
 
 export type QueryHeartbeatDeps = {

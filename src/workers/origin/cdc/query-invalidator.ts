@@ -19,7 +19,7 @@ import {
   tableWideTags,
   watermarkKey,
   writersKey,
-} from "../../../sdk/query-board.js";
+} from "../../../sdk/query-contract.js";
 import { type Database, describeDbError } from "../../postgres/database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { NearConfirmation } from "./near-confirmation.js";

@@ -4,7 +4,7 @@
 import { formatLsn, type LogPosition } from "../../../core/changes/log-position.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { CopyClient } from "../../../sdk/copy-client.js";
-import type { Watermark } from "../../../sdk/query-board.js";
+import type { Watermark } from "../../../sdk/query-contract.js";
 
 export type QueryWatermarkDeps = {
   readonly items: Pick<CopyClient<unknown>, "store">;

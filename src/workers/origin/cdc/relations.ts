@@ -7,7 +7,7 @@ import {
   partitionReason,
   type TrackedTable,
   type ViewParts,
-} from "../../../sdk/query-board.js";
+} from "../../../sdk/query-contract.js";
 import type { Database } from "../../postgres/database.js";
 
 export type Relation = Pick<TrackedTable, "columns" | "changes"> & {

@@ -19,7 +19,7 @@ import {
   type WatchState,
 } from "../../../core/changes/table-watch.js";
 import { Targets } from "../../../core/changes/targets.js";
-import { queriesNamespace } from "../../../sdk/query-board.js";
+import { queriesNamespace } from "../../../sdk/query-contract.js";
 import type { Database } from "../../postgres/database.js";
 import { sqlStateOf } from "../../postgres/server-errors.js";
 import { findAlwaysEmptyTables, fingerprintOf, readCatalogue } from "../catalogue.js";

@@ -6,7 +6,11 @@ import { Random } from "../../../../src/base/random.js";
 import { parseLsn } from "../../../../src/core/changes/log-position.js";
 import { CacheError } from "../../../../src/model/cache-error.js";
 import type { SetOptions } from "../../../../src/sdk/index.js";
-import { type Heartbeat, heartbeatKey, type Watermark } from "../../../../src/sdk/query-board.js";
+import {
+  type Heartbeat,
+  heartbeatKey,
+  type Watermark,
+} from "../../../../src/sdk/query-contract.js";
 import { NearConfirmation } from "../../../../src/workers/origin/cdc/near-confirmation.js";
 import { afterQueries } from "../../../../src/workers/origin/cdc/queries-first.js";
 import {
