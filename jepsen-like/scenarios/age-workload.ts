@@ -10,7 +10,7 @@ import { demand } from "../invariants/violation.js";
 import type { ClusterAge } from "../world/sim/old-cluster.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimNode } from "../world/sim/sim-node.js";
-import { identityOf, setRequest } from "./directed/parts.js";
+import { identityOf, setRequest } from "./directed/fixture/parts.js";
 
 const yearMs = 365 * 24 * 3_600_000;
 const requestsPerBurst = 10;

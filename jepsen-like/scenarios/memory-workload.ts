@@ -9,7 +9,7 @@ import type { DataRequest } from "../../src/model/data-request.js";
 import { persistentPrefix } from "../invariants/eviction.js";
 import { demand } from "../invariants/violation.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
-import { setRequest } from "./directed/parts.js";
+import { setRequest } from "./directed/fixture/parts.js";
 
 const mib = 1024 ** 2;
 

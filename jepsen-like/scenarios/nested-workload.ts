@@ -15,7 +15,7 @@ import { LoaderInputs } from "../../src/sdk/load/loader-inputs.js";
 import { demand } from "../invariants/violation.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimRequest } from "../world/sim/sim-listener.js";
-import { fillRequest, loadRequest } from "./directed/load-leases.js";
+import { fillRequest, loadRequest } from "./directed/loads/load-leases.js";
 
 const namespaces = ["nested-a", "nested-b"] as const;
 export const nestedNamespaces = namespaces.map((name) => ({

@@ -2,7 +2,7 @@
 // that quotes it, so neither can change without the other.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { tableCases } from "../../jepsen-like/scenarios/directed/what-fails.js";
+import { tableCases } from "../../jepsen-like/scenarios/directed/regions/what-fails.js";
 
 const columns = ["fails", "serves", "reads", "outage", "lost", "cure"] as const;
 

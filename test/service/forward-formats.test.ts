@@ -1,7 +1,7 @@
 // A forwarded request keeps every field that its cluster version supports.
 import { expect, it } from "vitest";
-import { setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
-import { step } from "../../jepsen-like/scenarios/directed/steps.js";
+import { setRequest } from "../../jepsen-like/scenarios/directed/fixture/parts.js";
+import { step } from "../../jepsen-like/scenarios/directed/redis/steps.js";
 import { message } from "../../src/base/schema.js";
 import { supportedVersions } from "../../src/model/cluster-version.js";
 import { dataRequest } from "../../src/model/data-request.js";

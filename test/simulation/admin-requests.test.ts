@@ -2,7 +2,7 @@
 // result, and a request that races with a change still completes.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { instant } from "../../src/base/time.js";
 import type {

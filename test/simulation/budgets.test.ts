@@ -2,8 +2,8 @@
 // evict items.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { stopAll } from "../../jepsen-like/scenarios/directed/restarts.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
+import { stopAll } from "../../jepsen-like/scenarios/directed/persistence/restarts.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 
 const shards = [0, 1, 2];

@@ -2,7 +2,7 @@
 // time. No change should wait for the leader's next tick.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { rareFields, type SetRecord } from "../../src/model/data-record.js";
 import type { ShardId } from "../../src/model/ids.js";

@@ -2,10 +2,13 @@
 // permit stale items only in shards for which it becomes the first primary.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { createNamespaces, statusOf } from "../../jepsen-like/scenarios/directed/outages.js";
-import { call, setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
-import { stopAll } from "../../jepsen-like/scenarios/directed/restarts.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import {
+  createNamespaces,
+  statusOf,
+} from "../../jepsen-like/scenarios/directed/failover/outages.js";
+import { call, setRequest } from "../../jepsen-like/scenarios/directed/fixture/parts.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
+import { stopAll } from "../../jepsen-like/scenarios/directed/persistence/restarts.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { limits } from "../../src/model/limits.js";
 

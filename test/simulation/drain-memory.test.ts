@@ -2,7 +2,7 @@
 // predicts that, or else the moves.
 import { expect, it, vi } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 import { instant } from "../../src/base/time.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import type { ChangeResult } from "../../src/service/admin/admin-service.js";

@@ -4,8 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { jobs, knobsWith, prepare } from "../../jepsen-like/scenarios/directed/durable-parts.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
+import {
+  jobs,
+  knobsWith,
+  prepare,
+} from "../../jepsen-like/scenarios/directed/persistence/durable-parts.js";
 import { openCheckpoints } from "../../src/platform/checkpoint-file.js";
 import { JournalDirectory } from "../../src/platform/journal-directory.js";
 import { formatStore, openLogStore } from "../../src/platform/level-log-store.js";

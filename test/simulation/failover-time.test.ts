@@ -2,7 +2,7 @@
 // does not depend on the machine.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 
 /** Milliseconds from the death of the picked node until every shard is served again. */

@@ -2,13 +2,13 @@
 // action.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 import {
   awaitHealthy,
   crashAll,
   knobsWith,
   prepare,
-} from "../../jepsen-like/scenarios/directed/durable-parts.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+} from "../../jepsen-like/scenarios/directed/persistence/durable-parts.js";
 
 it.each([1, 2, 3, 4])("keeps the primary during a slow background sync, seed %i", (seed) => {
   const stage = new Stage({ seed, knobs: { ...directedKnobs(seed), ...knobsWith(2) } });

@@ -1,7 +1,7 @@
 // The loss records after the deposed primary has rejoined.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 
 it.each([1, 2])("a deposed primary that returns with nothing lost counts 0, seed %i", (seed) => {
   const stage = new Stage({ seed, knobs: { ...directedKnobs(seed), shards: 6 }, print: undefined });

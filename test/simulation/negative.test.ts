@@ -3,9 +3,9 @@
 
 import { afterEach, expect, it, vi } from "vitest";
 import { ExplainedLosses } from "../../jepsen-like/invariants/explained-losses.js";
+import { splitBrainBeyondBound } from "../../jepsen-like/scenarios/directed/cluster/limits.js";
 import { runDirected } from "../../jepsen-like/scenarios/directed/directed.js";
-import { splitBrainBeyondBound } from "../../jepsen-like/scenarios/directed/limits.js";
-import type { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import type { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 import { runScenario } from "../../jepsen-like/scenarios/run-scenario.js";
 import { DedupeTable } from "../../src/core/cache/dedupe.js";
 import { TakeoverWaits } from "../../src/core/control/lease/takeover.js";

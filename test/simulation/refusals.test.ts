@@ -2,8 +2,12 @@
 // an unresponsive node was contacted.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { getRequest, send, setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import {
+  getRequest,
+  send,
+  setRequest,
+} from "../../jepsen-like/scenarios/directed/fixture/parts.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 
 /** Two of five nodes are left, and their leases have expired. */

@@ -2,8 +2,12 @@
 
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
-import { call, setRequest, statusText } from "../../jepsen-like/scenarios/directed/parts.js";
-import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
+import {
+  call,
+  setRequest,
+  statusText,
+} from "../../jepsen-like/scenarios/directed/fixture/parts.js";
+import { Stage } from "../../jepsen-like/scenarios/directed/fixture/stage.js";
 import { statusMessage } from "../../src/api/grpc/admin/admin-messages.js";
 import { instant } from "../../src/base/time.js";
 import { encodeControlState } from "../../src/core/control/codec.js";

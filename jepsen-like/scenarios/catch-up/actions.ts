@@ -8,8 +8,8 @@ import { allReplicasOf, type Shard } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { DataLoad } from "../data/data-load.js";
 import { durable } from "../data/namespaces.js";
-import { waitFor } from "../directed/parts.js";
-import type { Stage } from "../directed/stage.js";
+import { waitFor } from "../directed/fixture/parts.js";
+import type { Stage } from "../directed/fixture/stage.js";
 import type { SlowLinks } from "./slow-links.js";
 
 export type Context = {

@@ -4,7 +4,7 @@
 import { followersOf } from "../../../src/model/shard-map.js";
 import type { Activity, Overlap, ShardEvent } from "../../world/sim/overlaps.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { isInSync, waitFor } from "../directed/parts.js";
+import { isInSync, waitFor } from "../directed/fixture/parts.js";
 import { type Context, depose, stop } from "./actions.js";
 
 const slowPartMs = 1200;

@@ -9,7 +9,7 @@ import type { SlotRange } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { redisRequest } from "../../world/sim/redis-requests.js";
 import type { Scheduler } from "../../world/sim/scheduler.js";
-import { getRequest, identityOf, setRequest } from "../directed/parts.js";
+import { getRequest, identityOf, setRequest } from "../directed/fixture/parts.js";
 import { behind, locks, someOf } from "./namespaces.js";
 
 /** Relative frequencies. */

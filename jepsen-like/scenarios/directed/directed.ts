@@ -8,7 +8,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import { Violation } from "../../invariants/violation.js";
 import type { ClusterKnobs } from "../../world/sim/sim-cluster.js";
 import type { RunWatch, SeedReport } from "../seed-report.js";
-import { NotReached, Stage } from "./stage.js";
+import { NotReached, Stage } from "./fixture/stage.js";
 
 /** A script that tests one rule of the protocol. */
 export type Directed = {

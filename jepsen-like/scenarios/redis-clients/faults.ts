@@ -4,7 +4,7 @@
 import type { Random } from "../../../src/base/random.js";
 import type { Tolerance } from "../../protocols/checkers/finding.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import type { Stage } from "../directed/stage.js";
+import type { Stage } from "../directed/fixture/stage.js";
 import {
   criticalDelays,
   failover,

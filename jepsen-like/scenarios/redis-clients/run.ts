@@ -20,7 +20,7 @@ import { renames } from "../../protocols/workloads/renames.js";
 import { AsyncRuntime } from "../../world/sim/async-runtime.js";
 import { SimRedis } from "../../world/sim/sim-redis.js";
 import { directedKnobs, toFailure } from "../directed/directed.js";
-import { Stage } from "../directed/stage.js";
+import { Stage } from "../directed/fixture/stage.js";
 import { hashTagIn } from "../live/live-workloads.js";
 import { protocolPlanOf, type Settings } from "../live/protocols/plan.js";
 import { namespaceConfigs } from "../live/protocols/setup.js";

@@ -3,7 +3,7 @@
 
 import type { Random } from "../../../src/base/random.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import type { Stage } from "../directed/stage.js";
+import type { Stage } from "../directed/fixture/stage.js";
 import type { RestartModel } from "./model.js";
 import type { RestartPlan } from "./plan.js";
 

@@ -3,8 +3,8 @@
 
 import type { Random } from "../../../src/base/random.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { waitFor } from "../directed/parts.js";
-import type { Stage } from "../directed/stage.js";
+import { waitFor } from "../directed/fixture/parts.js";
+import type { Stage } from "../directed/fixture/stage.js";
 import type { Machines } from "./machines.js";
 
 const clockStepsMs = [2000, 120_000, 3_600_000];

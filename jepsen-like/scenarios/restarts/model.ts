@@ -6,8 +6,8 @@ import type { Random } from "../../../src/base/random.js";
 import type { DataReply, DataRequest } from "../../../src/model/data-request.js";
 import { redisRequest, repliesText } from "../../world/sim/redis-requests.js";
 import type { Attempt } from "../../world/sim/sim-listener.js";
-import { getRequest, setRequest } from "../directed/parts.js";
-import type { Stage } from "../directed/stage.js";
+import { getRequest, setRequest } from "../directed/fixture/parts.js";
+import type { Stage } from "../directed/fixture/stage.js";
 import type { NamespaceName, RestartPlan } from "./plan.js";
 
 type Entry = {

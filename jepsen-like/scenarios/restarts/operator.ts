@@ -3,8 +3,8 @@
 
 import type { Random } from "../../../src/base/random.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { waitFor } from "../directed/parts.js";
-import type { Stage } from "../directed/stage.js";
+import { waitFor } from "../directed/fixture/parts.js";
+import type { Stage } from "../directed/fixture/stage.js";
 import { shuffled } from "../faults/fault.js";
 import { drainNode, mergeShards, moveShard, splitShard } from "../faults/reshard-faults.js";
 import { Machines } from "./machines.js";

@@ -2,7 +2,7 @@
 
 import { Random } from "../../../src/base/random.js";
 import { toFailure } from "../directed/directed.js";
-import { Stage } from "../directed/stage.js";
+import { Stage } from "../directed/fixture/stage.js";
 import type { RunWatch, SeedReport } from "../seed-report.js";
 import { RestartModel } from "./model.js";
 import { Operator } from "./operator.js";
