@@ -13,7 +13,7 @@ import { importTypeScript, optimizeLate } from "./test/support/node-options.js";
 const computingFiles = [
   "test/{base,core,driver,house,model,service}/**/*.test.ts",
   "test/protocol/{resp,wire}/**/*.test.ts",
-  "test/simulation/!(live-*).test.ts",
+  "test/fault-suite/!(live-*).test.ts",
   "test/tidy.test.ts",
   "jepsen-like/**/*.test.ts",
 ];
@@ -48,8 +48,8 @@ const longFiles = {
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
     "test/redis/lua/differential.test.ts",
-    "test/simulation/live-{smoke,protocols,maintenance}.test.ts",
-    "test/simulation/live-{origins,linked}.test.ts",
+    "test/fault-suite/live-{smoke,protocols,maintenance}.test.ts",
+    "test/fault-suite/live-{origins,linked}.test.ts",
     "test/compat/{stores,surfaces}.test.ts",
     "test/cli/{load,output}.test.ts",
     "test/console/{keys,page}.test.ts",
@@ -86,9 +86,9 @@ const longFiles = {
   ],
   computing: [
     // Many seeds of a simulation. Single scenarios with killed processes are in the short run.
-    "test/simulation/{swarm,kill,negative,command,directed,mutants,pool,shrink,redis-clients}.test.ts",
-    "test/simulation/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
-    "test/simulation/{cost-growth,failover-time,restarts,slow-turnover,standby}.test.ts",
+    "test/fault-suite/{swarm,kill,negative,command,directed,mutants,pool,shrink,redis-clients}.test.ts",
+    "test/fault-suite/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
+    "test/fault-suite/{cost-growth,failover-time,restarts,slow-turnover,standby}.test.ts",
     "test/driver/{idle,idle-timing}.test.ts",
     "jepsen-like/goldens/goldens.test.ts",
     "test/core/raft/random-network.test.ts",
@@ -96,7 +96,7 @@ const longFiles = {
     "test/core/control/leader/replanning.test.ts",
     "test/core/control/commands/random-commands.test.ts",
     "test/core/control/leader/placement/{placement,rebalance}.test.ts",
-    "test/simulation/{catch-up,export-data,healthy-disks,mass-join}.test.ts",
+    "test/fault-suite/{catch-up,export-data,healthy-disks,mass-join}.test.ts",
     "test/core/control/{lease,origin}/properties.test.ts",
     "test/core/control/leader/{coordinator-regions,placement/newcomers}.test.ts",
     "test/core/raft/bootstrap.test.ts",
@@ -114,7 +114,7 @@ const longFiles = {
     "test/core/cache/{merge,page-edits,write-times,eviction/fresh-order}.test.ts",
     "test/core/cache/item/{item-transfer,large-items.property}.test.ts",
     // Compilers and bundlers.
-    "test/house/{bundlers,client-package,prepare,proto,release,rules,summarize}.test.ts",
+    "test/tooling/{bundlers,client-package,prepare,proto,release,rules,summarize}.test.ts",
   ],
 };
 
@@ -131,7 +131,7 @@ const nightlyFiles = {
     "test/adapters/{peers,next/differential}.test.ts",
     // Real processes in situations that the simulator or shorter tests also cover.
     "test/integration/{minority,stops}.test.ts",
-    "test/simulation/live-{protocols,maintenance}.test.ts",
+    "test/fault-suite/live-{protocols,maintenance}.test.ts",
     "test/workers/link/region-failover.test.ts",
     "test/adapters/query/query-processes.test.ts",
     "test/redis/large-steps.test.ts",
@@ -139,10 +139,10 @@ const nightlyFiles = {
   ],
   computing: [
     // The fault suite's own tools, third-party bundlers, and the release script.
-    "test/simulation/{command,pool,shrink}.test.ts",
-    "test/house/{bundlers,release}.test.ts",
+    "test/fault-suite/{command,pool,shrink}.test.ts",
+    "test/tooling/{bundlers,release}.test.ts",
     // Hit ratios on traces, and over hours of virtual time.
-    "test/simulation/slow-turnover.test.ts",
+    "test/fault-suite/slow-turnover.test.ts",
     "test/core/cache/{hit-ratio,order-hit-ratio}.test.ts",
   ],
 };
@@ -164,7 +164,7 @@ const quiet = "--disable-warning=HoldfastWarning";
 const execArgv = [...engineOptions, quiet, optimizeLate, ...importTypeScript];
 
 const longestFiles =
-  /\/test\/(?:integration\/|compat\/stores|server\/(?:local|node)|simulation\/(?:live-|swarm|directed))/;
+  /\/test\/(?:integration\/|compat\/stores|server\/(?:local|node)|fault-suite\/(?:live-|swarm|directed))/;
 
 /** Starts the longest files first, so that none of them runs alone at the end. */
 class LongestFirst extends BaseSequencer {

@@ -1,5 +1,5 @@
 // The checks that fail because of known bugs. `npm run chaos` reports them without failing, and
-// test/simulation/live-protocols.test.ts fails once an entry no longer occurs: delete it then.
+// test/fault-suite/live-protocols.test.ts fails once an entry no longer occurs: delete it then.
 
 import type { FaultName } from "./scenarios/live/protocols/plan.js";
 

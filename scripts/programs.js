@@ -131,15 +131,15 @@ const acceptance = {
     summary: "Faults of workers and operations raise warnings, and restarts do not",
   },
   platforms: {
-    file: "test/platforms/run.ts",
-    summary: "bash, Bun, Deno, Wine and ARM64; needs test/platforms/install.sh",
+    file: "test/installation/run.ts",
+    summary: "bash, Bun, Deno, Wine and ARM64; needs test/installation/install.sh",
   },
   queues: {
     file: "test/queues/run.ts",
     summary: "Job queues and Socket.IO, through restarts and crashes",
   },
   security: {
-    file: "test/security/change-over.ts",
+    file: "test/security/tls-rollout.ts",
     summary: "Rotation of all certificates and tokens under load",
   },
   upgrade: {

@@ -4,8 +4,8 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { repoRoot } from "./house/scratch.js";
 import { optimizeLate } from "./support/node-options.js";
+import { repoRoot } from "./tooling/scratch.js";
 
 /** The programs, as arguments to `node`. */
 export const programs = {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { repoRoot } from "./house/scratch.js";
+import { repoRoot } from "./tooling/scratch.js";
 import {
   cheapAssertion,
   deterministicOnly,
@@ -20,7 +20,7 @@ import {
   openingComment,
   portsAreTypes,
   type RepoFile,
-} from "./house/tidy-rules.js";
+} from "./tooling/tidy-rules.js";
 
 const skipped = /^(?:node_modules|dist|dist\..*|coverage|\.git|\.holdfast|\.test-results)$/;
 const textual = /(?:\.(?:ts|mjs|js|json|md|proto|txt|ya?ml)|^\.[a-z]+|\/run)$/;

@@ -73,14 +73,14 @@ export const outageMutants: readonly Mutant[] = [
     rule: "§12 an unknown downtime ages nothing",
     at: "unknown-downtime-ages-nothing",
     change: valued("30 * 24 * 3_600_000"),
-    test: "test/simulation/clock-set-back.test.ts",
+    test: "test/fault-suite/clock-set-back.test.ts",
   },
   {
     name: "unknown-downtime-is-trusted",
     rule: "§12 an unknown downtime exceeds every trusted_outage",
     at: "unknown-downtime-is-distrusted",
     change: valued("0"),
-    test: "test/simulation/clock-set-back.test.ts",
+    test: "test/fault-suite/clock-set-back.test.ts",
   },
   {
     name: "outage-outdates-permanent-keys",

@@ -1,7 +1,7 @@
 // Runs the adapters' tests again with the other versions in docs/guides/frameworks.md.
 import { execFile } from "node:child_process";
 import { expect, it } from "vitest";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 it.each([
   ["newer", "test/adapters/keyv.test test/adapters/access-errors test/data-safety"],

@@ -6,9 +6,9 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import type { ClientsView } from "../../src/api/console/view.js";
 import { cacheServiceDefinition as methods } from "../../src/gen/services.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { RawClient } from "../integration/wire-call.js";
 import { startTwoNodes, type TwoNodes } from "../support/two-nodes.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 let nodes: TwoNodes;
 beforeAll(async () => {

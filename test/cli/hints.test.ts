@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { expect, it } from "vitest";
 import { makeProgram } from "../../cli/program.js";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 const program = makeProgram({} as never, () => undefined);
 const subcommand = (of: Command, word = "") =>

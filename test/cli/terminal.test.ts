@@ -6,8 +6,8 @@ import { ProgressBar } from "../../cli/output/progress.js";
 import { OutputError, type TerminationSignal, writeAll } from "../../cli/terminal.js";
 import { build, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { FakeCluster } from "../sdk/fake-cluster.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { onVirtualTime } from "../virtual-time.js";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
 

@@ -6,7 +6,7 @@ import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:c
 import { cpSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 const examples = join(repoRoot, "docs/examples/get-or-load");
 const drivers = join(repoRoot, "test/clients/apps");

@@ -1,6 +1,6 @@
 // A release's public interfaces: SDK, APIs, command line and configuration. Each is a list of lines
 // that may only grow.
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { linesOfCachectl } from "./surfaces/cachectl.js";
 import { linesOfJson } from "./surfaces/json.js";
 import { linesOfProto } from "./surfaces/proto.js";

@@ -11,7 +11,7 @@ import { parse } from "yaml";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
 import { linkSettings } from "../../src/workers/link/link-options.js";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 import {
   allFeatures,
   chartObjects,

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 import { parseAllDocuments } from "yaml";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 export type KubernetesObject = { kind: string; apiVersion: string; metadata?: ObjectMeta };
 

@@ -12,8 +12,8 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import type { Pod, Secret } from "kubernetes-types/core/v1.js";
-import { repoRoot } from "../house/scratch.js";
 import { freePort } from "../support/port-block.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { hasHelm, helmProgram } from "./chart.js";
 import { untilUnblocked } from "./wait.js";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 const bin = mkdtempSync(join(tmpdir(), "holdfast-entrypoint-"));
 writeFileSync(join(bin, "holdfast"), '#!/bin/sh\nprintf "%s\\n" "$@"\n', { mode: 0o755 });

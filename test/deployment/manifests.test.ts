@@ -10,7 +10,7 @@ import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { allFeatures, chartObjects, hasHelm, plainObjects } from "./chart.js";
 
 const file = (path: string) => join(repoRoot, "ops", path);

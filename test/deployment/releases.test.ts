@@ -12,7 +12,7 @@ import { KubernetesApi } from "../../src/workers/kubernetes/api.js";
 import { CertificateSecrets } from "../../src/workers/kubernetes/certificate-secrets.js";
 import { RollingUpdate } from "../../src/workers/kubernetes/rolling-update.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { ControlPlane, hasKubernetes, Release } from "./control-plane.js";
 
 const shards = { total: 4, serving: 4, underReplicated: 0 };

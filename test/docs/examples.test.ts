@@ -10,8 +10,8 @@ import { slotOfText } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";
 import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { noPostgresMessage, postgresBinDir, TestPostgres } from "../workers/origin/own-postgres.js";
 
 const example = (path: string): string => join(repoRoot, "docs/examples", path);

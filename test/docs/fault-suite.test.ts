@@ -7,7 +7,7 @@ import { History } from "../../jepsen-like/history.js";
 import { guarantees, labelOf } from "../../jepsen-like/invariants/guarantees.js";
 import { runDirected } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Recording } from "../../jepsen-like/world/sim/recording.js";
-import { makeScratch } from "../house/scratch.js";
+import { makeScratch } from "../tooling/scratch.js";
 import { codeBlocks } from "./code-blocks.js";
 import { expectSection, table } from "./generated.js";
 
@@ -39,7 +39,7 @@ it("has an example scenario that passes, and an example checker that can fail", 
   using tree = makeScratch();
   tree.write({
     "checker.ts": example(0, "invariants"),
-    "scenario.ts": example(1, "scenarios/directed"),
+    "scenario.ts": example(1, "scenarios/directed/failover"),
   });
   const load = (name: string) => import(pathToFileURL(join(tree.root, name)).href);
   const { readAfterCrash } = await load("scenario.ts");

@@ -11,9 +11,9 @@ import { slotOfText } from "../../src/model/slot.js";
 import { programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually, until } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { sharedCluster } from "../support/real-cluster.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { postgresBinDir, TestPostgres } from "../workers/origin/own-postgres.js";
 import {
   buildProgram,

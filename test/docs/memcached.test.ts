@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
 import { cachectl } from "../cli/run-cachectl.js";
-import { repoRoot } from "../house/scratch.js";
 import { startRedisNode } from "../redis/redis-node.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { codeBlocks, shellCommands } from "./code-blocks.js";
 
 const hasRails =

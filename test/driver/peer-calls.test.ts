@@ -9,7 +9,7 @@ import { supportedVersions } from "../../src/model/cluster-version.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
-import { repoRoot } from "../house/scratch.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 type Sent = { readonly to: NodeId; readonly message: PeerMessage };
 

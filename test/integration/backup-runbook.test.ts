@@ -21,8 +21,8 @@ import { type CapturedProcess, exitStatusOf, launch, programs } from "../built-p
 import { cachectl } from "../cli/run-cachectl.js";
 import { codeBlocks, shellCommands } from "../docs/code-blocks.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { freePort } from "../support/port-block.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-runbook-"));
 const rdbFile = join(folder, "saved.rdb");

@@ -16,8 +16,8 @@ import {
 } from "@grpc/grpc-js";
 import { loadFileDescriptorSetFromBuffer, loadSync, type Options } from "@grpc/proto-loader";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { repoRoot } from "../house/scratch.js";
 import { RealCluster } from "../support/real-cluster.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 type Message = Record<string, unknown>;
 /** A dynamically generated client, whose methods are untyped. */

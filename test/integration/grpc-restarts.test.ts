@@ -8,8 +8,8 @@ import { expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { cacheServiceDefinition as methods } from "../../src/gen/services.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { sharedCluster } from "../support/real-cluster.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 /** Each round restarts every node once. */
 const rounds = Array.from({ length: process.env["THOROUGH"] === "1" ? 10 : 1 }, (_, at) => at + 1);

@@ -8,9 +8,9 @@ import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { codeBlocks, shellCommands } from "../docs/code-blocks.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { untilHealthy } from "../support/cluster-health.js";
 import { PortBlock } from "../support/port-block.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 const namespaces = {
   orders: "eviction=none write_concern=insync durable=true",

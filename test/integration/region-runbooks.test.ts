@@ -10,9 +10,9 @@ import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../
 import { cachectl } from "../cli/run-cachectl.js";
 import { codeBlocks, shellCommands } from "../docs/code-blocks.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { untilHealthy } from "../support/cluster-health.js";
 import { PortBlock } from "../support/port-block.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 const page = readFileSync(join(repoRoot, "docs/operations/stretched-cluster.md"), "utf8");
 const ids = ["eu1", "eu2", "us1", "ap1", "w1"];

@@ -9,9 +9,9 @@ import { parse } from "yaml";
 import { type WarningKind, warningKinds } from "../../src/driver/node-warnings.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { startOneNode } from "../server/one-node.js";
 import { freePort } from "../support/port-block.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 const isPrometheusMissing = spawnSync("prometheus", ["--version"]).error !== undefined;
 if (isPrometheusMissing) process.stderr.write("ops: skipped, no prometheus on the PATH\n");

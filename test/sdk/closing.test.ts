@@ -10,9 +10,9 @@ import { ShardLoads } from "../../src/driver/shard/shard-loads.js";
 import { connect as connectClient, text } from "../../src/sdk/index.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { startRedisNode } from "../redis/redis-node.js";
 import { PortBlock } from "../support/port-block.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { FakeCluster } from "./fake-cluster.js";
 
 const sdk = JSON.stringify(join(repoRoot, "dist/src/sdk/index.js"));

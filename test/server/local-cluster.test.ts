@@ -9,8 +9,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { PortBlock } from "../support/port-block.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 /** The largest cluster here. */
 const nodesMax = 3;

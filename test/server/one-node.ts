@@ -17,8 +17,8 @@ import { cacheServiceDefinition } from "../../src/gen/services.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
-import { repoRoot } from "../house/scratch.js";
 import { freePort } from "../support/port-block.js";
+import { repoRoot } from "../tooling/scratch.js";
 
 /** A message as proto-loader gives it: names as in the .proto, enums as text, longs as numbers. */
 export type Message = Record<string, unknown>;

@@ -11,9 +11,9 @@ import { connect } from "../../../src/sdk/index.js";
 import { build } from "../../built-programs.js";
 import { eventually } from "../../eventually.js";
 import { nextMajor, peerModules } from "../../frameworks/frameworks.js";
-import { repoRoot } from "../../house/scratch.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";
 import { freePort } from "../../support/port-block.js";
+import { repoRoot } from "../../tooling/scratch.js";
 
 const next = join(peerModules("next"), "next/dist/bin/next");
 const folder = mkdtempSync(join(peerModules("next"), "../.next-test-"));

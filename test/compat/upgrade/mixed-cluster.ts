@@ -3,11 +3,11 @@
 
 import { cpSync } from "node:fs";
 import { CacheClient, type ClusterStatus } from "../../../src/sdk/index.js";
-import { repoRoot } from "../../house/scratch.js";
 import { untilHealthy, untilStatus } from "../../support/cluster-health.js";
 import { ClusterLauncher } from "../../support/cluster-launcher.js";
 import { optimizeLate } from "../../support/node-options.js";
 import { PortBlock } from "../../support/port-block.js";
+import { repoRoot } from "../../tooling/scratch.js";
 
 /** The shutdown timeout, long enough to write a checkpoint. */
 const stopMsMax = 60_000;

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
-import { repoRoot } from "../../house/scratch.js";
+import { repoRoot } from "../../tooling/scratch.js";
 
 const cache = join(repoRoot, ".test-results", "releases");
 /** The files of a node, its client and its command line. */

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
-import { repoRoot } from "../../house/scratch.js";
+import { repoRoot } from "../../tooling/scratch.js";
 import { exportsSince } from "../durable-items.js";
 import { acceptingRelease } from "../invalid-items.js";
 import { type Release, releases } from "../releases.js";

@@ -1,5 +1,5 @@
 // Runs a data-driven Raft scenario: commands, each followed by its expected output. See
-// test/scenarios/raft-election.txt for an example.
+// test/core/raft/transcripts/raft-election.txt for an example.
 
 import { fromUtf8 } from "../../../src/base/bytes.js";
 import type { RaftConfig } from "../../../src/core/raft/config.js";

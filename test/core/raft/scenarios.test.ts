@@ -1,11 +1,11 @@
-// Golden scenarios of the Raft core: the output of every test/scenarios/raft-*.txt is unchanged.
+// Golden scenarios of the Raft core: the output of every test/core/raft/transcripts/raft-*.txt is unchanged.
 // `REWRITE=1 npx vitest run test/core/raft/scenarios.test.ts` updates them; review the diff.
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { runScenario } from "./scenario.js";
 
-const folder = new URL("../../scenarios/", import.meta.url);
+const folder = new URL("transcripts/", import.meta.url);
 const names = readdirSync(folder).filter((name) => /^raft-.*\.txt$/.test(name));
 
 it("there are scenarios to run", () => {

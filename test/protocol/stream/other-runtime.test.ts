@@ -2,8 +2,8 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { repoRoot } from "../../house/scratch.js";
 import { startOneNode } from "../../server/one-node.js";
+import { repoRoot } from "../../tooling/scratch.js";
 
 const application = `
   process.versions.bun = "1.3.0";

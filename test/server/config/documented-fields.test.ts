@@ -10,9 +10,9 @@ import { stringify } from "yaml";
 import { type ConnectOptions, connect, text } from "../../../src/sdk/index.js";
 import { type CapturedProcess, exitStatusOf, launch, programs } from "../../built-programs.js";
 import { eventually } from "../../eventually.js";
-import { repoRoot } from "../../house/scratch.js";
 import { PortBlock } from "../../support/port-block.js";
 import { RedisProcess, redisVersion } from "../../support/redis-server.js";
+import { repoRoot } from "../../tooling/scratch.js";
 import { postgresBinDir, TestPostgres } from "../../workers/origin/own-postgres.js";
 
 /** Values by flag name; `true` is a flag without a value. */

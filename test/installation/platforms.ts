@@ -17,7 +17,7 @@ export type Platform = {
 function installed(variable: string, path: string): string {
   const program = process.env[variable] ?? join("/var/tmp/holdfast-ci-platforms", path);
   if (existsSync(program)) return program;
-  throw new Error(`${program} is missing; run test/platforms/install.sh, or set ${variable}`);
+  throw new Error(`${program} is missing; run test/installation/install.sh, or set ${variable}`);
 }
 
 async function wine(workspace: Workspace): Promise<Platform> {

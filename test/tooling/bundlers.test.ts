@@ -78,7 +78,12 @@ it.each(["esbuild", "webpack", "rollup"])("works in bundles of %s", async (tool)
     writeFileSync(entry, `${importsOf(name, type)}\n${appSource}\n${main}\n`);
     return entry;
   });
-  await run([process.execPath, join(repoRoot, "test/house/bundlers/bundle.mjs"), tool, ...entries]);
+  await run([
+    process.execPath,
+    join(repoRoot, "test/tooling/bundlers/bundle.mjs"),
+    tool,
+    ...entries,
+  ]);
   const output: Record<string, string> = {};
   for (const [name, type] of apps) {
     const bundle = `${name}.${tool}.${type}`;

@@ -51,7 +51,7 @@ async function check(workspace: Workspace, platform: Platform): Promise<void> {
   await using ports = await PortBlock.reserve(nodes);
   const endpoint = `127.0.0.1:${ports.base}`;
   const application = (runtime: Command, step: string) =>
-    workspace.run([...runtime, "test/platforms/application.mjs", endpoint, step]);
+    workspace.run([...runtime, "test/installation/application.mjs", endpoint, step]);
   const target = [`--endpoints=${endpoint}`, "--timeout=60s"];
   const cachectl = (line: string) =>
     workspace.run([...node, "dist/cli/cachectl.js", ...target, ...line.split(" ")]);
