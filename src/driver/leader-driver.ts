@@ -8,7 +8,7 @@ import { encodeLoggedCommand } from "../core/control/codec.js";
 import type { Bootstrap, Command, CommandResult } from "../core/control/commands/command.js";
 import { missingHistoryRow } from "../core/control/commands/note-change.js";
 import { Coordinator } from "../core/control/leader/coordinator.js";
-import type { CongestionCheck } from "../core/control/leader/detector.js";
+import type { TrafficCheck } from "../core/control/leader/detector.js";
 import type { Divergence } from "../core/control/leader/divergence.js";
 import type { Voters } from "../core/control/leader/leader-choice.js";
 import type { LeaseMessage } from "../core/control/lease/message.js";
@@ -43,7 +43,7 @@ export type LeaderDriverOptions = {
   readonly send: (to: NodeId, message: LeaseMessage) => void;
   /** Whether the next tick sends a heartbeat on which confirmations can be piggybacked. */
   readonly isQuiet: () => boolean;
-  readonly isCongested: CongestionCheck;
+  readonly hasRecentTraffic: TrafficCheck;
   /** The first command of a new cluster. */
   readonly bootstrap: () => Bootstrap;
 };
@@ -69,8 +69,8 @@ export class LeaderDriver {
 
   constructor(options: LeaderDriverOptions) {
     this.#options = options;
-    const { expectedNodes, isCongested } = options;
-    this.#coordinator = new Coordinator({ expectedNodes, isCongested });
+    const { expectedNodes, hasRecentTraffic } = options;
+    this.#coordinator = new Coordinator({ expectedNodes, hasRecentTraffic });
     this.#held = new HeldConfirmations(options.send);
   }
 

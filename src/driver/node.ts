@@ -219,7 +219,7 @@ export class NodeDriver {
       expectedNodes: options.expectedNodes,
       send: (to, message) => this.#router.sendLease(to, message),
       isQuiet: () => this.#ticker.pace === "quiet",
-      isCongested: (node, withinMs) => transport.isCongested?.(node, withinMs) === true,
+      hasRecentTraffic: (node, withinMs) => transport.hasRecentTraffic?.(node, withinMs) === true,
       bootstrap: () => bootstrapCommand(options),
     });
   }

@@ -15,7 +15,7 @@ import type { PeerCalls } from "./peer-calls.js";
 export type SilentBackupsOptions = {
   readonly self: Member;
   readonly calls: Pick<PeerCalls, "call">;
-  readonly transport: Pick<PeerTransport, "isCongested">;
+  readonly transport: Pick<PeerTransport, "hasRecentTraffic">;
   readonly state: () => ControlState;
 };
 
@@ -73,7 +73,7 @@ export class SilentBackups {
     const ping = { to, method: "present", payload: emptyPayload, deadline } as const;
     calls.call({ decode: () => true, ...ping }, ({ kind }) => {
       // A rebuild would add to the traffic behind which the response waits.
-      const isAlive = kind === "answered" || transport.isCongested?.(to, leaseMs) === true;
+      const isAlive = kind === "answered" || transport.hasRecentTraffic?.(to, leaseMs) === true;
       // ⚑ reachable-backup-is-not-silent
       if (isAlive) this.#silences.delete(to);
       else silence.hasFailed = true;

@@ -103,7 +103,7 @@ export type PeerTransport = {
    * Whether the link to or from a node has delivered data in the last `withinMs`, counted in steps
    * of 8 KiB. The node is then alive, and a late response may be queued behind that data.
    */
-  isCongested?(node: NodeId, withinMs: number): boolean;
+  hasRecentTraffic?(node: NodeId, withinMs: number): boolean;
   /**
    * Sets the callback that decides whether to admit each connecting process. `others` are the
    * connected processes with the same node id. Call this once; without a callback, all are

@@ -239,14 +239,14 @@ export class SimNetwork {
         const other = this.#connectedPeer(endpoint, peer);
         return other && { ...other.facts, address: other.address, cluster: other.cluster ?? "" };
       },
-      isCongested: (peer, withinMs) => this.#isCongested(endpoint, peer, withinMs),
+      hasRecentTraffic: (peer, withinMs) => this.#hasRecentTraffic(endpoint, peer, withinMs),
       setVersion: (raised) => {
         endpoint.version = Math.max(raised, facts.versions.oldest);
       },
     };
   }
 
-  #isCongested(source: Endpoint, to: NodeId, withinMs: number): boolean {
+  #hasRecentTraffic(source: Endpoint, to: NodeId, withinMs: number): boolean {
     const target = this.#endpointOf(source, to);
     if (target === undefined || !this.#isOpenBetween(source, target)) return false;
     const links = [this.#link(source.end, target.end), this.#link(target.end, source.end)];

@@ -19,11 +19,11 @@ type Contact = {
 
 export class Contacts {
   readonly #contacts = new Map<NodeId, Contact>();
-  /** See `PeerTransport.isCongested`. */
-  readonly isCongested: (node: NodeId, withinMs: Duration) => boolean;
+  /** See `PeerTransport.hasRecentTraffic`. */
+  readonly hasRecentTraffic: (node: NodeId, withinMs: Duration) => boolean;
 
-  constructor(isCongested: Contacts["isCongested"] = () => false) {
-    this.isCongested = isCongested;
+  constructor(hasRecentTraffic: Contacts["hasRecentTraffic"] = () => false) {
+    this.hasRecentTraffic = hasRecentTraffic;
   }
 
   /** Records a sent message that expects a response. */

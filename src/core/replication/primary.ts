@@ -626,9 +626,9 @@ export class Primary {
     if (progress.isOverdue(expected, timeout, now)) {
       // Its records or acks may be queued behind those of other shards.
       // ⚑ congestion-is-not-silence
-      const isCongested = this.#contacts.isCongested(progress.member.node, timeout);
+      const hasRecentTraffic = this.#contacts.hasRecentTraffic(progress.member.node, timeout);
       // A candidate cannot be promoted yet, so writes should not wait longer for it.
-      if (!isCongested || this.#inSync.isCandidate(progress.member)) return true;
+      if (!hasRecentTraffic || this.#inSync.isCandidate(progress.member)) return true;
       if (progress.reportsSlowJournal(timeout / 2, now)) return true;
       // The longer wait is worth its cost only if the primary would hold the last replica.
       // ⚑ congestion-extends-only-the-last-backup

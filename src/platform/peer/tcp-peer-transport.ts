@@ -146,7 +146,7 @@ export class TcpPeerTransport implements PeerTransport {
     return this.#links.get(node)?.callQueue;
   }
 
-  isCongested(node: NodeId, withinMs: number): boolean {
+  hasRecentTraffic(node: NodeId, withinMs: number): boolean {
     const since = performance.now() - withinMs;
     // Over gRPC, each direction has its own connection.
     return [...this.#connections].some(

@@ -164,7 +164,10 @@ it("reports congestion at both ends, but only while data arrives", async () => {
   running.push({ stop: () => proxy.close() });
   connect(a, { ...b, port });
   await untilSettled(a, b);
-  const ends = (ms: number) => [a.transport.isCongested(n2, ms), b.transport.isCongested(n1, ms)];
+  const ends = (ms: number) => [
+    a.transport.hasRecentTraffic(n2, ms),
+    b.transport.hasRecentTraffic(n1, ms),
+  ];
   const sendRecords = async (count: number) => {
     for (let sent = 0; sent < count; sent++) {
       a.transport.send(n2, "bulk", { kind: "replication", payload: new Uint8Array(500) });
@@ -189,7 +192,10 @@ it("reports congestion over gRPC, where each direction has its own connection", 
   connect(a, b);
   const send = (bytes: number) =>
     a.transport.send(n2, "bulk", { kind: "replication", payload: new Uint8Array(bytes) });
-  const ends = (ms: number) => [a.transport.isCongested(n2, ms), b.transport.isCongested(n1, ms)];
+  const ends = (ms: number) => [
+    a.transport.hasRecentTraffic(n2, ms),
+    b.transport.hasRecentTraffic(n1, ms),
+  ];
   for (let sent = 0; sent < 8; sent++) send(1024 * 1024);
   await eventually(() => expect(b.received.length).toBe(8));
   await eventually(() => expect(ends(200)).toEqual([false, false]));
@@ -212,7 +218,10 @@ it.each([
     const [sender, receiver, to] = side === "dialing" ? [a, b, n2] : [b, a, n1];
     const send = (bytes: number) =>
       sender.transport.send(to, "bulk", { kind: "replication", payload: new Uint8Array(bytes) });
-    const ends = (ms: number) => [a.transport.isCongested(n2, ms), b.transport.isCongested(n1, ms)];
+    const ends = (ms: number) => [
+      a.transport.hasRecentTraffic(n2, ms),
+      b.transport.hasRecentTraffic(n1, ms),
+    ];
     // A fast transfer raises the interval between acks to 256 KiB.
     for (let sent = 0; sent < 8; sent++) send(1024 * 1024);
     await eventually(() => expect(receiver.received.length).toBe(8));

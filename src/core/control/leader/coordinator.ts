@@ -10,7 +10,7 @@ import type { Heartbeat, LeaseMessage } from "../lease/message.js";
 import { type ControlState, initialControlState } from "../state/control-state.js";
 import { stateHash } from "../state/state-hash.js";
 import { isReportAwaited } from "./config-propagation.js";
-import type { CongestionCheck } from "./detector.js";
+import type { TrafficCheck } from "./detector.js";
 import { type Divergence, StateHashes } from "./divergence.js";
 import type { Voters } from "./leader-choice.js";
 import { Leadership, type OutgoingMessage } from "./leadership.js";
@@ -27,7 +27,7 @@ export type CoordinatorOptions = {
    */
   readonly plansAlways?: boolean;
   /** Default: no link is congested. */
-  readonly isCongested?: CongestionCheck;
+  readonly hasRecentTraffic?: TrafficCheck;
 };
 
 /** Work for the driver, in any order. */
@@ -99,7 +99,7 @@ export class Coordinator {
       state: this.#state,
       expectedNodes: this.#options.expectedNodes,
       plansAlways: this.#options.plansAlways ?? false,
-      isCongested: this.#options.isCongested,
+      hasRecentTraffic: this.#options.hasRecentTraffic,
     });
     if (voters !== undefined) this.#leadership.setVoters(voters);
   }

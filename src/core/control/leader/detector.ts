@@ -15,8 +15,8 @@ export type DetectorLimits = {
   readonly roundMaxMs: Duration;
 };
 
-/** See `PeerTransport.isCongested`. */
-export type CongestionCheck = (node: NodeId, withinMs: Duration) => boolean;
+/** See `PeerTransport.hasRecentTraffic`. */
+export type TrafficCheck = (node: NodeId, withinMs: Duration) => boolean;
 
 /** Measures the time since each process's last heartbeat, for one leader term. */
 export class FailureDetector {
@@ -28,12 +28,12 @@ export class FailureDetector {
   #lastTick: Instant;
   /** The counted plus the unconfirmed time at the process's last heartbeat. */
   readonly #lastContactAt = new Map<string, Duration>();
-  readonly #isCongested: CongestionCheck;
+  readonly #hasRecentTraffic: TrafficCheck;
 
-  constructor(limits: DetectorLimits, now: Instant, isCongested: CongestionCheck = () => false) {
+  constructor(limits: DetectorLimits, now: Instant, hasRecentTraffic: TrafficCheck = () => false) {
     this.#limits = limits;
     this.#lastTick = now;
-    this.#isCongested = isCongested;
+    this.#hasRecentTraffic = hasRecentTraffic;
   }
 
   /**
@@ -87,6 +87,6 @@ export class FailureDetector {
     // A crashed node's last data is older than this when it times out, so its failover is not late.
     const withinMs = leaseMs / 2;
     // ⚑ congested-node-is-not-missing
-    return this.#isCongested(member.node, withinMs);
+    return this.#hasRecentTraffic(member.node, withinMs);
   }
 }

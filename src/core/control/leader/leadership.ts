@@ -20,7 +20,7 @@ import { absentNodes } from "./absences.js";
 import { ColdStarts } from "./cold-shards.js";
 import { planEffective } from "./config-propagation.js";
 import { planDefaultBudget } from "./default-budget.js";
-import { type CongestionCheck, type DetectorLimits, FailureDetector } from "./detector.js";
+import { type DetectorLimits, FailureDetector, type TrafficCheck } from "./detector.js";
 import { Failovers, orphanedShards } from "./failover.js";
 import { IndirectProbe } from "./indirect-probe.js";
 import { LeaderChoice, type Voters } from "./leader-choice.js";
@@ -55,7 +55,7 @@ export type LeadershipOptions = {
   readonly expectedNodes: number;
   /** Plans even when nothing has changed. */
   readonly plansAlways: boolean;
-  readonly isCongested: CongestionCheck | undefined;
+  readonly hasRecentTraffic: TrafficCheck | undefined;
 };
 
 export class Leadership {
@@ -97,7 +97,7 @@ export class Leadership {
     this.#electedAtIndex = state.appliedIndex;
     this.returns = new ReturnDeadlines(state.settings);
     const limits = detectorLimits(state.settings);
-    this.detector = new FailureDetector(limits, electedAt, options.isCongested);
+    this.detector = new FailureDetector(limits, electedAt, options.hasRecentTraffic);
     this.#serveTimes = new ServeTimes(state, electedAt);
     this.#failovers = new Failovers(term, this.grantor);
     this.#coldStarts = new ColdStarts(expectedNodes, electedAt);
