@@ -1,5 +1,12 @@
 // The replication state machine of one shard on one node. It acts as primary or backup according to
 // the shard map. Pure and synchronous.
+//
+// The primary turns each write into a numbered record, applies it, and streams it to the backups,
+// which apply the same records in the same order. No vote is needed, since the Raft log names one
+// primary per epoch, and replicas reject the records of earlier epochs. An asynchronous write is
+// acknowledged at once. A delete or synchronous write waits for every member of the in-sync set,
+// so any member can take over without losing it. A slow backup leaves that set through the Raft
+// log, and rejoins it once it has caught up.
 
 import { assert } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";

@@ -2,6 +2,10 @@
 // keys without values (shadow caches). A small cache simulates every key and combines the
 // algorithms in an ensemble, weighted by their hits; a larger one uses the algorithm that does best
 // on a sample.
+//
+// No single algorithm suits every workload: LRU follows a changing working set, but a scan empties
+// it, whereas those that count uses resist scans and adapt slowly. Operators rarely know which they
+// need, and the answer changes. So the cache measures the hits that each algorithm would have had.
 // Hot path: `npm run bench -- hit-ratio`.
 
 import { assert } from "../../../base/assert.js";

@@ -1,5 +1,11 @@
 // Plans failovers (PROTOCOL §6). It stops renewing the leases of suspected nodes, queries the
 // candidates' positions, and proposes one entry per fenced node.
+//
+// A silent primary may only be slow, so the leader never has to prove that it is dead. A primary
+// serves only while it holds a lease, and the leader lets that lease run out. It then promotes the
+// in-sync replica that has the most records, under a new epoch that fences the old primary. Without
+// such a replica, a standby takes over (replication/standby/notes.ts), and an empty shard is the
+// last resort.
 
 import type { NodeId, Term } from "../../../model/ids.js";
 import {
