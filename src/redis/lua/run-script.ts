@@ -71,7 +71,7 @@ const compiledMax = 256;
 const compiledBytesMax = 1024 * 1024;
 
 /** Compiling takes up to 0.4 ms per KiB, so a longer script is left to the background thread. */
-export const largeScriptBytes = 192 * 1024;
+export const largeScriptBytes = 320 * 1024;
 
 /** The cost of a caught error, in instructions. */
 const instructionsPerError = 50;
