@@ -100,18 +100,14 @@ export const linkHealth = struct({
 });
 export type LinkHealth = ValueOf<typeof linkHealth>;
 
-/**
- * The lag at which a link counts as late. A link with an error has a lower threshold, just above a
- * restart's duration.
- */
+/** The lag at which a link counts as late. As for other workers, a restart must stay below it. */
 const lagThresholdMs = 30_000;
-const errorLagThresholdMs = 10_000;
 
 /** Describes each late link once, by the worst of its views. */
 export function linkProblems(views: readonly LinkHealth[]): string[] {
   const problems = new Map<string, string>();
   for (const { name, isIncoming, lagMs, error } of [...views].sort((a, b) => a.lagMs - b.lagMs)) {
-    if (lagMs < (error === "" ? lagThresholdMs : errorLagThresholdMs)) continue;
+    if (lagMs < lagThresholdMs) continue;
     const link = `the link ${isIncoming ? "from" : "to"} ${name}`;
     const lag = formatDuration(lagMs - (lagMs % (lagMs < 120_000 ? 1000 : 60_000)));
     const effect = `${isIncoming ? "this" : "that"} region may serve old values`;

@@ -235,11 +235,12 @@ export const linkStateScenarios: readonly Directed[] = [
         stage.demand(found === expected, "I52", `the late links are "${found}", not "${expected}"`);
       };
       worker.destroy();
-      demandProblems(11_000, "to r1,from r0");
+      demandProblems(25_000, "");
+      demandProblems(6000, "to r1,from r0");
       worker.start();
       demandProblems(3000, "");
       target.isPartitioned = true;
-      demandProblems(11_000, "from r1,to r1,from r0,to r0");
+      demandProblems(31_000, "from r1,to r1,from r0,to r0");
       links.finish({ allowsGaps: false });
     },
   },
