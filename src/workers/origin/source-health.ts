@@ -16,9 +16,13 @@ type Streak = { readonly since: number; lastAt: number; count: number; reason: s
 
 const probeIntervalMs = 1000;
 const probeTimeoutMs = 5000;
-/** A streak counts from this length and duration. It ends after a gap above the flush backoff. */
+/** A streak counts from this length and duration. */
 const streakMin = { count: 3, ms: 5000 };
-const streakGapMs = 12_000;
+/**
+ * A streak ends after this gap. Failed flushes are repeated sooner, whereas a cache with a high hit
+ * rate loads rarely.
+ */
+const streakGapMs: Readonly<Record<Access, number>> = { write: 12_000, read: 300_000 };
 
 export class SourceHealth {
   readonly #source: Pick<Source, "probe">;
@@ -35,10 +39,7 @@ export class SourceHealth {
 
   /** Why the origin cannot be used; undefined if it can, as far as is known. */
   problem(now: number): string | undefined {
-    const lasting = [...this.#streaks.values()].find(
-      ({ since, lastAt, count }) =>
-        count >= streakMin.count && lastAt - since >= streakMin.ms && now - lastAt < streakGapMs,
-    );
+    const lasting = [...this.#streaks.values()].find((streak) => isLasting(streak, now));
     return this.#probeError ?? lasting?.reason;
   }
 
@@ -48,7 +49,7 @@ export class SourceHealth {
 
   recordFailure(access: Access, error: unknown, now: number): void {
     const before = this.#streaks.get(access);
-    const continues = before !== undefined && now - before.lastAt < streakGapMs;
+    const continues = before !== undefined && now - before.lastAt < streakGapMs[access];
     const { since, count } = continues ? before : { since: now, count: 0 };
     this.#streaks.set(access, {
       since,
@@ -75,6 +76,13 @@ export class SourceHealth {
     }
     this.#isProbing = false;
   }
+}
+
+function isLasting({ since, lastAt, count }: Streak, now: number): boolean {
+  if (count < streakMin.count || lastAt - since < streakMin.ms) return false;
+  // Without further requests nothing shows a recovery, so it is assumed once a failure is overdue.
+  const meanGapMs = (lastAt - since) / (count - 1);
+  return now - lastAt < Math.max(streakGapMs.write, 2 * meanGapMs);
 }
 
 /** Whether the request's key or value is at fault. Such an error may also quote them. */

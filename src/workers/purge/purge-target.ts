@@ -46,7 +46,8 @@ async function send(target: HttpTarget, request: Request, signal: AbortSignal): 
   const { url, authorization } = target;
   const { method, headers = {}, body } = request;
   const json = body === undefined ? {} : { "content-type": "application/json" };
-  const secrets = [authorization, headers["authorization"], headers["fastly-key"]];
+  const query = new URL(url).search.slice(1);
+  const secrets = [authorization, headers["authorization"], headers["fastly-key"], query];
   const redact = (text: string): string =>
     redactSecrets(
       text,
@@ -102,7 +103,8 @@ export function varnish(target: HttpTarget, mode: "bans" | "xkey"): PurgeTarget 
     signal: AbortSignal,
   ) => send(target, { method, headers }, signal).then(() => undefined);
   return {
-    name: `varnish ${redactUrl(target.url)}`,
+    // The cluster stores and shows the name, and any parameter may be a credential.
+    name: `varnish ${redactUrl(target.url).replace(/[?#].*/s, "")}`,
     tagsMax: 50,
     rate: undefined,
     purge: async (keys, signal) => {

@@ -6,6 +6,8 @@ import { LagMeter } from "../../../src/workers/origin/cdc/lag-meter.js";
 import { secretsOf } from "../../../src/workers/origin/origin-jobs.js";
 import { originSettings } from "../../../src/workers/origin/origin-options.js";
 import { SourceHealth } from "../../../src/workers/origin/source-health.js";
+import { ServiceSource } from "../../../src/workers/origin/sources/service-source.js";
+import { varnish } from "../../../src/workers/purge/purge-target.js";
 import { eventually } from "../../eventually.js";
 
 type Position = (second: number) => number | undefined;
@@ -41,6 +43,35 @@ it.each([
   expect(health.problem(now * 1000)).toBe(expected);
   health.recordSuccess("write");
   expect(health.problem(now * 1000)).toBeUndefined();
+});
+
+it.each([1, 13, 60, 240])("reports an origin that fails a load every %i s", (gap) => {
+  const health = new SourceHealth({}, AbortSignal.abort());
+  const lastAt = 10 * gap * 1000;
+  for (let now = 0; now <= lastAt; now += gap * 1000) {
+    if (now < 3 * gap * 1000) expect(health.problem(now)).toBeUndefined();
+    if (now > 6 * gap * 1000) expect(health.problem(now)).toBe("denied");
+    health.recordFailure("read", new Error("denied"), now);
+  }
+  expect(health.problem(lastAt + Math.max(12, 2 * gap) * 1000)).toBeUndefined();
+  health.recordSuccess("read");
+  expect(health.problem(lastAt)).toBeUndefined();
+});
+
+it("does not quote a malformed header to the caller", async () => {
+  const headers = { "x-key": "s3\ncr" };
+  const source = new ServiceSource({ url: "http://127.0.0.1/{key}", headers });
+  await expect(source.load("a", AbortSignal.abort())).rejects.toThrow(
+    /^the origin service's header "x-key" is malformed$/,
+  );
+});
+
+it.each(["key", "sig", "token"])("keeps the parameter %s out of a purge job's name", (name) => {
+  const target = varnish(
+    { url: `http://proxy/purge?${name}=s3cr`, authorization: undefined },
+    "bans",
+  );
+  expect(target.name).toBe("varnish http://proxy/purge");
 });
 
 it("probes a database after a failure, until it works again", async () => {

@@ -108,15 +108,29 @@ function conditionalHeaders(headers: HeaderFields): HeaderFields {
 
 async function sendRequest(
   url: string,
-  headers: Readonly<Record<string, string>>,
+  fields: HeaderFields,
   signal: AbortSignal,
 ): Promise<Response> {
+  const headers = headersOf(fields);
   try {
     // Another host must not get the headers, so redirects are not followed.
     return await fetch(url, { headers, redirect: "manual", signal });
   } catch (error) {
     throw wrapError(error, "the origin service cannot be reached", signal);
   }
+}
+
+/** The error of `fetch` would quote an invalid value, which may be a token, to every reader. */
+function headersOf(fields: HeaderFields): Headers {
+  const headers = new Headers();
+  for (const [name, value] of Object.entries(fields)) {
+    try {
+      headers.append(name, value);
+    } catch {
+      throw new Error(`the origin service's header ${JSON.stringify(name)} is malformed`);
+    }
+  }
+  return headers;
 }
 
 function wrapError(error: unknown, what: string, signal: AbortSignal): Error {
