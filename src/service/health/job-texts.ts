@@ -69,7 +69,9 @@ function forgetAdvice(kind: RegisteredKind, names: readonly string[]): string {
   const listed = names.length > commandNamesMax ? [] : names.map(shellWord);
   const separator = names.some((name) => name.startsWith("-")) ? ["--"] : [];
   const command = ["cachectl worker forget", kind, ...separator, ...listed].join(" ");
-  return `if it was retired, run \`${command}\``;
+  // A purge worker that was rolled back does its job, but no longer reports it.
+  const reason = kind === "purge" ? "was retired or downgraded" : "was retired";
+  return `if it ${reason}, run \`${command}\``;
 }
 
 function shellWord(text: string): string {

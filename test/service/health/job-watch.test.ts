@@ -85,6 +85,7 @@ describe.each(["cdc", "purge"] as const)("a retired %s worker", (jobKind) => {
     const second = watching(machine, jobKind);
     const [warning] = Array.from({ length: 40 }, () => second([])).at(-1) ?? [];
     expect(warning?.text).toContain(`\`cachectl worker forget ${jobKind} ${name}\``);
+    expect(warning?.text.includes("or downgraded")).toBe(jobKind === "purge");
     machine.must({ kind: "forget-jobs", jobKind, names });
     expect(second([])).toEqual([]);
   });
