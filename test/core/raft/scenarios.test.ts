@@ -1,4 +1,4 @@
-// Golden scenarios of the Raft core: the output of every test/core/raft/transcripts/raft-*.txt is unchanged.
+// Golden scenarios of the Raft core: the output of every transcripts/raft-*.txt is unchanged.
 // `REWRITE=1 npx vitest run test/core/raft/scenarios.test.ts` updates them; review the diff.
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";

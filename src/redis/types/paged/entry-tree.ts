@@ -1,6 +1,6 @@
 // The interface of paged collections, whose updates cost the same at any size. The entries of a
-// large collection are stored in pages of a few kilobytes that belong to its item (model/atomic-operation.ts),
-// so an update writes one or two pages.
+// large collection are stored in pages of a few kilobytes that belong to its item
+// (model/atomic-operation.ts), so an update writes one or two pages.
 //
 // To add a collection type:
 //
