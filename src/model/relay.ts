@@ -1,5 +1,5 @@
-// The messages with which a node relays requests to the importer while the source Redis is
-// authoritative (PROTOCOL §19). Requires cluster version 3.
+// The messages with which a node passes requests on to the old Redis server during a live
+// migration, through the import worker (PROTOCOL §19). Requires cluster version 3.
 
 import {
   bytes,

@@ -1,4 +1,5 @@
-// Converts what a worker reports about itself to the jobs that it may claim.
+// Reads the health report of an origin, purge or import worker, keeping only the duties (jobs) that
+// its role permits it to report.
 
 import { oneLine } from "../../base/one-line.js";
 import type { cache } from "../../gen/messages.js";

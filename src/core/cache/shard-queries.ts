@@ -1,4 +1,4 @@
-// Read-only queries on the state of a shard.
+// Read-only lookups in a shard: the items with a key hash, and its latest invalidation.
 
 import type { Sequence } from "../../model/ids.js";
 import { type Handle, none } from "./eviction/item-access.js";

@@ -1,6 +1,6 @@
-// Watches the mapped tables for schema changes, which logical replication does not report
-// (PROTOCOL §14). It invalidates the affected namespaces and records that in the replication slot's
-// name.
+// Watches the PostgreSQL tables whose rows are cached for schema changes, which logical replication
+// does not report (PROTOCOL §14). It invalidates the affected namespaces, and records that in the
+// replication slot's name.
 
 /** Visibility levels: not yet visible, visible on the primary, or also visible on replicas. */
 export const visibility = { hidden: 0, visible: 1, everywhere: 2 } as const;

@@ -1,5 +1,5 @@
-// Completes a policy before it is applied, so that omitting something from the file neither loses
-// data nor locks the administrators out.
+// Completes the configuration file of `cachectl apply` (a policy), so that omitting something from
+// it neither loses data nor locks the administrators out.
 
 import type { ApplyPolicy } from "../../core/control/commands/command.js";
 import { overridingValues, pruneOverrides } from "../../core/control/commands/overrides.js";

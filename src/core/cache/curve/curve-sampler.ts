@@ -1,7 +1,10 @@
-// Estimates a namespace's miss ratio curve. A hash-based sample of its keys runs through miniature
-// caches that are scaled down by the sampling rate. Sources: Waldspurger et al., "Efficient MRC
-// Construction with SHARDS" (FAST 2015) and "Cache Modeling and Optimization using Miniature
-// Simulations" (ATC 2017). Hot path: `npm run bench -- curve`.
+// Estimates which hit ratio a namespace would have with more or less memory (its miss ratio curve),
+// for `cachectl memory`.
+//
+// A hash-based sample of its keys runs through miniature caches that are scaled down by the
+// sampling rate. Sources: Waldspurger et al., "Efficient MRC Construction with SHARDS" (FAST 2015)
+// and "Cache Modeling and Optimization using Miniature Simulations" (ATC 2017).
+// Hot path: `npm run bench -- curve`.
 
 import type { ShardTime } from "../../../model/ids.js";
 import type { ResolvedNamespace } from "../../../model/shard-store.js";

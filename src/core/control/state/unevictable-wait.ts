@@ -1,5 +1,5 @@
-// How long a shard without a reachable replica delays its cold start to preserve unevictable items
-// (PROTOCOL §6.7).
+// How long a shard without a reachable replica waits before it restarts empty, if it holds items
+// that are never evicted and so may exist nowhere else (PROTOCOL §6.7).
 
 import type { Duration } from "../../../base/time.js";
 import { isUnevictable } from "../../../model/namespace-config.js";
