@@ -37,6 +37,7 @@ jobs:
             crashes,
             queues,
             security,
+            health,
             deployment,
             platforms,
           ]

@@ -31,7 +31,7 @@ const exemptions: Record<string, Record<string, string>> = {
       invalidation trace, raft status, raft add, raft promote, raft remove, raft replace,
       raft transfer, raft recover, user list, user create, user delete, user grant, user revoke,
       user token, profile add, profile list, profile remove, origin status, origin failed,
-      link status, link remove, link dismiss, import status, shard verify`,
+      link status, link remove, link dismiss, import status, shard verify, worker forget`,
   },
   "sends the same requests as an operation of the matrix": {
     sdk: "leader",
