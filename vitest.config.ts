@@ -11,7 +11,7 @@ import { importTypeScript, optimizeLate } from "./test/support/node-options.js";
 
 /** Files whose results do not depend on their share of the CPU. */
 const computingFiles = [
-  "test/{base,core,driver,house,model,service}/**/*.test.ts",
+  "test/{base,core,driver,model,service,tooling}/**/*.test.ts",
   "test/protocol/{resp,wire}/**/*.test.ts",
   "test/fault-suite/!(live-*).test.ts",
   "test/tidy.test.ts",
