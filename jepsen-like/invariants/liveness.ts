@@ -72,7 +72,7 @@ function missingShard(cluster: SimCluster): string | undefined {
     }
     const inSync = shard.inSync.map(({ node }) => node);
     const lacking = sites.find(
-      (site) => countAtSite(site, inSync, nodes) < Math.min(site.copies, replicas),
+      (site) => countAtSite(site, inSync, nodes) < Math.min(site.replicaCount, replicas),
     );
     if (lacking !== undefined) return `shard ${shard.id} lacks a copy in ${lacking.region}`;
     if (sites[0] !== undefined && !isAtSite(sites[0], nodes.get(shard.primary.node))) {

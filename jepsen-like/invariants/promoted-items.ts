@@ -75,7 +75,7 @@ export class PromotedItems {
   }
 
   stepEnded({ driver, process, clock }: RunningNode): void {
-    for (const replica of driver.copies()) {
+    for (const replica of driver.shardDrivers()) {
       const shard = replica.record;
       if (shard?.inSync.length !== 1 || replica.replica.role() !== "primary") continue;
       const promotion = this.#promotions.get(shard.id);

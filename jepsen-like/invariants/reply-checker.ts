@@ -35,7 +35,7 @@ export class ReplyChecker {
 
   /** After each step of a node, notes the shards that it has released. */
   stepEnded(node: RunningNode): void {
-    for (const replica of node.driver.copies()) {
+    for (const replica of node.driver.shardDrivers()) {
       const release = replica.replica.released();
       if (release === undefined) continue;
       let released = this.#released.get(node.process);

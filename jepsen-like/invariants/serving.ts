@@ -32,7 +32,7 @@ export class ServingChecker {
   check(running: RunningNode, thorough: boolean): void {
     const epochs = this.#of(running);
     const { process, driver } = running;
-    for (const replica of driver.copies()) {
+    for (const replica of driver.shardDrivers()) {
       const epoch = replica.record?.epoch ?? 0;
       const before = epochs.get(replica.shard);
       if (before === epoch && !thorough) continue;
@@ -61,7 +61,7 @@ export class ServingChecker {
     const others = [...this.#nodes.values()].flatMap((node) => node.processes());
     for (const { process, driver } of others) {
       if (driver === running.driver) continue;
-      for (const replica of driver.copies()) {
+      for (const replica of driver.shardDrivers()) {
         const slots = replica.record?.slots;
         if (slots === undefined || slots.hi < lo || hi < slots.lo) continue;
         const both = process.observe(() => replica.mayServe());

@@ -31,7 +31,7 @@ export const copyMutants: readonly Mutant[] = [
     name: "fetch-cleanup-deletes-row",
     rule: "PROTOCOL §14 the fetch client's cleanup is not a delete",
     at: "fetch-cleanup-is-no-delete",
-    change: replaced('"Invalidate", dropCopyFields', '"Delete"'),
+    change: replaced('"Invalidate", dropReloadableFields', '"Delete"'),
     test,
   },
   {

@@ -150,7 +150,7 @@ export const nestedLoadMutants: readonly Mutant[] = [
     name: "nested-absence-confirms-all",
     rule: "PROTOCOL §C4 an absence confirms only the same absence",
     at: "absence-confirms-itself",
-    change: replaced("copy === valid", "true"),
+    change: replaced("input === valid", "true"),
     test: sdkTest,
   },
   {

@@ -91,7 +91,7 @@ export class UnackedLoad {
 }
 
 function primariesOf({ running }: SimNode): ShardDriver[] {
-  return [...(running?.driver.copies() ?? [])].filter(
+  return [...(running?.driver.shardDrivers() ?? [])].filter(
     ({ replica }) => replica.role() === "primary",
   );
 }

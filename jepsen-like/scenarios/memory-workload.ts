@@ -59,7 +59,7 @@ export class MemoryLoad {
     for (let waits = 0; outcome === undefined && waits < 50; waits++) cluster.runFor(100);
     demand(outcome === "ok", "I22", () => `a write to the healed cache ended: ${outcome}`);
     for (const { id, running } of cluster.nodes.values()) {
-      for (const { shard, replica } of running?.driver.copies() ?? []) {
+      for (const { shard, replica } of running?.driver.shardDrivers() ?? []) {
         demand(!replica.isOutOfMemory, "I41", () => `${id} has no memory for shard ${shard}`);
       }
     }

@@ -1,8 +1,8 @@
 // Gives an adapter its namespace client, connecting lazily and retrying after failures. Frameworks
 // create their stores synchronously, and must start even while the cache is unavailable.
 
-import { type CopyClient, copyClient } from "../sdk/copy-client.js";
 import { type Cache, CacheError, type Codec, type NamespaceClient } from "../sdk/index.js";
+import { type ReloadableClient, reloadableClient } from "../sdk/reloadable-client.js";
 
 /**
  * A connected client, or a function that connects one, such as `() => connect()`. The function is
@@ -26,7 +26,7 @@ type Connection<Value> = { readonly cache: Cache; readonly items: NamespaceClien
 const retryMs = 1000;
 
 /** An {@link ItemSource} that cannot change data. */
-export type CopySource<Value> = Omit<ItemSource<Value>, "items" | "itemsWithoutRules">;
+export type ReloadableSource<Value> = Omit<ItemSource<Value>, "items" | "itemsWithoutRules">;
 
 /** One namespace of a {@link CacheSource}. */
 export class ItemSource<Value> {
@@ -83,8 +83,8 @@ export class ItemSource<Value> {
   }
 
   /** Like {@link items}, for requests that the application has not asked for. */
-  copies(): Promise<CopyClient<Value>> {
-    return this.items().then(copyClient);
+  reloadables(): Promise<ReloadableClient<Value>> {
+    return this.items().then(reloadableClient);
   }
 
   /** The connected client. @throws as {@link items} does */

@@ -18,19 +18,19 @@ type NodesProps = {
   readonly onDrain: ((node: NodeView) => void) | undefined;
 };
 
-type Load = { primaries: number; copies: number };
+type Load = { primaries: number; backups: number };
 
 function loadsOf(shards: readonly ShardView[]): ReadonlyMap<string, Load> {
   const loads = new Map<string, Load>();
   const add = (node: string | null, count: keyof Load): void => {
     if (node === null) return;
-    const load = loads.get(node) ?? { primaries: 0, copies: 0 };
+    const load = loads.get(node) ?? { primaries: 0, backups: 0 };
     load[count]++;
     loads.set(node, load);
   };
   for (const { primary, copies, joining } of shards) {
     add(primary, "primaries");
-    for (const one of [...copies, ...joining]) add(one, "copies");
+    for (const one of [...copies, ...joining]) add(one, "backups");
   }
   return loads;
 }
@@ -75,7 +75,7 @@ export function Nodes({ nodes, shards, colourOf, chosen, onChoose, onDrain }: No
               <li key={node.id}>
                 <NodeTile
                   node={node}
-                  load={loads.get(node.id) ?? { primaries: 0, copies: 0 }}
+                  load={loads.get(node.id) ?? { primaries: 0, backups: 0 }}
                   colour={colourOf(node.id)}
                   isChosen={chosen?.name === node.id}
                   onChoose={() => toggle(node.id, [node])}
@@ -92,7 +92,7 @@ export function Nodes({ nodes, shards, colourOf, chosen, onChoose, onDrain }: No
 
 function NodeTile({
   node,
-  load: { primaries, copies },
+  load: { primaries, backups },
   colour,
   isChosen,
   onChoose,
@@ -119,7 +119,7 @@ function NodeTile({
         {badge !== "" && <em class={badge}>{badge}</em>}
       </span>
       <span class="load">
-        <b>{primaries}</b> primary, <b>{copies}</b> backup
+        <b>{primaries}</b> primary, <b>{backups}</b> backup
       </span>
       <span
         class="bar"

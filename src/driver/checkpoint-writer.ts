@@ -46,8 +46,8 @@ export class CheckpointWriter implements CheckpointContents {
     this.#isOrdered = state.clusterVersion >= introducedIn.unevictableFirst;
     this.#wall = clock.wall();
     // A shard's last replica comes first, and replicas that are not in sync come last.
-    const rankOf = ({ copy }: SealedShard): number => {
-      const inSync = state.shards[copy.shard]?.inSync ?? [];
+    const rankOf = ({ summary }: SealedShard): number => {
+      const inSync = state.shards[summary.shard]?.inSync ?? [];
       return hasMember(inSync, shards.self) ? inSync.length : Number.MAX_SAFE_INTEGER;
     };
     this.#sealed = sealed.toSorted((a, b) => rankOf(a) - rankOf(b));
@@ -87,7 +87,10 @@ export class CheckpointWriter implements CheckpointContents {
       format: this.#isOrdered ? checkpointFormats.unevictableFirst : checkpointFormats.byShard,
       clusterId,
       wall: this.#wall,
-      copies: { incarnation: shards.self.incarnation, copies: this.saved.map(({ copy }) => copy) },
+      copies: {
+        incarnation: shards.self.incarnation,
+        copies: this.saved.map(({ summary }) => summary),
+      },
     });
   }
 

@@ -50,7 +50,7 @@ export class Departure {
     this.#measure("primaries", -primaries.length, now);
     this.#measure("shards", -remaining, now);
     // ⚑ last-replica-stays
-    for (const shard of primaries) this.#measureCopies(shard, now);
+    for (const shard of primaries) this.#measureReplicas(shard, now);
     // ⚑ stalled-departure-ends
     if (now >= after(this.#progressAt, stallMs)) return "over";
     const isVoter = leader !== undefined && isVoteNeeded(options);
@@ -77,11 +77,11 @@ export class Departure {
     return isQuorumEnding(state().nodes, voters, ({ id }) => id === self);
   }
 
-  #measureCopies({ id }: Shard, now: Instant): void {
+  #measureReplicas({ id }: Shard, now: Instant): void {
     for (const { member, bytesScanned, inSync, awaitsJournal } of this.#options.replicas(id)) {
       const progress = inSync ? Number.POSITIVE_INFINITY : bytesScanned;
       this.#measure(`${id}/${member.node}`, progress, now);
-      // A durable replica acknowledges nothing while it writes the copy to its journal.
+      // A durable replica acknowledges nothing while it writes received items to its journal.
       if (awaitsJournal && this.#options.state().nodes.get(member.node)?.state === "ACTIVE")
         this.#progressAt = now;
     }

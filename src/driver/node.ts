@@ -423,7 +423,7 @@ export class NodeDriver {
     return this.shard(id)?.replica.last() ?? this.#restart.lastSequenceOf(id) ?? noSequence;
   }
 
-  copies(): Iterable<ShardDriver> {
+  shardDrivers(): Iterable<ShardDriver> {
     return this.#process?.shards.all() ?? [];
   }
 
@@ -440,7 +440,7 @@ export class NodeDriver {
 
   /** The shards that this process serves as primary now. */
   servingShards(): ShardId[] {
-    return [...this.copies()]
+    return [...this.shardDrivers()]
       .filter((replica) => replica.confirmServing())
       .map((replica) => replica.shard);
   }
@@ -471,7 +471,7 @@ export class NodeDriver {
   }
 
   /** The number of reads served by a local replica instead of the primary. */
-  copyReads = 0;
+  replicaReads = 0;
 
   /** The staleness bounds of the local replicas; undefined while there are none. */
   get ages(): AgeDriver | undefined {

@@ -161,8 +161,8 @@ export class WarmRestart {
     else if (!this.#isStopping && now >= after(restore.submittedAt, resubmitMs)) {
       restore.phase = "activating";
       restore.submittedAt = now;
-      const copies = load.loaded.map(({ store, replica, ...summary }) => summary);
-      this.#options.submit({ kind: "activate", node: shards.self, copies });
+      const replicas = load.loaded.map(({ store, replica, ...summary }) => summary);
+      this.#options.submit({ kind: "activate", node: shards.self, copies: replicas });
     }
   }
 

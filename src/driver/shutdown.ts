@@ -74,7 +74,7 @@ export class Shutdown {
     this.#done = done;
     this.#deadlines = stopDeadlines(now, request.timeoutMs, node.engine.bytesUsed());
     const replicas: DepartureOptions["replicas"] = (shard) =>
-      process()?.shards.get(shard)?.replica.status().copies ?? [];
+      process()?.shards.get(shard)?.replica.status().replicas ?? [];
     this.#departure = new Departure({ ...options, replicas, member: () => process()?.member }, now);
   }
 
@@ -191,15 +191,17 @@ export class Shutdown {
     reason = "the previous checkpoint was still loading",
   ): StopResult {
     const { node, state, restart } = this.#options;
-    const savedCopies = saved.map(({ copy }) => copy);
-    const copies = [...sealed.map(({ copy }) => copy), ...restart.unloaded];
-    if (saved.length < copies.length) {
-      const fields = { shards: copies.length - saved.length, reason };
+    const savedSummaries = saved.map(({ summary }) => summary);
+    const summaries = [...sealed.map(({ summary }) => summary), ...restart.unloaded];
+    if (saved.length < summaries.length) {
+      const fields = { shards: summaries.length - saved.length, reason };
       node.ports.logger.warn("shutdown checkpoint failed", fields);
     }
     const lost = state()
-      .shards.filter((one) => hasMember(one.inSync, self) && checkpointSourcesOf(one, copies, true))
-      .flatMap((one) => (checkpointSourcesOf(one, savedCopies, true) ? [] : one.id));
+      .shards.filter(
+        (one) => hasMember(one.inSync, self) && checkpointSourcesOf(one, summaries, true),
+      )
+      .flatMap((one) => (checkpointSourcesOf(one, savedSummaries, true) ? [] : one.id));
     // ⚑ unsaved-replica-fails-the-stop
     if (lost.length === 0) return { savedReplicas: saved.length, failure: undefined };
     const replicas = lost.length === 1 ? "replica of shard" : "replicas of shards";

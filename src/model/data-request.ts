@@ -280,7 +280,7 @@ export const dataRequest = union({
     acceptStale: flag,
     /** Whether the caller has a near cache. */
     near: flag,
-    /** Whether a write-behind write will build on the value, so that a client's copy is a miss. */
+    /** Whether a write-behind write will build on the value, so that client-loaded ones miss. */
     needsBase: omittable(since(6, optional(flag), undefined), undefined),
     /** How many loads enclose this one; undefined if none does. */
     depth: omittable(since(10, optional(counter()), undefined), undefined),

@@ -110,8 +110,8 @@ export const introducedIn = {
   /** History events have the old and new value of each setting, and who started an operation. */
   detailedHistory: 6,
   oneSlotDatabases: 6,
-  /** Primaries decide whether cleanup may remove an item, and mark the copies of clients. */
-  copyRules: 6,
+  /** Primaries decide whether cleanup may remove an item, and mark those that clients loaded. */
+  reloadableRules: 6,
   /** Write-behind keeps unflushed columns and deletes, and starts with an empty cache. */
   pendingChanges: 6,
   /** Nodes test their disks for peers, and report a bad disk in their heartbeats. */
@@ -124,7 +124,7 @@ export const introducedIn = {
   manyTags: 7,
   /** Hangs and lost quorums count towards an explicit `trusted_outage`. */
   interruptions: 7,
-  /** Primaries check that a late tag invalidation removes only copies. */
+  /** Primaries check that a late tag invalidation removes only reloadable items. */
   tagReplays: 7,
   /** Primaries deduplicate deletes, and grant each write-through to one attempt. */
   writeClaims: 7,
@@ -171,7 +171,7 @@ export const introducedIn = {
   /** An importing namespace records the flushes of links that it skips, and their waits fail. */
   missedFlushes: 9,
   /** Deletes in evictable namespaces store their outcomes, in a table of their own. */
-  copyDeletes: 9,
+  reloadableDeletes: 9,
   /** A request for hot keys that has a payload gets the busiest keys instead. */
   busiestKeys: 9,
   /** A move does not wait for a replacement on a witness, or in a region that needs none. */

@@ -60,5 +60,5 @@ export function counterOf(value: Sequence): number {
   return value >>> 0;
 }
 
-/** A load stamp that every cluster accepts. It only marks the value as a copy. */
+/** A load stamp that every cluster accepts. It only marks the value as reloadable. */
 export const unconditionalStamp = Number.MAX_SAFE_INTEGER;

@@ -72,7 +72,7 @@ export type InvalidateOptions = CallOptions & {
   readonly local?: boolean | undefined;
 };
 
-/** The key of an internal option: the invalidation is cleanup, which must spare an only copy. */
+/** The key of an internal option: cleanup, which may remove only reloadable items. */
 export const copyOnly: unique symbol = Symbol("copyOnly");
 
 /** The key of an internal option, for tags with {@link copyOnly}: the slots that still need it. */

@@ -78,7 +78,7 @@ import {
   writeOptionNames,
 } from "./set-fields.js";
 import { warnUnknownOptions } from "./unknown-options.js";
-import { dropCopy, isUnstorable, withOldValueOutcome } from "./unusable-values.js";
+import { dropReloadable, isUnstorable, withOldValueOutcome } from "./unusable-values.js";
 
 export type { GetOptions };
 
@@ -255,12 +255,12 @@ export class NamespaceClient<Value> {
     // A conditional write might not have replaced the item, so do not delete it.
     if (!isUnstorable(error) || hasCondition(options)) throw error;
     const { timeoutMs, signal } = options;
-    throw await withOldValueOutcome(error, this.#dropCopy(key, { timeoutMs, signal }));
+    throw await withOldValueOutcome(error, this.#dropReloadable(key, { timeoutMs, signal }));
   }
 
-  #dropCopy(key: Key, options: InvalidateOptions): Promise<number | undefined> {
+  #dropReloadable(key: Key, options: InvalidateOptions): Promise<number | undefined> {
     // ⚑ cleanup-is-no-delete
-    return dropCopy(this.rules, options, (cleanup) =>
+    return dropReloadable(this.rules, options, (cleanup) =>
       this.#runInvalidation({ keys: [keyBytes(key)], tags: [] }, cleanup),
     );
   }
@@ -533,8 +533,8 @@ export class NamespaceClient<Value> {
       cached: (key) => this.#nearValue(key, noOptions)?.fields,
       readNearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
       fallbackTtlMs: () => this.#deps.settings.outageMs ?? fallbackTtlOf(this.#defaultPolicy()),
-      // The value has not changed, so linked clusters keep their copies.
-      dropCopy: (key, options) => this.#dropCopy(key, { local: true, ...options }),
+      // The value has not changed, so linked clusters keep their items.
+      dropReloadable: (key, options) => this.#dropReloadable(key, { local: true, ...options }),
       negativeMs: () => this.rules?.negativeMs,
       beginNearRead: (key) => this.#defaultReader?.begin(key, slotOfKey(key)),
       hot: this.#hot,

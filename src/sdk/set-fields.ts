@@ -40,7 +40,7 @@ export type SetOptions = WriteOptions & {
   /** Shortens the TTL by a random amount up to this percentage. Default: `ttl_jitter_pct`. */
   readonly ttlJitterPct?: number | undefined;
   /**
-   * The `loadStamp` of the preceding miss. The value is then a copy: it is skipped if an
+   * The `loadStamp` of the preceding miss. The value is then reloadable: it is skipped if an
    * invalidation came since, and is never written to an origin. Without a condition or
    * `ignoreDeletes`, it does not replace a newer value either.
    */

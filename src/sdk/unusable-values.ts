@@ -1,5 +1,5 @@
 // Removes a cached value that the client cannot decode or replace, for example because the new one
-// is too large. The application has not asked for that, so it never removes an only copy.
+// is too large. The application has not asked for that, so irreplaceable items stay.
 
 import { CacheError } from "../model/cache-error.js";
 import { unknownModeText } from "../model/released-texts.js";
@@ -19,7 +19,7 @@ export function isUnstorable(error: unknown): error is CacheError {
  * it was kept.
  * @param invalidate invalidates the item's key
  */
-export async function dropCopy(
+export async function dropReloadable(
   rules: NamespaceRules | undefined,
   options: InvalidateOptions,
   invalidate: (options: InvalidateOptions) => Promise<Receipt>,
@@ -37,7 +37,7 @@ export async function dropCopy(
 
 /**
  * Extends the reason why a value cannot be stored by what happened to the old value.
- * @param dropped the result of {@link dropCopy}
+ * @param dropped the result of {@link dropReloadable}
  */
 export async function withOldValueOutcome(
   { code, message, cause, details }: CacheError,

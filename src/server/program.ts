@@ -137,7 +137,7 @@ function fatalErrorHandler(
 }
 
 function holdsIrreplaceableData(node: RunningNode["node"]): boolean {
-  const hasReplicas = [...node.copies()].some(({ replica }) => replica.role() !== "none");
+  const hasReplicas = [...node.shardDrivers()].some(({ replica }) => replica.role() !== "none");
   return hasReplicas && dependsOnCheckpoints(node.state);
 }
 

@@ -260,7 +260,7 @@ export class CacheService {
     const request = replicaReadOf(context, this.#node);
     if (request === undefined) return false;
     const replicaReply = this.#replicaReads.read(request, shard, now);
-    if (replicaReply !== undefined) this.#node.copyReads++;
+    if (replicaReply !== undefined) this.#node.replicaReads++;
     const { self } = this.#node;
     const reply =
       replicaReply ?? (request.kind === "get" && this.#readCache.find(request, shard, self));

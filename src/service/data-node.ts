@@ -48,7 +48,7 @@ export type DataNode = {
   /** Staleness proofs for the local replicas; undefined while there are none. */
   readonly ages: AgeDriver | undefined;
   /** The number of reads served by a local replica instead of the primary. */
-  copyReads: number;
+  replicaReads: number;
   readonly availability: Omit<ShardAvailability, "tick">;
   /** Whether this node is partitioned from the cluster's majority. */
   isCutOff(): boolean;
@@ -105,11 +105,11 @@ export function dataNodeOf(node: NodeDriver): DataNode {
       // A node without primaries has no permits, but its clients need a limit for an outage too.
       return { perSecond: rate / Math.max(1, memberCount(node.state.nodes)) };
     },
-    get copyReads() {
-      return node.copyReads;
+    get replicaReads() {
+      return node.replicaReads;
     },
-    set copyReads(reads: number) {
-      node.copyReads = reads;
+    set replicaReads(reads: number) {
+      node.replicaReads = reads;
     },
     onProgress: (listener) => node.onProgress(listener),
     onTick: (listener, isWaiting) => node.onTick(listener, isWaiting),

@@ -72,7 +72,7 @@ export class NearbyReads {
         replicaReply = shard && replicas.read(request, shard, now);
         if (shard && isCutOff && node.isCutOff())
           replicaReply ??= replicas.readStale(request, shard, now);
-        if (replicaReply !== undefined) node.copyReads++;
+        if (replicaReply !== undefined) node.replicaReads++;
       }
       reply(responseFormat.encode(replicaReply));
     });

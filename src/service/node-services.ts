@@ -130,7 +130,7 @@ function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache
     workers,
     clock,
     warnings: node.warnings,
-    copies: () => node.copies(),
+    shardDrivers: () => node.shardDrivers(),
     areReplicasIdle: () => node.areReplicasIdle,
     namespaces: () => node.state.namespaces,
     onTick: (listener) => node.onTick(listener),

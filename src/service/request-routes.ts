@@ -1,5 +1,5 @@
 // What each request does in each kind of namespace (PROTOCOL §14). The rule: only a change that the
-// user asked for reaches an origin or removes an only copy. Both tables are exhaustive, so a new
+// user asked for reaches an origin or removes irreplaceable data. The tables are exhaustive: a new
 // request or kind of namespace does not compile until it is classified.
 
 import type { DataRequest } from "../model/data-request.js";

@@ -89,7 +89,7 @@ it.each(["adapters/next", "adapters/query", "workers/origin", "workers/link", "w
       name.endsWith(".ts"),
     );
     const fullClient =
-      /NamespaceClient|\.items\w*\(\)|(?<!admin|copyClient\(\s*[\w.#]+)\.namespace\(/;
+      /NamespaceClient|\.items\w*\(\)|(?<!admin|reloadableClient\(\s*[\w.#]+)\.namespace\(/;
     expect(files).not.toEqual([]);
     expect(files.filter((name) => fullClient.test(readFileSync(join(root, name), "utf8")))).toEqual(
       [],

@@ -3,9 +3,9 @@
 
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { copyClient } from "../../src/sdk/copy-client.js";
 import { connect as connectHttp } from "../../src/sdk/fetch.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
+import { reloadableClient } from "../../src/sdk/reloadable-client.js";
 import { clusterOf, Importer, listImports } from "../../src/workers/importer/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
@@ -203,7 +203,7 @@ describe("data changes only on request", () => {
       ]),
     );
     expect(await cross({ ...subject, source: source.client() }, all)).toEqual([]);
-    await copyClient(subject.clients.items).store("record", "1", {});
+    await reloadableClient(subject.clients.items).store("record", "1", {});
     expect(await source.client().get("record")).toBe("1");
     const cutover = ["import", "switch", "--force", "--endpoints", reference.endpoint];
     await eventually(async () => expect(await cachectl(cutover)).toMatchObject({ code: 0 }));

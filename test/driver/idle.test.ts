@@ -81,7 +81,7 @@ describe("an idle cluster", () => {
   });
 
   it("checks its replicas twice a second, not on every tick", () => {
-    const replicas = nodes.flatMap(({ driver }) => [...driver.copies()]);
+    const replicas = nodes.flatMap(({ driver }) => [...driver.shardDrivers()]);
     let visits = 0;
     for (const { replica } of replicas) {
       for (const name of ["tick", "recordIdle"] as const) {
@@ -103,7 +103,7 @@ describe("an idle cluster", () => {
     if (shard === undefined || primary === undefined) throw new Error("shard 0 has no primary");
     const { driver, process, clock } = primary;
     const ticks = new Map<number, number>();
-    for (const { shard: id, replica } of driver.copies()) {
+    for (const { shard: id, replica } of driver.shardDrivers()) {
       const tick = replica.tick.bind(replica);
       replica.tick = (now) => {
         ticks.set(id, (ticks.get(id) ?? 0) + 1);

@@ -26,7 +26,7 @@ function drain(pinnedMib: number, evictableMib: number): ChangeResult | undefine
   const [poolPinned, bytes] = [pinnedMib * mib, evictableMib * mib];
   const usage = { bytes: poolPinned + bytes, pool: { bytes, hot: 0 }, fixed: nothing, poolPinned };
   for (const node of stage.cluster.nodes.values()) {
-    for (const { store } of stage.running(node).driver.copies()) {
+    for (const { store } of stage.running(node).driver.shardDrivers()) {
       vi.spyOn(store, "usage").mockReturnValue(usage);
     }
   }

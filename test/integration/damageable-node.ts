@@ -9,5 +9,5 @@ const { node } = await startNode(readNodeConfig(flags, "/"), (reason) => {
   throw new Error(reason);
 });
 process.on("message", (request: [kind: DamageKind, namespace: string, key: string]) => {
-  process.send?.([...node.copies()].some(({ store }) => damageItem(store, ...request)));
+  process.send?.([...node.shardDrivers()].some(({ store }) => damageItem(store, ...request)));
 });

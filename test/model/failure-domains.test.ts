@@ -10,7 +10,7 @@ const nodes = ["a1", "a2", "a3", "b1", "b2", "c1"].map((id) => {
 });
 
 it("puts a shard's replicas on different machines of one zone", () => {
-  const owners = placeShards({ nodes, shardCount: 32, copies: 2 });
+  const owners = placeShards({ nodes, shardCount: 32, replicationFactor: 2 });
   expect(owners.filter(([one, other]) => one?.[0] === other?.[0])).toEqual([]);
 });
 

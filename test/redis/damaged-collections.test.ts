@@ -31,7 +31,7 @@ function send(line: string): Promise<unknown> {
 
 async function createDamaged(add: string): Promise<void> {
   await Promise.all(elements.map((element) => send(add.replace("$", element))));
-  for (const { store } of node.running.node.copies()) removePages(store, "broken");
+  for (const { store } of node.running.node.shardDrivers()) removePages(store, "broken");
 }
 
 it.each([

@@ -134,7 +134,7 @@ class ClusterRun {
 
   #replicas(): Target[] {
     return this.#stage.others().flatMap((node) => {
-      return Array.from(node.running?.driver.copies() ?? [], (copy) => ({ node, copy }));
+      return Array.from(node.running?.driver.shardDrivers() ?? [], (copy) => ({ node, copy }));
     });
   }
 

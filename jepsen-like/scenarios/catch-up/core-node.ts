@@ -81,7 +81,7 @@ export class CoreNode {
     this.#lender.setPrimary(true);
     const store = this.#engine.open(this.shard);
     const copy = restore(store, checkpoint);
-    this.#parts = this.#open(store, { restored: copy && { copy, now: this.now } });
+    this.#parts = this.#open(store, { restored: copy && { replica: copy, now: this.now } });
   }
 
   get store(): ShardStore {

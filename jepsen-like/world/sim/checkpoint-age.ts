@@ -38,5 +38,5 @@ export class CheckpointAge {
 }
 
 function hasOutage(driver: NodeDriver | undefined): boolean {
-  return [...(driver?.copies() ?? [])].some(({ replica }) => replica.outageMs !== undefined);
+  return [...(driver?.shardDrivers() ?? [])].some(({ replica }) => replica.outageMs !== undefined);
 }

@@ -62,7 +62,7 @@ export class Recording {
     }
     const seen = new Set<string>();
     for (const { process, driver } of [...cluster.nodes.values()].flatMap((n) => n.processes())) {
-      for (const replica of driver.copies()) {
+      for (const replica of driver.shardDrivers()) {
         if (!process.observe(() => replica.mayServe())) continue;
         const epoch = replica.record?.epoch ?? 0;
         const name = `${replica.shard} ${epoch} ${driver.self}`;

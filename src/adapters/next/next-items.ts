@@ -4,7 +4,12 @@
 
 import { replacesValue, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
 import { anyValue } from "../any-value.js";
-import { type CacheSource, type CopySource, ItemSource, isUnavailable } from "../item-source.js";
+import {
+  type CacheSource,
+  ItemSource,
+  isUnavailable,
+  type ReloadableSource,
+} from "../item-source.js";
 import { RecentStamps } from "./recent-stamps.js";
 import { RevalidationQueue } from "./revalidation-queue.js";
 import {
@@ -102,7 +107,7 @@ const refreshMs = 1000;
 const stampMsMax = 10 * 60_000;
 
 export class NextItems {
-  readonly #source: CopySource<unknown>;
+  readonly #source: ReloadableSource<unknown>;
   readonly #queue: RevalidationQueue;
   readonly #warned = new Set<string>();
   readonly #stamps = new RecentStamps();
@@ -118,7 +123,7 @@ export class NextItems {
         .map((one) => one.slice(entryMarker.length))
         .map((name) => keyOf(slotPrefix(name), name));
       try {
-        const items = await this.#source.copies();
+        const items = await this.#source.reloadables();
         if (tags.length > 0) await applyRevalidation(items, tags, durations);
         if (keys.length > 0) await items.invalidateKeys(keys, callTimeout);
       } catch (error) {
@@ -143,7 +148,7 @@ export class NextItems {
   /** Ignores errors, since reads and writes report them. */
   async #takeAnyStamp(): Promise<void> {
     try {
-      await this.#takeStamp(await this.#source.copies(), slotPrefix(`${nowMs()}`));
+      await this.#takeStamp(await this.#source.reloadables(), slotPrefix(`${nowMs()}`));
     } catch {
       this.#hasFailed = true;
     }
@@ -309,7 +314,7 @@ export class NextItems {
     work: (items: Items) => Promise<Result>,
   ): Promise<Result | undefined> {
     try {
-      return await work(await this.#source.copies());
+      return await work(await this.#source.reloadables());
     } catch (error) {
       this.#warn(what, error);
       return undefined;

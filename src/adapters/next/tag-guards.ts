@@ -5,10 +5,10 @@
 // evicted guard is simply rewritten.
 
 import { createHash } from "node:crypto";
-import type { CopyClient } from "../../sdk/copy-client.js";
 import { addClusterMark, clusterOf, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
+import type { ReloadableClient } from "../../sdk/reloadable-client.js";
 
-export type Items = CopyClient<unknown>;
+export type Items = ReloadableClient<unknown>;
 
 /** The start of a render, as a shard sequence number. */
 export type Baseline = {

@@ -2,7 +2,6 @@
 // when that is safe, and otherwise from the database. ORM adapters intercept and run the queries.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { CopyClient } from "../../sdk/copy-client.js";
 import { CacheError, type Loader } from "../../sdk/index.js";
 import { durationOf } from "../../sdk/item-fields.js";
 import { DeclinedLoad } from "../../sdk/load/declined-load.js";
@@ -12,7 +11,8 @@ import {
   readersKey,
   standbyReadersKey,
 } from "../../sdk/query-contract.js";
-import { type CacheSource, type CopySource, ItemSource } from "../item-source.js";
+import type { ReloadableClient } from "../../sdk/reloadable-client.js";
+import { type CacheSource, ItemSource, type ReloadableSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
 import { isDatabaseUnavailable, wasNeverSent } from "./database-errors.js";
 import { type Batch, DatabaseSession, type RunSql, type SessionState } from "./database-session.js";
@@ -106,7 +106,7 @@ export class QueryCache {
   readonly #writeWaitMs: number;
   readonly #plans: PlanCache;
   readonly #runSql: RunSql;
-  readonly #source: CopySource<Uint8Array>;
+  readonly #source: ReloadableSource<Uint8Array>;
   readonly #session: DatabaseSession;
   readonly #worker: WorkerStatus;
   readonly #writes: OwnWrites;
@@ -115,7 +115,7 @@ export class QueryCache {
   readonly #records: TextMap<StatementRecord>;
   readonly #warned = new Set<string>();
   readonly #uncacheable = new Map<string, string>();
-  #items: CopyClient<Uint8Array> | undefined;
+  #items: ReloadableClient<Uint8Array> | undefined;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option is invalid */
   constructor(cache: CacheSource, options: QueryCacheOptions, deps: QueryCacheDeps) {
@@ -221,7 +221,7 @@ export class QueryCache {
   }
 
   async #invalidateTags(tags: readonly string[]): Promise<void> {
-    await (await this.#source.copies()).invalidateTags(tags, { wait: "all", local: true });
+    await (await this.#source.reloadables()).invalidateTags(tags, { wait: "all", local: true });
   }
 
   /** Reasons to bypass the cache that are known without querying the database or the worker. */
@@ -247,7 +247,7 @@ export class QueryCache {
       if (this.#worker.isUnknown) return this.warn("the cache cannot be read");
       return this.warn("no origin worker tracks this database for query caching");
     }
-    this.#items ??= await this.#source.copies().catch(() => undefined);
+    this.#items ??= await this.#source.reloadables().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
     if (state.isReplica) this.#worker.renewHint(standbyReadersKey(state.database), read.startedAt);
     const { schemaVersion } = this.#worker.board;

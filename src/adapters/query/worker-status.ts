@@ -16,7 +16,7 @@ import {
   watermarkKey,
 } from "../../sdk/query-contract.js";
 import { accessWarner } from "../access-errors.js";
-import { type CacheSource, type CopySource, ItemSource } from "../item-source.js";
+import { type CacheSource, ItemSource, type ReloadableSource } from "../item-source.js";
 
 /** The worker creates the namespace. */
 export const queriesSource = { namespace: queriesNamespace, isCreatedElsewhere: true };
@@ -47,7 +47,7 @@ export class WorkerStatus {
   /** The latest list of tracked tables. Unless {@link isLive}, cached results may be stale. */
   board: QueryBoard | undefined;
   maxStalenessMs = 1000;
-  readonly #source: CopySource<unknown>;
+  readonly #source: ReloadableSource<unknown>;
   #database = "";
   #liveUntil = 0;
   #lastRead = {
@@ -121,7 +121,7 @@ export class WorkerStatus {
     if (now < (this.#hints.get(key) ?? 0)) return;
     this.#hints.set(key, now + hintRenewalMs);
     this.#source
-      .copies()
+      .reloadables()
       .then((items) => items.store(key, true, { ttl: hintTtlMs }))
       .catch(() => undefined);
   }
@@ -144,7 +144,7 @@ export class WorkerStatus {
   }
 
   async #get(key: string): Promise<unknown> {
-    return (await this.#source.copies()).get(key, fromPrimary);
+    return (await this.#source.reloadables()).get(key, fromPrimary);
   }
 
   async #read(): Promise<void> {
@@ -160,7 +160,7 @@ export class WorkerStatus {
   }
 
   async #readHeartbeat(database: string): Promise<HeartbeatState> {
-    const items = await this.#source.copies();
+    const items = await this.#source.reloadables();
     const requestedAt = performance.now();
     const options = { ...fromPrimary, timeoutMs: Math.max(1000, this.maxStalenessMs) };
     const lookup = await items.lookup(heartbeatKey(database), options);

@@ -54,7 +54,7 @@ export const allKeysFilter: KeyFilter = {
 };
 
 export type KeyspaceOptions = {
-  readonly node: Pick<NodeDriver, "self" | "state" | "map" | "copies">;
+  readonly node: Pick<NodeDriver, "self" | "state" | "map" | "shardDrivers">;
   readonly keys: Pick<KeyScan, "scan">;
   readonly cluster: Pick<ClusterView, "advertises">;
   readonly clock: Clock;
@@ -259,7 +259,7 @@ export class Keyspace {
   /** Counts the namespace's items in this node's primary shards. */
   #localCount(namespace: string): number {
     let items = 0;
-    for (const { store, replica } of this.#options.node.copies()) {
+    for (const { store, replica } of this.#options.node.shardDrivers()) {
       if (replica.role() !== "primary") continue;
       items += store.stats(true).find(({ name }) => name === namespace)?.items ?? 0;
     }

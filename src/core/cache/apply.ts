@@ -153,7 +153,7 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
 function applyTime(state: ShardState, now: ShardTime, sequence: Sequence): void {
   state.expirations.advance(sequence, now);
   state.dedupe.advance(now);
-  state.copyDeletes.advance(now);
+  state.reloadableDeletes.advance(now);
   state.leases.advance(now);
 }
 
@@ -268,7 +268,8 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
   // ⚑ group-fits-whole
   if (!isReserved && !memory.reserveAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
   if (inPlace.length > 0) editInPlace(state, target, inPlace, sequence);
-  const outcomes = dedupe?.outcome.status === "COPY_DELETED" ? state.copyDeletes : state.dedupe;
+  const outcomes =
+    dedupe?.outcome.status === "COPY_DELETED" ? state.reloadableDeletes : state.dedupe;
   // ⚑ step-is-remembered
   if (dedupe !== undefined) outcomes.record(dedupe, sequence, insync, result?.slice());
   if (record.isOwned === true && mayDefer(state, target, record, sets)) {

@@ -37,7 +37,7 @@ export const defaultCacheLimits: CacheLimits = {
 };
 
 /** A shard's outcomes of deletes in evictable namespaces. One client can fill only half. */
-export const copyDeleteLimits: DedupeLimits = {
+export const reloadableDeleteLimits: DedupeLimits = {
   clientsMax: 512,
   rowsPerClientMax: 2048,
   sessionMs: limits.clientSessionMs,

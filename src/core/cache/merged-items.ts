@@ -10,7 +10,7 @@ import { DirtyItems } from "./dirty-items.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { neverFresh } from "./expiry/expirations.js";
 import { WaitingItems } from "./item-migration.js";
-import { copyDeleteLimits } from "./limits.js";
+import { reloadableDeleteLimits } from "./limits.js";
 import { MergeHistory } from "./merge-history.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
@@ -35,8 +35,11 @@ export function mergeInto(
   // ⚑ merged-knows-requests
   const outcomes = parts.map(({ state, behindMs }) => ({ table: state.dedupe, behindMs }));
   merged.dedupe = DedupeTable.union(outcomes, merged.limits.dedupe);
-  const deletes = parts.map(({ state, behindMs }) => ({ table: state.copyDeletes, behindMs }));
-  merged.copyDeletes = DedupeTable.union(deletes, copyDeleteLimits);
+  const deletes = parts.map(({ state, behindMs }) => ({
+    table: state.reloadableDeletes,
+    behindMs,
+  }));
+  merged.reloadableDeletes = DedupeTable.union(deletes, reloadableDeleteLimits);
   merged.dirty = DirtyItems.union(parts.map(dirtyItemsOf));
   merged.durable = [...new Set(parts.flatMap(({ state }) => state.durable))].sort((a, b) => a - b);
   merged.mergeHistory = MergeHistory.of(

@@ -1,4 +1,6 @@
-// Distinguishes data from cached copies of it (PROTOCOL §14).
+// Distinguishes reloadable items, which can be loaded from the database again, from irreplaceable
+// ones, which may exist only in the cache. Automatic cleanup may remove only the former
+// (PROTOCOL §14).
 
 import { introducedIn } from "../../model/feature-versions.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -6,27 +8,27 @@ import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 
 /** Whether the item may exist nowhere else, because it is unevictable or unflushed. */
-export function isOnlyCopy(state: ShardState, namespace: Namespace, item: Handle): boolean {
+export function isIrreplaceable(state: ShardState, namespace: Namespace, item: Handle): boolean {
   if (item === none) return false;
   return namespace.pins(state.items.expiresAt(item)) || state.isDirty(namespace, item);
 }
 
-/** Whether {@link isOnlyCopy} may hold for any item of the namespace. */
-export function mayHaveOnlyCopies({ dirty }: ShardState, namespace: Namespace): boolean {
+/** Whether {@link isIrreplaceable} may hold for any item of the namespace. */
+export function mayHaveIrreplaceableItems({ dirty }: ShardState, namespace: Namespace): boolean {
   return namespace.mayRefuse || dirty.sizeOf(namespace.id).items > 0;
 }
 
 /** Only write-behind fences a namespace, and the fence invalidates all earlier items. */
-export function marksClientCopies({ dirty, rules }: ShardState, { id }: Namespace): boolean {
-  return rules.clusterVersion >= introducedIn.copyRules && dirty.isFenced(id);
+export function marksClientLoads({ dirty, rules }: ShardState, { id }: Namespace): boolean {
+  return rules.clusterVersion >= introducedIn.reloadableRules && dirty.isFenced(id);
 }
 
 /**
  * Whether a client's loader stored this item of a write-behind namespace. A loader may return a
  * default or a derived value, so a write that builds on it would corrupt the row.
  */
-export function isClientCopy(state: ShardState, namespace: Namespace, item: Handle): boolean {
-  if (item === none || !marksClientCopies(state, namespace)) return false;
+export function isClientLoaded(state: ShardState, namespace: Namespace, item: Handle): boolean {
+  if (item === none || !marksClientLoads(state, namespace)) return false;
   return state.items.optionalFields(item).isLoaded === true;
 }
 

@@ -26,7 +26,7 @@ import { type ItemContent, removalTimeOf } from "./item/item-extras.js";
 import type { ItemLayout } from "./item/item-layout.js";
 import { createVerbatim } from "./item/item-transfer.js";
 import { countPersistent, countResize, persistentBytes } from "./item-accounting.js";
-import { type CacheLimits, type CacheRules, copyDeleteLimits } from "./limits.js";
+import { type CacheLimits, type CacheRules, reloadableDeleteLimits } from "./limits.js";
 import { LinkLog } from "./link-log.js";
 import { LoadLeases } from "./load-leases.js";
 import { MergeHistory } from "./merge-history.js";
@@ -84,7 +84,7 @@ export class ShardState {
   readonly floors: TagFloors<TagOwner>;
   dedupe: DedupeTable;
   /** Separate, so that a flood of invalidations displaces no outcome of a write. */
-  copyDeletes = new DedupeTable(copyDeleteLimits);
+  reloadableDeletes = new DedupeTable(reloadableDeleteLimits);
   leases: LoadLeases;
   links = new LinkLog();
   #writeTimes = new WriteTimes();
@@ -557,7 +557,7 @@ export class ShardState {
     this.tags.clear();
     this.skips.reset();
     this.dedupe.clear();
-    this.copyDeletes.clear();
+    this.reloadableDeletes.clear();
     this.leases.clear();
     this.links = new LinkLog();
     this.#writeTimes = new WriteTimes();

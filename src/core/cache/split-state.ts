@@ -24,7 +24,7 @@ export function inheritState(state: ShardState, from: ShardState, slots: SlotRan
   state.tags.inherit(from.tags);
   // ⚑ halves-know-requests
   state.dedupe = from.dedupe.copy();
-  state.copyDeletes = from.copyDeletes.copy();
+  state.reloadableDeletes = from.reloadableDeletes.copy();
   state.leases = from.leases.copy();
   // ⚑ halves-know-link-log
   state.links = new LinkLog(from.links.tables());

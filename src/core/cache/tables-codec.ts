@@ -23,7 +23,7 @@ import { type DedupeLimits, DedupeTable } from "./dedupe.js";
 import { DirtyItems, dirtyTables, noDirtyTables } from "./dirty-items.js";
 import { softMarks } from "./expiry/soft-stamps.js";
 import { KeyStamps } from "./expiry/stamps.js";
-import { copyDeleteLimits } from "./limits.js";
+import { reloadableDeleteLimits } from "./limits.js";
 import { LinkLog, linkTables, noLinkTables } from "./link-log.js";
 import { LoadLeases, leaseRows } from "./load-leases.js";
 import { historyTables, MergeHistory, noHistoryTables } from "./merge-history.js";
@@ -84,7 +84,7 @@ function tablesShape<T>(namespace: Shape<T>, limits: DedupeLimits) {
     past: since(3, historyTables, noHistoryTables),
     durable: since(4, list(counter<NamespaceId>()), []),
     links: since(4, linkTables, noLinkTables),
-    copyDeletes: since(9, optional(outcomeTable(copyDeleteLimits)), undefined),
+    reloadableDeletes: since(9, optional(outcomeTable(reloadableDeleteLimits)), undefined),
   });
 }
 
@@ -111,7 +111,7 @@ export function encodeTables(
     return { id, settings, stamps, tags, soft };
   });
   const omitted = only && {
-    copyDeletes: undefined,
+    reloadableDeletes: undefined,
     leases: [],
     dirty: noDirtyTables,
     links: noLinkTables,
@@ -149,7 +149,7 @@ function valuesOf({
   expirations,
   keyStamps,
   dedupe,
-  copyDeletes,
+  reloadableDeletes,
   leases,
   dirty,
   mergeHistory,
@@ -161,7 +161,7 @@ function valuesOf({
     dirty: dirty.tables(),
     past: mergeHistory.tables,
     links: links.tables(),
-    copyDeletes,
+    reloadableDeletes,
   };
   // ⚑ tables-key-stamps
   return { through, passedAt, keyStamps: keyStamps.entries(), dedupe, ...rows };
@@ -181,7 +181,7 @@ export function loadTables(state: ShardState, bytes: Uint8Array): void {
     throw new DecodeError("invalid bucket in the key invalidation table");
   state.keyStamps = loaded;
   state.dedupe = dedupe;
-  state.copyDeletes = tables.copyDeletes ?? new DedupeTable(copyDeleteLimits);
+  state.reloadableDeletes = tables.reloadableDeletes ?? new DedupeTable(reloadableDeleteLimits);
   state.durable = tables.durable;
   // ⚑ tables-load-leases
   state.leases = new LoadLeases(state.limits.loadLeasesMax, leases);

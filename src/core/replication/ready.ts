@@ -157,5 +157,5 @@ export type ReplicaStatus = {
   /** At a backup: the catch-up or rewind in progress. */
   readonly activity: "following" | "resuming" | "rewinding" | "walking" | "idle";
   /** At the primary: the other replicas. */
-  readonly copies: readonly ReplicaProgressStatus[];
+  readonly replicas: readonly ReplicaProgressStatus[];
 };

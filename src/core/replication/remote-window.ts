@@ -22,7 +22,7 @@ export class RemoteWindow {
 
   /** The size of the next chunk, or 0 if it must wait. */
   sendableBytes(now: Instant): number {
-    // The link may have become slower since the last copy.
+    // The link may have become slower since the last transfer.
     if (now - this.#sentAt > idleMs) {
       this.#bytes = windowBytes.first;
       this.#minRttMs = Number.POSITIVE_INFINITY;

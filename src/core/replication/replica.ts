@@ -76,7 +76,7 @@ export type ReplicaOptions = {
   /** After a merge: the shard's time now. `store` already has the contents of the parts. */
   readonly merged?: MergedReplica | undefined;
   /** The replica as restored from the shutdown checkpoint; the store has its items. */
-  readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;
+  readonly restored?: { readonly replica: RestoredReplica; readonly now: Instant } | undefined;
   /** After a recovery: the shard's time now. `store` already has the durable items. */
   readonly recovered?: Omit<MergedReplica, "merge" | "parts"> | undefined;
   /** Default: nothing is journaled. */
@@ -142,7 +142,7 @@ export class Replica {
     if (recovered !== undefined) this.#data.clock.beginAt(recovered.time, recovered.now);
     if (merged !== undefined) this.#data.beginMerged(merged.merge, merged);
     for (const part of merged?.parts ?? []) this.#data.inheritRestore(part.#data);
-    if (restored !== undefined) restoreInto(this.#data, restored.copy, restored.now);
+    if (restored !== undefined) restoreInto(this.#data, restored.replica, restored.now);
   }
 
   /**
@@ -532,7 +532,7 @@ export class Replica {
       logRecords: this.#data.log.length,
       logBytes: this.#data.log.usedBytes,
       activity: this.#backup?.activity ?? "idle",
-      copies: this.#primary?.replicaStatuses() ?? [],
+      replicas: this.#primary?.replicaStatuses() ?? [],
     };
   }
 

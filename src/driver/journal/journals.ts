@@ -47,7 +47,7 @@ export type JournalsOptions = Omit<RecoveriesDeps, "catalog" | "onProgress"> & {
   readonly files: JournalFiles;
   readonly metrics: Metrics;
   readonly pace: JournalTuning | undefined;
-  readonly copies: ReadonlyMap<ShardId, JournaledShard>;
+  readonly drivers: ReadonlyMap<ShardId, JournaledShard>;
 };
 
 const defaultPace = { slackBytes: 8 * 1024 * 1024, chunkBytes: 256 * 1024, chunkPauseMs: 0 };
@@ -82,7 +82,7 @@ export class Journals {
       onProgress: this.#scheduleMaintenance,
     });
     const journals = (): ShardJournal[] =>
-      Array.from(options.copies.values(), (one) => one.journal);
+      Array.from(options.drivers.values(), (one) => one.journal);
     this.#space = new DiskSpace({ files, clock, journals, onChange: this.#scheduleMaintenance });
     this.#environment = {
       space: this.#space,
@@ -115,7 +115,7 @@ export class Journals {
 
   /** Why a local journal is not accepting all writes. */
   get problem(): string | undefined {
-    for (const { journal } of this.#options.copies.values()) {
+    for (const { journal } of this.#options.drivers.values()) {
       if (journal.hasFailed) return `cannot write its journal: ${this.#lastError}`;
     }
     return this.#lacksRoom() ? "has a nearly full disk, so durable data cannot grow" : undefined;
@@ -143,7 +143,7 @@ export class Journals {
 
   /** Whether any local primary's replies are waiting for the disk. */
   get isHoldingReplies(): boolean {
-    return [...this.#options.copies.values()].some(({ replica, journal }) => {
+    return [...this.#options.drivers.values()].some(({ replica, journal }) => {
       return replica.role() === "primary" && journal.awaitsSync;
     });
   }
@@ -154,7 +154,7 @@ export class Journals {
       this.recoveries.reconfigure(state, now);
     if (this.recoveries.isBusy || this.#space.isLow) this.#scheduleMaintenance();
     if (state.namespaces === before.namespaces) return;
-    for (const { journal } of this.#options.copies.values()) {
+    for (const { journal } of this.#options.drivers.values()) {
       journal.changeMode(state.settings.journal);
     }
   }
@@ -208,14 +208,14 @@ export class Journals {
 
   #onSpaceChange(): void {
     this.#space.refresh();
-    for (const { journal, fastPath } of this.#options.copies.values()) {
+    for (const { journal, fastPath } of this.#options.drivers.values()) {
       journal.onSpaceChange();
       if (journal.isShortOfSpace) fastPath.invalidate();
     }
   }
 
   #handOverFailed(): void {
-    for (const { shard, record, replica, journal } of this.#options.copies.values()) {
+    for (const { shard, record, replica, journal } of this.#options.drivers.values()) {
       const isStuck = journal.isShortOfSpace && !this.#space.isCompacting;
       const cannotWrite = isStuck || (journal.hasFailed && !journal.isReady);
       if (!cannotWrite || !replica.isPrimary()) continue;
@@ -235,13 +235,14 @@ export class Journals {
 
   /** Whether a recovery of the shard may need the older segments of this node. */
   #mayRecover(shard: Shard, { settings }: ControlState): boolean {
-    const { self, copies } = this.#options;
+    const { self, drivers } = this.#options;
     const { recovery, recoverySet, inSync } = shard;
     if (recovery !== undefined) return true;
     // The replica may know of a durable namespace before this node's control state does.
-    const isDurable = (copies.get(shard.id)?.store.durable.length ?? 0) > 0;
+    const isDurable = (drivers.get(shard.id)?.store.durable.length ?? 0) > 0;
     if (recoverySet === undefined && !isDurable) return false;
-    if (settings.journal === "off" && hasMember(inSync, self) && copies.has(shard.id)) return false;
+    if (settings.journal === "off" && hasMember(inSync, self) && drivers.has(shard.id))
+      return false;
     const isMember = recoverySet?.some(({ node }) => node === self.node) ?? false;
     return isMember || hasMember(allReplicasOf(shard), self) || inSync.length < settings.copies;
   }
@@ -250,10 +251,10 @@ export class Journals {
 /** Closes the journals of a merge's parts; undefined if the merged replica needs a base first. */
 export function mergedInheritance(
   { last, time }: Merge,
-  parts: readonly (MergedPart & { readonly copy: JournaledShard })[],
+  parts: readonly (MergedPart & { readonly driver: JournaledShard })[],
 ): SegmentAncestry | undefined {
-  const all = parts.flatMap(({ copy, slots, behindMs }) => {
-    const own = copy.journal.handOff();
+  const all = parts.flatMap(({ driver, slots, behindMs }) => {
+    const own = driver.journal.handOff();
     if (own === undefined || own.merge !== undefined) return [];
     return [{ ...own, parents: own.parents.map((parent) => ({ ...parent, slots, behindMs })) }];
   });

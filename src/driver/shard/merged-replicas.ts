@@ -21,7 +21,7 @@ import type { ShardDriver } from "./shard-driver.js";
 export type LocalMerge = {
   readonly shard: Shard;
   readonly merge: Merge;
-  readonly parts: readonly (MergedPart & { readonly copy: ShardDriver })[];
+  readonly parts: readonly (MergedPart & { readonly driver: ShardDriver })[];
 };
 
 /**
@@ -40,12 +40,12 @@ export function localMergesOf(
     if (!merge.parts.every(({ slots }) => isWithin(slots, shard.slots))) return [];
     const parts = merge.parts.flatMap((part) => {
       const replicas = replaced.filter(({ record }) => record?.slots.lo === part.slots.lo);
-      const [copy] = replicas.filter((one) => isReleased(one, part));
+      const [driver] = replicas.filter((one) => isReleased(one, part));
       assert(
-        copy !== undefined || replicas.length === 0 || !hasMember(shard.inSync, self),
+        driver !== undefined || replicas.length === 0 || !hasMember(shard.inSync, self),
         () => `I10: an in-sync replica of shard ${shard.id} lacks records from before its merge`,
       );
-      return copy === undefined ? [] : [{ ...part, copy }];
+      return driver === undefined ? [] : [{ ...part, driver }];
     });
     return parts.length === merge.parts.length ? [{ shard, merge, parts }] : [];
   });
@@ -63,11 +63,11 @@ export function mergeStores(
   { shard, merge, parts }: LocalMerge,
   now: Instant,
 ): { readonly store: ShardStore; readonly merged: MergedReplica } {
-  const histories = parts.map(({ copy, slots, behindMs }) => {
-    return { shard: copy.shard, slots, behindMs, lost: copy.replica.lostRanges(merge) };
+  const histories = parts.map(({ driver, slots, behindMs }) => {
+    return { shard: driver.shard, slots, behindMs, lost: driver.replica.lostRanges(merge) };
   });
-  const times = parts.map(({ copy, behindMs }) => copy.replica.shardTime(now) + behindMs);
+  const times = parts.map(({ driver, behindMs }) => driver.replica.shardTime(now) + behindMs);
   const time = Math.max(merge.time, ...times) as ShardTime;
-  const merged = { merge, time, now, parts: parts.map(({ copy }) => copy.replica) };
+  const merged = { merge, time, now, parts: parts.map(({ driver }) => driver.replica) };
   return { store: engine.merge(shard.id, histories, merge), merged };
 }

@@ -339,7 +339,7 @@ export class ShardLoads {
     const requiredSequence = read.dependsOn;
     const { expiresAt } = read;
     const name = { namespace: id, key: request.key };
-    const outcome = request.needsBase && store.isClientCopy(name) ? "miss" : found;
+    const outcome = request.needsBase && store.isClientLoaded(name) ? "miss" : found;
     const reply = this.#replyTo(request, outcome, now);
     const wantsLease =
       request.lease !== "none" &&

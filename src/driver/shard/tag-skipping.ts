@@ -109,5 +109,5 @@ export function skipTags(
 /** Whether all replicas and the journal have the log up to `base`. */
 function isFullyReplicated(replica: Replica, base: Sequence): boolean {
   // ⚑ filter-awaits-replicas
-  return replica.acked() >= base && replica.status().copies.every(({ acked }) => acked >= base);
+  return replica.acked() >= base && replica.status().replicas.every(({ acked }) => acked >= base);
 }

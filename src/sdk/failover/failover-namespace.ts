@@ -349,7 +349,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return this.#failover.isLinked(this.name);
   }
 
-  /** A set with a load stamp only stores a copy. */
+  /** A set with a load stamp only stores a reloadable value. */
   #writesOrigin(options?: SetOptions): boolean {
     const { rules } = this.#failover.cluster(this.#failover.clusterFor(this.name)).map;
     const policy = rules.get(this.name)?.origin?.writePolicy ?? "cache";

@@ -36,7 +36,7 @@ const loading = pb.GetResponse_Status_LOADING;
 const failed: ProtoField[] = [[pb.FillRequest_failed, true]];
 const releaseFields: ProtoField[] = [...failed, [pb.FillRequest_unused, true]];
 /** The fields of an `InvalidateRequest` for the mode DROP_COPY, in this cluster only. */
-const dropCopyFields: ProtoField[] = [
+const dropReloadableFields: ProtoField[] = [
   [pb.InvalidateRequest_mode, pb.InvalidateRequest_Mode_DROP_COPY],
   [pb.InvalidateRequest_local, true],
 ];
@@ -154,7 +154,7 @@ export class FetchLoad<Value> {
       if (lease === undefined) {
         if (cached !== undefined || status === negative) return fromCache;
         // A fresh value gets no lease, so one that cannot be decoded has to be removed first.
-        if (status === hit && waitMs === 0 && (await this.#dropCopy())) continue;
+        if (status === hit && waitMs === 0 && (await this.#dropReloadable())) continue;
       }
       let { load } = group;
       while (lease === undefined && isRunning(load, until)) {
@@ -340,7 +340,8 @@ export class FetchLoad<Value> {
         : "LOADED";
     if (response !== undefined) return;
     // No refresh can replace the old value, so it would be served for its whole grace period.
-    if (isUnstorable && reply?.number(pb.GetResponse_status) === stale) await this.#dropCopy();
+    if (isUnstorable && reply?.number(pb.GetResponse_status) === stale)
+      await this.#dropReloadable();
     // Other callers would wait for the lease of a rejected value until it expires.
     await this.#fill(lease, releaseFields);
   }
@@ -414,13 +415,13 @@ export class FetchLoad<Value> {
     }
   }
 
-  /** Returns false if the item was kept, since it may be the only copy, or the request failed. */
-  #dropCopy(): Promise<boolean> {
+  /** Returns false if the item was kept, since it may be irreplaceable, or the request failed. */
+  #dropReloadable(): Promise<boolean> {
     // ⚑ fetch-cleanup-is-no-delete
-    return this.#send("Invalidate", dropCopyFields).then(Boolean, () => false);
+    return this.#send("Invalidate", dropReloadableFields).then(Boolean, () => false);
   }
 
-  /** A load maintains a copy, so it has no access to the methods that change data. */
+  /** A load stores a reloadable value, so it cannot call the methods that change data. */
   #send(
     method: "Get" | "Fill" | "Invalidate",
     fields: readonly ProtoField[] = [],

@@ -177,7 +177,7 @@ export class BatchLoads<Value> {
   async #cachedOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
     const query = loadQueryOf(key, settings, currentLoader());
     return (
-      (await this.#loads.usableCopy(query)) ??
+      (await this.#loads.usableLocalValue(query)) ??
       (await this.#loads.claims.request(query)) ??
       unavailableClaim
     );

@@ -156,16 +156,16 @@ export class Claims<Value> {
     return parts.reachability.isDown ? undefined : readNearby(request.key, timeoutMs, loader);
   }
 
-  /** For nested loads: a local copy that the primary has confirmed during the enclosing load. */
-  async confirmedCopy(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+  /** For nested loads: a local value that the primary has confirmed during the enclosing load. */
+  async confirmedLocalValue(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     const { key, outer } = request;
     const name = this.#calls.idOf(key);
     if (!outer?.inputs.knows(name)) return undefined;
-    const copy = await this.#localCopy(request, this.#host.cached(key));
-    return copy && outer.inputs.isConfirmed(name, provenanceOf(copy).version) ? copy : undefined;
+    const local = await this.#localValue(request, this.#host.cached(key));
+    return local && outer.inputs.isConfirmed(name, provenanceOf(local).version) ? local : undefined;
   }
 
-  async #localCopy(
+  async #localValue(
     request: LoadQuery<Value>,
     cached: NearValue | undefined,
   ): Promise<Claim<Value> | undefined> {
@@ -181,7 +181,7 @@ export class Claims<Value> {
     const primary = this.#requestFromPrimary(request, 0);
     const claim = await within(settings.freshMs, primary).catch(() => undefined);
     if (claim !== undefined) return claim;
-    const local = await this.#localCopy(request, cached);
+    const local = await this.#localValue(request, cached);
     if (local === undefined) return primary;
     this.#abandon(request, primary);
     // An untagged value would be stored even if it was built from an old query result.

@@ -97,7 +97,7 @@ export function loadQueryOf<Value>(
   return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item, outer, status: "HIT" };
 }
 
-/** The dependencies of a namespace's loads. They store and drop copies, but cannot change data. */
+/** The dependencies of a namespace's loads. They store and drop only reloadable values. */
 export type LoadHost<Value> = {
   readonly name: string;
   readonly encodedName: Encoded;
@@ -122,8 +122,8 @@ export type LoadHost<Value> = {
   ) => Promise<Claim<Value>> | undefined;
   /** For how many milliseconds a value that was loaded without the cache may be used. */
   readonly fallbackTtlMs: () => number;
-  /** Returns the sequence of the item's removal; undefined if it was kept as the only copy. */
-  readonly dropCopy: (key: Key, options: CallOptions) => Promise<number | undefined>;
+  /** Returns the sequence of the item's removal; undefined if it was kept as irreplaceable. */
+  readonly dropReloadable: (key: Key, options: CallOptions) => Promise<number | undefined>;
   /** The negative caching TTL in milliseconds; undefined if no node has reported it. */
   readonly negativeMs: () => number | undefined;
   /** Starts a read whose result may be stored in the near cache. */
@@ -212,10 +212,10 @@ export class LoadCalls<Value> {
 
   /** Records a result as an input of the loader that has requested it, if any. */
   recordInput(loader: RunningLoader | undefined, key: Key, provenance: Provenance): void {
-    loader?.recordInput(this.idOf(key), provenance, (copy) => this.#checkCopy(key, copy));
+    loader?.recordInput(this.idOf(key), provenance, (input) => this.#checkInput(key, input));
   }
 
-  async #checkCopy(key: Key, copy: InputVersion): Promise<InputVersion | undefined> {
+  async #checkInput(key: Key, input: InputVersion): Promise<InputVersion | undefined> {
     const { encodedName: namespace, parts } = this.#host;
     if (parts.reachability.isDown || this.isBypassed(key)) return undefined;
     const item = itemBytes(key);
@@ -226,7 +226,7 @@ export class LoadCalls<Value> {
     }).catch(() => undefined);
     if (claim === undefined) return undefined;
     // A plain read also misses stale values and negative entries.
-    if (claim.status === "MISS" || (copy === "miss" && claim.status !== "HIT")) return "miss";
+    if (claim.status === "MISS" || (input === "miss" && claim.status !== "HIT")) return "miss";
     const { validity, version } = provenanceOf(claim);
     // ⚑ check-needs-valid-item
     return validity === "valid" ? version : undefined;
@@ -284,7 +284,11 @@ export class LoadCalls<Value> {
     claim: Claim<Value>,
     options: CallOptions,
   ): Promise<Claim<Value>> {
-    return { ...claim, status: "MISS", loadStamp: (await this.#host.dropCopy(key, options)) ?? 0 };
+    return {
+      ...claim,
+      status: "MISS",
+      loadStamp: (await this.#host.dropReloadable(key, options)) ?? 0,
+    };
   }
 
   /**
@@ -365,7 +369,7 @@ export class LoadCalls<Value> {
       const { name: namespace } = this.#host;
       const hasOldValue = status !== "MISS" && isUnstorable(reason);
       const error = hasOldValue
-        ? await withOldValueOutcome(reason, this.#host.dropCopy(key, {}))
+        ? await withOldValueOutcome(reason, this.#host.dropReloadable(key, {}))
         : reason;
       const hasListeners = parts.events.emit("loadTrouble", {
         namespace,

@@ -8,10 +8,10 @@ import type { InputVersion, Provenance } from "./provenance.js";
 /** `stale` includes everything that is neither known to be valid, nor to be invalidated. */
 export type Inputs = "none" | "valid" | "stale" | "invalidated";
 
-/** Asks the primary about a copy. Returns the valid version there, if any. Never rejects. */
-export type CopyCheck = (copy: InputVersion) => Promise<InputVersion | undefined>;
+/** Asks the primary about an input. Returns the valid version there, if any. Never rejects. */
+export type InputCheck = (input: InputVersion) => Promise<InputVersion | undefined>;
 
-type CheckedCopy = {
+type CheckedInput = {
   readonly name: string;
   readonly version: InputVersion;
   readonly checked: Promise<void>;
@@ -23,7 +23,7 @@ export class LoaderInputs {
   hasStaleValue = false;
   /** The versions that primaries have confirmed, by load id. */
   readonly #confirmed = new Map<string, InputVersion[]>();
-  readonly #copies = new Map<string, CheckedCopy>();
+  readonly #checks = new Map<string, CheckedInput>();
 
   /** Whether no further input can make the value fit to be stored with tags. */
   get isSuspect(): boolean {
@@ -35,8 +35,8 @@ export class LoaderInputs {
     return this.#confirmed.has(name);
   }
 
-  isConfirmed(name: string, copy: InputVersion | undefined): boolean {
-    return this.#confirmed.get(name)?.some((valid) => confirms(valid, copy)) === true;
+  isConfirmed(name: string, input: InputVersion | undefined): boolean {
+    return this.#confirmed.get(name)?.some((valid) => confirms(valid, input)) === true;
   }
 
   confirm(name: string, version: InputVersion | undefined): void {
@@ -44,25 +44,25 @@ export class LoaderInputs {
     this.#confirmed.set(name, [...(this.#confirmed.get(name) ?? []), version]);
   }
 
-  /** Starts a background check of a copy, unless it has one. */
-  check(name: string, version: InputVersion, ask: CopyCheck): void {
+  /** Starts a background check of an input, unless it has one. */
+  check(name: string, version: InputVersion, ask: InputCheck): void {
     const id = `${version} ${name}`;
-    if (this.#copies.has(id)) return;
+    if (this.#checks.has(id)) return;
     const checked = ask(version).then((valid) => this.confirm(name, valid));
-    this.#copies.set(id, { name, version, checked });
+    this.#checks.set(id, { name, version, checked });
   }
 
   get needsSettling(): boolean {
-    return this.#copies.size > 0 && !this.isSuspect;
+    return this.#checks.size > 0 && !this.isSuspect;
   }
 
-  /** Waits for the checks. A copy that is still unconfirmed afterwards is a stale input. */
+  /** Waits for the checks. An input that is still unconfirmed afterwards is a stale input. */
   async settle(timeoutMs: number): Promise<void> {
-    const copies = [...this.#copies.values()];
+    const checks = [...this.#checks.values()];
     // ⚑ load-awaits-checks
-    await within(timeoutMs, Promise.all(copies.map(({ checked }) => checked)));
+    await within(timeoutMs, Promise.all(checks.map(({ checked }) => checked)));
     // ⚑ unconfirmed-copy-is-stale
-    if (!copies.every(({ name, version }) => this.isConfirmed(name, version))) this.state = "stale";
+    if (!checks.every(({ name, version }) => this.isConfirmed(name, version))) this.state = "stale";
   }
 
   /** The provenance of a value that was built from these inputs. */
@@ -78,9 +78,9 @@ export class LoaderInputs {
 }
 
 /** A higher version was written after the primary's response, and thus after the load began. */
-function confirms(valid: InputVersion, copy: InputVersion | undefined): boolean {
+function confirms(valid: InputVersion, input: InputVersion | undefined): boolean {
   // ⚑ absence-confirms-itself
-  if (typeof valid !== "number" || typeof copy !== "number") return copy === valid;
+  if (typeof valid !== "number" || typeof input !== "number") return input === valid;
   // ⚑ older-copy-is-unconfirmed
-  return copy >= valid;
+  return input >= valid;
 }

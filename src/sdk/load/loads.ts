@@ -111,16 +111,16 @@ export class Loads<Value> {
     if (outer === undefined) return this.#coalesce(query, loader, signal);
     const wait = { names: [this.calls.idOf(key)], needsFresh: settings.freshMs > 0 };
     return outer.track(wait, async () => {
-      const copy = await this.usableCopy(query);
-      if (copy === undefined) return this.#coalesce(query, loader, signal);
-      this.#deliver(query, provenanceOf(copy));
-      return copy.value;
+      const local = await this.usableLocalValue(query);
+      if (local === undefined) return this.#coalesce(query, loader, signal);
+      this.#deliver(query, provenanceOf(local));
+      return local.value;
     });
   }
 
-  /** A local copy that makes a request unnecessary. */
-  async usableCopy(query: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
-    if (query.settings.freshMs > 0) return this.claims.confirmedCopy(query);
+  /** A local value that makes a request unnecessary. */
+  async usableLocalValue(query: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+    if (query.settings.freshMs > 0) return this.claims.confirmedLocalValue(query);
     const cached = this.host.cached(query.key);
     return cached && nearClaim(cached);
   }

@@ -1,5 +1,5 @@
 // Plain reads (`get`, `lookup` and `getMany`) by a loader. A near cache or replica may not have an
-// acknowledged invalidation yet, so the primary must confirm their copies if the loaded value may
+// acknowledged invalidation yet, so the primary must confirm their values if the loaded value may
 // have tags, unless the call itself accepts an old value.
 
 import type { RunParts } from "../call/run-parts.js";
@@ -40,8 +40,8 @@ export async function readForLoader<Options extends CallOptions & Freshness, Val
   // ⚑ nested-get-reads-primary
   if (freshMs > 0 && !reachability.isDown) {
     const name = calls.idOf(key);
-    const copy = loader.inputs.knows(name) ? await lookup(key, options) : undefined;
-    if (copy !== undefined && loader.inputs.isConfirmed(name, versionOf(copy))) return copy;
+    const known = loader.inputs.knows(name) ? await lookup(key, options) : undefined;
+    if (known !== undefined && loader.inputs.isConfirmed(name, versionOf(known))) return known;
     const timeoutMs = Math.min(freshMs, timeoutOf(options) ?? settings.timeoutMs);
     const fromPrimary = () => lookup(key, { ...options, readMode: "linearizable", timeoutMs });
     try {
@@ -54,7 +54,7 @@ export async function readForLoader<Options extends CallOptions & Freshness, Val
     // ⚑ weak-get-is-a-copy
     return use(await lookup(key, options), "copy");
   } catch (error) {
-    // The loader may catch an error that an old copy has caused.
+    // The loader may catch an error that an old value has caused.
     calls.recordInput(loader, key, unverified);
     throw error;
   }

@@ -6,7 +6,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { invalid } from "../../model/cache-error.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import type { Router } from "../map/router.js";
-import { type CopyCheck, LoaderInputs } from "./loader-inputs.js";
+import { type InputCheck, LoaderInputs } from "./loader-inputs.js";
 import { type Permit, PermitHolder } from "./permit.js";
 import type { Provenance } from "./provenance.js";
 
@@ -131,8 +131,8 @@ export class RunningLoader {
     this.#mayHaveTags = true;
   }
 
-  /** Records the result of a read. An unconfirmed copy is checked in the background. */
-  recordInput(name: string, { status, validity, version }: Provenance, ask: CopyCheck): void {
+  /** Records the result of a read. An unconfirmed input is checked in the background. */
+  recordInput(name: string, { status, validity, version }: Provenance, ask: InputCheck): void {
     if (!this.isRunning) return;
     const { inputs } = this;
     if (validity === "valid") {

@@ -246,7 +246,7 @@ export class Replayer {
       if (refused.length > 0) this.#report(terms, refused, "refused", invalid(text));
     } catch (error) {
       if (!(error instanceof CacheError) || error.retryable) throw error;
-      // Earlier releases drop copies in only one namespace at a time.
+      // Earlier releases drop reloadable items in only one namespace at a time.
       if (round !== undefined) {
         this.#repeat({ ...terms, slots: allSlots }, this.#remove(group, entries), new Set());
         return;

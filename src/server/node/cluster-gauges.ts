@@ -85,12 +85,12 @@ export class ClusterGauges {
   #lags(): { readonly labels: { readonly to: string }; readonly value: number }[] {
     const lags = new Map<string, number>();
     const { shards } = this.#node.state;
-    for (const { replica, shard } of this.#node.copies()) {
+    for (const { replica, shard } of this.#node.shardDrivers()) {
       if (replica.role() !== "primary") continue;
-      const { last, copies } = replica.status();
+      const { last, replicas } = replica.status();
       const record = shards[shard];
       const members = record === undefined ? [] : replicasOf(record).map(({ node }) => node);
-      for (const { member, acked } of copies) {
+      for (const { member, acked } of replicas) {
         if (!members.includes(member.node)) continue;
         // Sequences of different epochs cannot be subtracted.
         const behind = ordinalOf(acked) === ordinalOf(last) ? last - acked : counterOf(last);

@@ -75,7 +75,7 @@ export async function measureNode(
   metrics.gauge("holdfast_lease_held", node.holdsLease() ? 1 : 0);
   metrics.gauge("holdfast_time_seconds", node.options.ports.clock.wall() / 1000);
   metrics.gauge("holdfast_shards_serving", node.servingShards().length);
-  metrics.gauge("holdfast_shards_copies", [...node.copies()].length);
+  metrics.gauge("holdfast_shards_copies", [...node.shardDrivers()].length);
   metrics.gauge("holdfast_requests_parked", cache.parked);
   metrics.gauge("holdfast_items_bytes", node.options.engine.bytesUsed());
   metrics.gauge("holdfast_items_held_bytes", node.options.engine.bytesHeld());

@@ -135,7 +135,7 @@ export function* replicaStats(
   readonly isPrimary: boolean;
   readonly stats: NamespaceStats;
 }> {
-  for (const { shard, store, replica } of node.copies()) {
+  for (const { shard, store, replica } of node.shardDrivers()) {
     const isPrimary = replica.role() === "primary";
     for (const stats of store.stats(isExact)) yield { shard, isPrimary, stats };
   }
@@ -184,7 +184,7 @@ function rowsOf(node: NodeDriver, request: StatsRequest): readonly StatsRow[] {
     const row = { namespace: stats.name, shard: undefined, counts: countsOf(stats, isPrimary) };
     add(sums, row, times);
   }
-  for (const { shard, store, replica } of node.copies()) {
+  for (const { shard, store, replica } of node.shardDrivers()) {
     if (!store.hasDirty() || replica.role() !== "primary") continue;
     for (const id of store.dirtyNamespaces()) {
       const namespace = store.configOf(id);

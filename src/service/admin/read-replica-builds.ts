@@ -5,7 +5,7 @@ import type { NodeDriver } from "../../driver/node.js";
 import { allReplicasOf, followersOf, hasMember, type Shard } from "../../model/shard-map.js";
 
 /**
- * Describes the copies in progress; undefined if there are none. A replica that has no memory or
+ * Describes the builds in progress; undefined if there are none. A replica that has no memory or
  * cannot reach its primary is left out, because waiting for it would block a rollout forever.
  */
 export function readReplicaBuilds(node: NodeDriver): string | undefined {

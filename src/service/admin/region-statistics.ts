@@ -34,7 +34,7 @@ export function regionCountsOf(node: NodeDriver): RegionCounts {
     if (region !== localRegion) sentBytes += transport.sentBytesTo?.(id) ?? 0;
   }
   let [copies, oldest, unproven] = [0, 0, 0];
-  for (const { shard, replica } of node.copies()) {
+  for (const { shard, replica } of node.shardDrivers()) {
     if (replica.role() === "primary" || node.ages === undefined) continue;
     copies++;
     const proof = node.ages.proofOf(shard);
@@ -42,7 +42,7 @@ export function regionCountsOf(node: NodeDriver): RegionCounts {
     else oldest = Math.max(oldest, Math.ceil(node.ages.ageOf(proof)));
   }
   const stalenessMs = copies === 0 || unproven > 0 ? undefined : oldest;
-  return { copyReads: node.copyReads, stalenessMs, copies, sentBytes };
+  return { copyReads: node.replicaReads, stalenessMs, copies, sentBytes };
 }
 
 export class RegionStatistics {

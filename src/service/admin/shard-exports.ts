@@ -229,8 +229,9 @@ function inVersion(record: DataRecord, version: number): DataRecord {
     return inVersion({ ...record, result: undefined }, version);
   }
   if (!("dedupe" in record) || !record.dedupe) return record;
-  const isCopyDelete = record.dedupe.outcome.status === "COPY_DELETED";
-  if (version >= introducedIn[isCopyDelete ? "copyDeletes" : "writeClaims"]) return record;
+  const isReloadableDelete = record.dedupe.outcome.status === "COPY_DELETED";
+  if (version >= introducedIn[isReloadableDelete ? "reloadableDeletes" : "writeClaims"])
+    return record;
   return { ...record, dedupe: { ...record.dedupe, outcome: storedOutcome } };
 }
 

@@ -33,16 +33,16 @@ export function shardReports(
   only?: ReadonlySet<ShardId>,
 ): readonly ShardReport[] {
   const reports: ShardReport[] = [];
-  for (const { shard, replica, store } of node.copies()) {
+  for (const { shard, replica, store } of node.shardDrivers()) {
     if (only?.has(shard) === false || replica.role() !== "primary") continue;
-    const { last, copies } = replica.status();
+    const { last, replicas } = replica.status();
     let [items, bytes, requests] = [0, 0, counterOf(last)];
     for (const one of store.stats()) {
       items += one.items;
       bytes += one.bytes;
       requests += one.hits + one.misses + one.stale + one.negative;
     }
-    const transfers = copies
+    const transfers = replicas
       .filter((peer) => peer.state === "walking")
       .map(({ member, itemsScanned, bytesScanned }) => {
         return { to: member.node, items: itemsScanned, bytes: bytesScanned };

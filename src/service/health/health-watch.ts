@@ -58,14 +58,14 @@ export class HealthWatch {
     }
     found.push(
       ...this.#origins.check(this.#originFacts(now), elapsedMs),
-      ...this.#operations.checkCopies(state, (move) => this.#transferOf(move), elapsedMs),
+      ...this.#operations.checkTransfers(state, (move) => this.#transferOf(move), elapsedMs),
     );
     for (const warning of found) warnings.raise(warning, now);
   }
 
   #originFacts(now: Instant): OriginFacts {
     const { node, flushes } = this.#deps;
-    const replicas = node.areReplicasIdle ? [] : [...node.copies()];
+    const replicas = node.areReplicasIdle ? [] : [...node.shardDrivers()];
     return {
       backlogs: replicas.flatMap((replica) => replica.flushBacklogs(now)),
       flushError: (namespace) => flushes.errorOf(namespace),
@@ -76,8 +76,8 @@ export class HealthWatch {
   }
 
   #transferOf({ shard, to }: MoveRecord) {
-    const copies = this.#deps.node.shard(shard)?.replica.status().copies;
-    return copies?.find(({ member }) => sameMember(member, to));
+    const replicas = this.#deps.node.shard(shard)?.replica.status().replicas;
+    return replicas?.find(({ member }) => sameMember(member, to));
   }
 
   #updateRegistrations(now: Instant): void {

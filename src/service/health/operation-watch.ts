@@ -12,7 +12,7 @@ import { ConditionAges } from "./condition-ages.js";
 type State = Pick<ControlState, "inProgress" | "shards">;
 type Transfer = Pick<ReplicaProgressStatus, "state" | "acked" | "itemsScanned" | "awaitsJournal">;
 
-/** How far a move's copy has come. */
+/** How far a move's transfer has come. */
 type Mark = { items: number; itemsMax: number; restarts: number; acked: number; idleMs: Duration };
 
 const stalledMs: Duration = 30_000;
@@ -23,14 +23,14 @@ export class OperationWatch {
   readonly #unchanged = new ConditionAges();
 
   /** @param transferOf undefined unless this node is the primary that copies to the target */
-  checkCopies(
+  checkTransfers(
     state: State,
     transferOf: (move: MoveRecord) => Transfer | undefined,
     elapsedMs: Duration,
   ): Warning[] {
     const before = this.#marks;
     this.#marks = new Map();
-    return copyingMoves(state).flatMap((move) => {
+    return transferringMoves(state).flatMap((move) => {
       const transfer = transferOf(move);
       if (transfer === undefined) return [];
       const mark = before.get(move.id) ?? {
@@ -52,14 +52,14 @@ export class OperationWatch {
     });
   }
 
-  /** Other operations may wait for a copy, or for each other, so any progress counts for all. */
+  /** Other operations may wait for a transfer or each other, so any progress counts for all. */
   checkSteps(state: State, elapsedMs: Duration): Warning[] {
     const running = [...state.inProgress.values()];
     // A split or a move that is stuck may begin one handover after another.
     const lasting = running.filter(({ kind }) => kind !== "hand-over");
     const judged = lasting.length > 0 ? lasting : running;
     const phases = judged.map(({ id, phase }) => `${id} ${phase}`).join();
-    const isWaiting = judged.length > 0 && copyingMoves(state).length === 0;
+    const isWaiting = judged.length > 0 && transferringMoves(state).length === 0;
     this.#unchanged.update(isWaiting ? [phases] : [], elapsedMs);
     if (!this.#unchanged.hasLasted(phases, stalledMs)) return [];
     const cause = "it waits for a node that is down or unreachable, or for one with enough memory";
@@ -69,7 +69,7 @@ export class OperationWatch {
   }
 }
 
-function copyingMoves({ inProgress, shards }: State): MoveRecord[] {
+function transferringMoves({ inProgress, shards }: State): MoveRecord[] {
   return [...inProgress.values()].filter(
     (one): one is MoveRecord =>
       one.kind === "move" &&
@@ -78,9 +78,9 @@ function copyingMoves({ inProgress, shards }: State): MoveRecord[] {
   );
 }
 
-/** Updates the mark, and returns whether the copy has advanced. */
+/** Updates the mark, and returns whether the transfer has advanced. */
 function advance(mark: Mark, { state, acked, itemsScanned, awaitsJournal }: Transfer): boolean {
-  // A copy that keeps starting over advances only when it gets further than before.
+  // A transfer that keeps starting over advances only when it gets further than before.
   if (itemsScanned < mark.items && ++mark.restarts === 1) mark.itemsMax = 0;
   const hasScanned = itemsScanned > mark.itemsMax;
   const hasReplayed = state !== "walking" && state !== "probing" && acked > mark.acked;

@@ -29,7 +29,7 @@ export function starvedNodes({ nodes }: Pick<ControlState, "nodes">): Warning[] 
   });
 }
 
-/** Reports shards that have restarted empty, unless they held only copies. */
+/** Reports shards that have restarted empty, unless they held only reloadable items. */
 export function lostData(
   state: Pick<ControlState, "history" | "namespaces" | "shards">,
   wallMs: number,

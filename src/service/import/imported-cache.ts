@@ -152,7 +152,7 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
         respond(result);
       });
     }
-    // A link must not flush the source server: the other region may only have emptied its copies.
+    // A link must not flush the source server: the other region may only have emptied its cache.
     const { fromLink, wholeNamespace, local } = invalidation;
     const isLinkFlush = local === "gap" || (fromLink && wholeNamespace);
     const isLocalOnly = gate.phaseOf(namespace) === undefined || isLinkFlush;

@@ -1,5 +1,5 @@
 // Flushes that a link delivers while an import's source server is authoritative (PROTOCOL §20).
-// That server may hold more than copies, and a late flush would erase newer writes, so such a flush
+// That server may hold irreplaceable data, and a late flush would erase newer writes, so a flush
 // is never applied. The link is told, and the namespace is marked until an operator acts. After the
 // cutover the flush is applied, but counts as a loss of data, which does not reach the source.
 

@@ -292,8 +292,8 @@ function hasApplied(node: DataNode, { driver, sequence }: ObservedShard, member:
   if (sameMember(member, record?.primary)) return replica.last() >= sequence;
   // Most replicas are in sync, and all of those have what the primary counts as acknowledged.
   if (replica.acked() >= sequence && record && hasMember(record.inSync, member)) return true;
-  const { copies } = replica.status();
-  const peer = copies.find((one) => sameMember(one.member, member));
+  const { replicas } = replica.status();
+  const peer = replicas.find((one) => sameMember(one.member, member));
   // A replica that has left the shard serves no reads.
   return peer === undefined || peer.acked >= sequence;
 }

@@ -61,7 +61,7 @@ const wireRequest = struct({
   tags: list(text()),
   /**
    * Bit 0 = soft. From cluster version 4, 1 = local. From 5, 2 = gap, 3 = skip, 4 = barrier. From
-   * 7, 5 = copies only. From 10, 6 = repeat.
+   * 7, 5 = reloadable items only. From 10, 6 = repeat.
    */
   flags: bits8,
   wait: enumOf(["PRIMARY", "IN_SYNC"]),

@@ -188,7 +188,7 @@ export class InvalidationService {
   ): Pick<CacheError, "code" | "message"> | undefined {
     if (!copyOnly) return undefined;
     const { clusterVersion, namespaces } = this.#node.state;
-    if (tags.length === 0 && clusterVersion >= introducedIn.copyRules) return undefined;
+    if (tags.length === 0 && clusterVersion >= introducedIn.reloadableRules) return undefined;
     const config = namespaces.get(namespace)?.config;
     const isKnown =
       tags.length > 0 ? clusterVersion >= introducedIn.tagReplays : config !== undefined;

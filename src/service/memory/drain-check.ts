@@ -68,7 +68,7 @@ export class DrainCheck {
   }
 
   #localReport(): ShardUsage[] {
-    const primaries = [...this.#node.copies()].filter(
+    const primaries = [...this.#node.shardDrivers()].filter(
       ({ replica }) => replica.role() === "primary",
     );
     return primaries.map(({ store }) => store.usage());
@@ -91,14 +91,14 @@ function capacityError(
       .filter((node) => holdsItems(node) && isAtSite(site, node))
       .map(({ memoryBytes }) => memoryBytes);
     // The control plane rejects a drain that leaves too few nodes.
-    if (memory.length < site.copies) continue;
+    if (memory.length < site.replicaCount) continue;
     // A node holds at most one replica per shard, so memory beyond the total size is unusable.
     const usable = memory.reduce((sum, bytes) => sum + Math.min(bytes, withReserve(total, 1)), 0);
     const largest = withReserve(Math.max(0, ...sizes), 1);
     const hosts = memory.filter((bytes) => bytes >= largest).length;
-    if (usable >= withReserve(total, site.copies) && hosts >= site.copies) continue;
+    if (usable >= withReserve(total, site.replicaCount) && hosts >= site.replicaCount) continue;
     const size = `${Math.round(total / 2 ** 20)}mb`;
-    const need = `${site.copies} replicas of the ${size} of unevictable data`;
+    const need = `${site.replicaCount} replicas of the ${size} of unevictable data`;
     const advice = "add a node first, or delete data";
     return new CacheError(
       "BUDGET_EXCEEDED",

@@ -112,7 +112,7 @@ export class NodeSurvey {
   }
 
   #primaries(): ShardDriver[] {
-    return [...this.#node.copies()].filter(({ replica }) => replica.role() === "primary");
+    return [...this.#node.shardDrivers()].filter(({ replica }) => replica.role() === "primary");
   }
 
   /** Returns the totals of non-empty namespaces. */

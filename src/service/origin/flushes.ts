@@ -32,7 +32,7 @@ export type FlushesDeps = {
   readonly workers: Pick<OriginWorkers, "submit">;
   readonly clock: Clock;
   readonly warnings: Pick<NodeWarnings, "raise">;
-  readonly copies: () => Iterable<Replica>;
+  readonly shardDrivers: () => Iterable<Replica>;
   readonly areReplicasIdle: () => boolean;
   readonly namespaces: () => Namespaces; // The same object until a namespace changes.
   /** Calls the listener regularly. */
@@ -85,7 +85,7 @@ export class Flushes {
   stats(): readonly FlushStats[] {
     const now = this.#deps.clock.now();
     const sums = new Map<string, FlushStats>();
-    for (const replica of this.#deps.copies()) {
+    for (const replica of this.#deps.shardDrivers()) {
       for (const one of replica.flushStats(now)) {
         const sum = sums.get(one.namespace);
         sums.set(one.namespace, {
@@ -109,7 +109,7 @@ export class Flushes {
     const writeBehind = this.#writeBehindNamespaces();
     // A replica with dirty items is never idle.
     if (writeBehind.size > 0 || !this.#deps.areReplicasIdle()) {
-      for (const replica of this.#deps.copies()) {
+      for (const replica of this.#deps.shardDrivers()) {
         for (const flush of replica.takeFlushes(writeBehind, now, this.#queues))
           this.#queueOf(flush).waiting.push(flush);
       }

@@ -8,8 +8,8 @@ import { introducedIn } from "../../model/feature-versions.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import { selfLink } from "../../model/settings.js";
 import { CacheClient } from "../../sdk/cache-client.js";
-import { copyClient } from "../../sdk/copy-client.js";
 import { type LinkInvalidateOptions, linkFields } from "../../sdk/invalidator.js";
+import { reloadableClient } from "../../sdk/reloadable-client.js";
 import type { Delivery } from "./link.js";
 import type { TargetSettings } from "./link-options.js";
 import { unfollowedNamespaces } from "./origin-coverage.js";
@@ -113,7 +113,7 @@ export class TargetCluster {
   }
 
   async #send({ namespace, kind, names, soft, write }: Names): Promise<Delivery> {
-    const items = copyClient(this.#client.namespace(namespace));
+    const items = reloadableClient(this.#client.namespace(namespace));
     const gap = kind === "gap";
     const ofWrite = write === "repeat";
     const repeat = ofWrite || this.#client === this.#source;

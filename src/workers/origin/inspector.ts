@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { fromUtf8 } from "../../base/bytes.js";
 import { jsonParts } from "../../base/json-parts.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
-import { copyClient } from "../../sdk/copy-client.js";
+import { reloadableClient } from "../../sdk/reloadable-client.js";
 import type { Source, SourceItem } from "./sources/source.js";
 
 /** The result of comparing sampled cache items with their rows. */
@@ -79,7 +79,7 @@ async function compare(
   key: Uint8Array,
 ): Promise<"right" | "wrong" | "unlike"> {
   const { cache, signal } = parts;
-  const items = copyClient(cache.namespace(namespace));
+  const items = reloadableClient(cache.namespace(namespace));
   const lookup = await items.lookup(key, { signal });
   if (lookup.status === "MISS") return "unlike";
   const comparison = matchesRow(lookup.value, await loadItem(parts, key));

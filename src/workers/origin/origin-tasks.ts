@@ -8,7 +8,7 @@ import type { Flushed, FlushPart } from "../../model/flush.js";
 import { slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
-import { copyClient } from "../../sdk/copy-client.js";
+import { reloadableClient } from "../../sdk/reloadable-client.js";
 import { deadlineSignal } from "../postgres/pooled-cancel.js";
 import { inspect, type OriginInspection } from "./inspector.js";
 import { type Access, isRequestError, SourceHealth } from "./source-health.js";
@@ -118,7 +118,7 @@ export class OriginTasks {
   async invalidateWritten({ namespace, write }: cache.v1.OriginTask): Promise<void> {
     if (!write) return;
     try {
-      await copyClient(this.#cache.namespace(namespace)).invalidateKeys([write.key]);
+      await reloadableClient(this.#cache.namespace(namespace)).invalidateKeys([write.key]);
     } catch {
       this.counts.failures++;
     }

@@ -473,17 +473,17 @@ export class OriginWorker implements AsyncDisposable {
     await Promise.allSettled(this.#tasks.writesFor.map((name) => this.#invalidateCopies(name)));
   }
 
-  /** Invalidates a namespace whose items are copies of rows. Retries until the worker closes. */
+  /** Invalidates a namespace whose items are loaded from rows. Retries until the worker closes. */
   async #invalidateCopies(namespace: string): Promise<void> {
     const isFollowed = followedNamespaces(this.#settings).includes(namespace);
-    if (!isFollowed && (await this.#mayHaveOnlyCopies(namespace))) return;
+    if (!isFollowed && (await this.#mayHaveIrreplaceableItems(namespace))) return;
     const loaded = new Targets();
     loaded.addNamespace(namespace);
     await this.#invalidateMissed(loaded, this.#abort.signal);
   }
 
   /** Whether a namespace keeps unevictable items that are never written to the database. */
-  async #mayHaveOnlyCopies(namespace: string): Promise<boolean> {
+  async #mayHaveIrreplaceableItems(namespace: string): Promise<boolean> {
     const { signal } = this.#abort;
     for (;;) {
       try {

@@ -42,7 +42,7 @@ it.each(["FLUSHDB", "FLUSHALL"])("lists a blocked consumer, and wakes it on %s",
     .xreadgroup("GROUP", "g", "ann", "BLOCK", 0, "STREAMS", "events", ">")
     .catch(String);
   const blockedShards = (): number =>
-    [...node.running.node.copies()].filter((one) => one.hasBlockedClients).length;
+    [...node.running.node.shardDrivers()].filter((one) => one.hasBlockedClients).length;
   await eventually(() => expect(blockedShards()).toBe(2));
   expect(String(await redis.xinfo("CONSUMERS", "events", "g"))).toContain("ann");
   await redis.call(flush);

@@ -93,7 +93,7 @@ it.each<[string, Request, unknown, PlainReply]>([
   "loses no write if its holds are lost before %s and %j runs",
   async (event, write, ...expected) => {
     const reply = await renameWith(event, () => {
-      for (const shard of node.running.node.copies()) shard.stop();
+      for (const shard of node.running.node.shardDrivers()) shard.stop();
       return other.call(...write);
     });
     expect([reply, await values()]).toEqual(expected);
@@ -130,7 +130,7 @@ it("starts again if only the source's hold is lost while its write waits", async
   const reply = await renameWith("rename_to", async () => {
     const driver = node.running.node;
     const shard = driver.map().slotTable[slotOf(Buffer.from("from"))];
-    for (const replica of driver.copies()) if (replica.shard === shard) replica.stop();
+    for (const replica of driver.shardDrivers()) if (replica.shard === shard) replica.stop();
     await other.call("INCR", "from");
     // This waits until the rename has noticed, and released the destination.
     await other.call("SET", "to", 5);

@@ -337,7 +337,7 @@ describe("a replica that lags", () => {
     for (let i = 0; i < 1000; i++) world.primary.set(`k${i}`, "x".repeat(100), world.instant);
     world.run(150);
     expect(sent).toBeLessThan(10_000 / 100);
-    expect(world.primary.replica.status().copies[0]?.inFlightBytes).toBeLessThan(11_000);
+    expect(world.primary.replica.status().replicas[0]?.inFlightBytes).toBeLessThan(11_000);
     world.onSend = undefined;
     world.run(1500);
     expectEqual(world, "n2");

@@ -11,7 +11,7 @@ describe("an addition", () => {
     world.join("n2");
     const { replica } = world.primary;
     // Writes continue, so the replica lags when its acks start to count. Then the link breaks.
-    for (let i = 0; replica.status().copies[0]?.state !== "streaming"; i++) {
+    for (let i = 0; replica.status().replicas[0]?.state !== "streaming"; i++) {
       world.step();
       world.primary.set(`k${i}`, "1", world.instant);
     }

@@ -112,7 +112,7 @@ it("prepares a filter before the first invalidation once many tags were written"
     last: () => shard.last,
     role: () => "primary",
     acked: () => acked,
-    status: () => ({ copies: [] }),
+    status: () => ({ replicas: [] }),
   };
   const driver = { store, replica, fastPath: { servesAt: () => true } } as never;
   const adopt = vi.spyOn(store.skips, "adopt");

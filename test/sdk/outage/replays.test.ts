@@ -90,7 +90,7 @@ it("reports a wrong token or certificate", async () => {
 it("gives adapters no namespace before its rules are known", async () => {
   await using client = await connectLazily();
   const source = new ItemSource(client, { namespace: "missing", codec: text });
-  await expect(source.copies()).rejects.toMatchObject({ code: "NO_PRIMARY" });
+  await expect(source.reloadables()).rejects.toMatchObject({ code: "NO_PRIMARY" });
   await client
     .namespace("rows")
     .get("k")

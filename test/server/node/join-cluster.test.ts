@@ -42,7 +42,7 @@ describe("--join", () => {
     const config = await configOf("n2", first.address);
     const second = await startNode(config, (reason) => expect.unreachable(reason));
     const completeReplicas = () =>
-      [...second.node.copies()].filter(({ replica }) => replica.position().complete);
+      [...second.node.shardDrivers()].filter(({ replica }) => replica.position().complete);
     await eventually(() => expect(completeReplicas()).toHaveLength(8));
     await second.shutDown({ timeoutMs: 10_000, handsOver: true });
     await second.stop();

@@ -17,7 +17,7 @@ function node(replicas: number) {
     for (const store of stores) store.apply(sequence(firstEpoch + at), record, shardTime(1));
   }
   const driver = {
-    copies: () =>
+    shardDrivers: () =>
       stores.map((store, at) => {
         const role = at % 2 === 0 ? "primary" : "backup";
         return { shard: store.shard, store, replica: { role: () => role } };

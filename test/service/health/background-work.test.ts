@@ -43,7 +43,7 @@ describe("an operation", () => {
     const [watch, state] = [new OperationWatch(), stateOf({ kind: "move" }, [to])];
     const base = { state: "walking", acked: 0, itemsScanned: 0, awaitsJournal: false };
     expectWarning(isExpected, (second) => [
-      ...watch.checkCopies(state, () => ({ ...base, ...transferAt(second) }) as never, 1000),
+      ...watch.checkTransfers(state, () => ({ ...base, ...transferAt(second) }) as never, 1000),
       ...watch.checkSteps(state, 1000),
     ]);
   });

@@ -24,7 +24,7 @@ function flush(result: Partial<Flushed>, postponed = 0) {
     },
     clock: { now: () => instant(0) } as FlushesDeps["clock"],
     warnings: { raise },
-    copies: () => [{ takeFlushes, flushStats }],
+    shardDrivers: () => [{ takeFlushes, flushStats }],
     areReplicasIdle: () => false,
     namespaces: () => namespaces,
     onTick: (listener) => {

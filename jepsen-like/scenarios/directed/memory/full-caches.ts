@@ -69,7 +69,7 @@ function write(stage: Stage, batch: Batch): string[] {
 
 function isWithinMemory(stage: Stage): true {
   for (const { id, running } of stage.cluster.nodes.values()) {
-    for (const { shard, replica } of running?.driver.copies() ?? []) {
+    for (const { shard, replica } of running?.driver.shardDrivers() ?? []) {
       stage.demand(!replica.isOutOfMemory, "I41", `${id} has run out of memory for shard ${shard}`);
     }
   }

@@ -160,7 +160,7 @@ const damageStopsNothing: Directed = {
     createDurable(stage);
     const run = (line: string): string => redis(stage, stage.leader(), jobs, line);
     for (const key of ["broken", "intact"]) run(`RPUSH ${key} ${elements}`);
-    const replicasOn = (node: SimNode) => [...stage.running(node).driver.copies()];
+    const replicasOn = (node: SimNode) => [...stage.running(node).driver.shardDrivers()];
     for (const { store } of stage.others().flatMap(replicasOn)) removePages(store, "broken");
     const [target = stage.node(1)] = stage.others().filter((node) => !isInSync(stage, 0, node));
     stage.move(0, target);

@@ -52,7 +52,7 @@ function backupOf(stage: Stage): SimNode {
 }
 
 function storeOn(stage: Stage, node: SimNode): ShardStore {
-  const [replica] = stage.running(node).driver.copies();
+  const [replica] = stage.running(node).driver.shardDrivers();
   if (replica === undefined) throw new NotReached(`${node.id} has no replica`);
   return replica.store;
 }

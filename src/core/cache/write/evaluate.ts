@@ -15,7 +15,7 @@ import {
   decideDelete,
   decideInvalidation,
   isDeduplicated,
-  replayCopyDelete,
+  replayReloadableDelete,
 } from "./invalidate.js";
 import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
 import { decideIncrement, decideSet, decideTouch, rejectLateSet } from "./set.js";
@@ -81,7 +81,7 @@ function decide(
     case "touch":
       return decision.withOutcomeRecord(decideTouch(decision, target, request));
     case "delete":
-      return replayCopyDelete(decision, request) ?? decideDelete(decision, target, request);
+      return replayReloadableDelete(decision, request) ?? decideDelete(decision, target, request);
     case "behind":
       return decideWriteBehind(decision, target, request);
     default:

@@ -9,7 +9,7 @@ import type { ShardTime } from "../../../model/ids.js";
 import type { Evaluation } from "../../../model/shard-store.js";
 import { none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
-import { isOnlyCopy, isWritten, mayHaveOnlyCopies } from "../reloadable-items.js";
+import { isIrreplaceable, isWritten, mayHaveIrreplaceableItems } from "../reloadable-items.js";
 import type { ShardState } from "../shard-state.js";
 import { checkTags, refuse } from "./request-check.js";
 import { type Decision, dirtyMessage, storedOutcome, type Target } from "./write-context.js";
@@ -29,7 +29,7 @@ export function decideDelete(
     return refuse("ORIGIN_BUSY", `${dirtyMessage}; ${hint}`);
   }
   // ⚑ cleanup-spares-only-copy
-  if (copyOnly && isOnlyCopy(state, namespace, present)) {
+  if (copyOnly && isIrreplaceable(state, namespace, present)) {
     return refuse("INVALID_ARGUMENT", "the item was kept, since it is unevictable or unflushed");
   }
   // ⚑ link-repeat-spares-writes
@@ -44,9 +44,11 @@ export function decideDelete(
   }
   const hasOutcome = isDeduplicated(state, namespace, request);
   const outcome = hasOutcome ? deleteOutcome(live !== none, claim) : storedOutcome;
-  const ofCopy = hasOutcome ? undefined : copyDeleteOf(decision, request, live !== none);
+  const ofReloadable = hasOutcome
+    ? undefined
+    : reloadableDeleteOf(decision, request, live !== none);
   // ⚑ delete-is-remembered
-  const dedupe = hasOutcome ? decision.dedupe(outcome) : ofCopy;
+  const dedupe = hasOutcome ? decision.dedupe(outcome) : ofReloadable;
   const record: DataRecord =
     dedupe === undefined
       ? { kind: soft ? "soften-key" : "delete", namespace: namespace.id, key }
@@ -62,12 +64,13 @@ export function decideDelete(
 }
 
 /** The outcome of a delete that may run again, but whose caller still needs its first result. */
-function copyDeleteOf(
+function reloadableDeleteOf(
   { state, namespace }: Decision,
   { identity, key, soft }: DeleteRequest,
   existed: boolean,
 ): Dedupe | undefined {
-  if (!identity || soft || state.rules.clusterVersion < introducedIn.copyDeletes) return undefined;
+  if (!identity || soft || state.rules.clusterVersion < introducedIn.reloadableDeletes)
+    return undefined;
   const { clientId, requestSeq, ackedUpTo } = identity;
   const outcome = {
     status: "COPY_DELETED",
@@ -79,12 +82,12 @@ function copyDeleteOf(
 }
 
 /** The first result of such a delete, while the shard remembers it. */
-export function replayCopyDelete(
+export function replayReloadableDelete(
   { state, namespace }: Decision,
   { identity, key, claim, linksOnly }: DeleteRequest,
 ): Evaluation | undefined {
   if (identity === undefined || claim !== undefined || linksOnly) return undefined;
-  const earlier = state.copyDeletes.lookup(identity);
+  const earlier = state.reloadableDeletes.lookup(identity);
   if (earlier.kind !== "known") return undefined;
   const { outcome, version } = earlier.row;
   // An identity that is reused for another key must not suppress its invalidation.
@@ -97,7 +100,7 @@ function keyFingerprint({ id }: Namespace, key: Uint8Array): number {
   return hash32(key, id) || 1;
 }
 
-/** Whether a delete must apply at most once. Repeating that of a mere copy is an eviction. */
+/** Whether a delete must apply at most once. For a reloadable item, a repeat only evicts. */
 export function isDeduplicated(
   { rules }: ShardState,
   namespace: Namespace | undefined,
@@ -128,7 +131,7 @@ export function decideInvalidation(
     );
   }
   // ⚑ late-tag-spares-only-copies
-  if (request.copyOnly && mayHaveOnlyCopies(decision.state, decision.namespace)) {
+  if (request.copyOnly && mayHaveIrreplaceableItems(decision.state, decision.namespace)) {
     return refuse(
       "INVALID_ARGUMENT",
       "the items were kept, since some are unevictable or unflushed",

@@ -20,7 +20,7 @@ import { neverFresh } from "../expiry/expirations.js";
 import { staleness } from "../expiry/stale.js";
 import { footprintOf } from "../footprint.js";
 import type { ItemContent } from "../item/item-extras.js";
-import { isClientCopy } from "../reloadable-items.js";
+import { isClientLoaded } from "../reloadable-items.js";
 import { planEvictions } from "./capacity-check.js";
 import {
   checkCondition,
@@ -164,7 +164,7 @@ function hasBaseValue({ state, namespace, now }: Decision, { present, live }: Ta
   if (present === none) return false;
   if (state.isDirty(namespace, present)) return true;
   // ⚑ base-is-no-client-copy
-  if (isClientCopy(state, namespace, present)) return false;
+  if (isClientLoaded(state, namespace, present)) return false;
   const isCached = live !== none || staleness(state, namespace, present, now) === "negative";
   // ⚑ base-from-behind-the-fence
   return isCached && state.dirty.isFenced(namespace.id);

@@ -52,7 +52,7 @@ import { respondWithoutApplying, withRequestResult } from "./requests.js";
 import { applyActivate, applySettleReturns } from "./restarts.js";
 import { applyChangeSettings, applyStepLease } from "./settings.js";
 import { settleOperations } from "./settle-operations.js";
-import { applyChangeCopies, applyChangeInSync } from "./shards.js";
+import { applyChangeInSync, applyChangeReplicas } from "./shards.js";
 import { applyBeginSplit, applySplit } from "./splits.js";
 import {
   applyEndStandby,
@@ -131,7 +131,7 @@ function applyKind(draft: Draft, command: Command): CommandResult {
     case "set-node-state":
       return applySetNodeState(draft, command);
     case "change-copies":
-      return applyChangeCopies(draft, command);
+      return applyChangeReplicas(draft, command);
     case "change-in-sync":
       return applyChangeInSync(draft, command);
     case "begin-hand-over":

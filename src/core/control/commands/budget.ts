@@ -41,7 +41,7 @@ type BudgetBalance = {
 /** Σ max_bytes · copies · (1 + 12 %), against Σ memory of the ACTIVE nodes, for each site. */
 function budgetBalances(basis: BudgetState, total = totalBytes(basis)): readonly BudgetBalance[] {
   return budgetSites(basis).map((site) => {
-    const needed = withReserve(total, site.copies);
+    const needed = withReserve(total, site.replicaCount);
     return { site, needed, available: siteMemory(site, basis.nodes) };
   });
 }
@@ -55,7 +55,7 @@ export function budgetSites(basis: BudgetState): readonly Site[] {
   );
   return sites.map((site) => ({
     ...site,
-    copies: Math.min(site.copies, Math.max(1, nodes.length)),
+    copies: Math.min(site.replicaCount, Math.max(1, nodes.length)),
   }));
 }
 
@@ -154,7 +154,7 @@ export function budgetRefusal(
 export function largestFittingSize(namespace: string, basis: BudgetState): number {
   const others = totalBytes(basis, { namespace, config: undefined });
   const capacities = budgetBalances(basis).map(
-    ({ site, available }) => (available * 100) / (site.copies * (100 + fragmentationPct)),
+    ({ site, available }) => (available * 100) / (site.replicaCount * (100 + fragmentationPct)),
   );
   return Math.max(0, Math.floor((Math.min(...capacities) - others) / mib)) * mib;
 }
@@ -173,7 +173,7 @@ export function growthRefusal(
 function shortfallRefusal(what: string, { site, needed, available }: BudgetBalance): Refusal {
   const message =
     `${what} the namespaces' budgets need ${needed} bytes ` +
-    `(max_bytes × ${site.copies} copies + ${fragmentationPct} %), ` +
+    `(max_bytes × ${site.replicaCount} copies + ${fragmentationPct} %), ` +
     `${describeSite(site)} have ${available}`;
   return { code: "BUDGET_EXCEEDED", message };
 }
@@ -216,7 +216,7 @@ export function resizeAutoNamespaces(draft: Draft): void {
   const capacities = budgetSites(draft).map((site) => {
     const nodes = countedNodes.filter((node) => isAtSite(site, node));
     const memory = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
-    return (memory * poolFraction * 100) / (site.copies * (100 + fragmentationPct));
+    return (memory * poolFraction * 100) / (site.replicaCount * (100 + fragmentationPct));
   });
   const max = Math.min(...capacities);
   if (!Number.isFinite(max)) return;
@@ -273,7 +273,7 @@ export function defaultBudget(basis: BudgetState, wanted: number): number | unde
   const balances = budgetBalances(basis, others + wanted);
   if (findShortfall(balances) === undefined) return wanted;
   const fitting = balances.map(({ site, available }) =>
-    Math.floor((available * 100) / (site.copies * (100 + fragmentationPct))),
+    Math.floor((available * 100) / (site.replicaCount * (100 + fragmentationPct))),
   );
   const freeBytes = Math.min(...fitting) - others;
   if (freeBytes <= 0) return undefined;

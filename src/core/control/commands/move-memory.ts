@@ -62,7 +62,7 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
  * else.
  */
 export function retainedBytesOf(config: NamespaceConfig): number {
-  if (onlyCopySetting(config) !== undefined) return config.maxBytes;
+  if (irreplaceableSetting(config) !== undefined) return config.maxBytes;
   return Math.max(config.maxBytesPct > 0 ? automaticBytesMin : bytesMin, config.maxItemBytes);
 }
 
@@ -78,7 +78,7 @@ export function sizeRefusal(
 }
 
 /** Returns the setting that implies that the items may exist nowhere else. */
-function onlyCopySetting(config: NamespaceConfig): string | undefined {
+function irreplaceableSetting(config: NamespaceConfig): string | undefined {
   if (isUnevictable(config)) return `eviction=${config.eviction}`;
   if (config.writePolicy === "write_behind") return "write_policy=write_behind";
   const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
@@ -92,7 +92,7 @@ function amountRefusal(
 ): string | undefined {
   if (name === to.name) return "memory moves between two different namespaces";
   if (bytes === 0) return "a move needs a size above 0";
-  const setting = onlyCopySetting(config);
+  const setting = irreplaceableSetting(config);
   if (setting !== undefined) {
     const advice = `to shrink it all the same, set its max_bytes`;
     return `${name} has ${setting}, so its items may be the only copy; ${advice}`;

@@ -122,9 +122,9 @@ export function placementRefusal(draft: Draft, before: Settings): Refusal | unde
   if (survive === "region" && sites.length < 2) {
     return conflict(`survive=region needs nodes in another region than ${home}`);
   }
-  const undersized = sites.find((site) => site.copies < site.wanted);
+  const undersized = sites.find((site) => site.replicaCount < site.wanted);
   if (undersized !== undefined) {
-    const { region, copies: nodes, wanted } = undersized;
+    const { region, replicaCount: nodes, wanted } = undersized;
     const current = nodes === 1 ? "1 node" : `${nodes} nodes`;
     return conflict(`${region} has ${current} for ${wanted} copies of each shard`);
   }

@@ -145,7 +145,7 @@ function isSourceRequired(draft: Draft, shard: Shard, from: Member): boolean {
   if (draft.clusterVersion < introducedIn.usableSpares) return free.length === 0;
   // The leader adds a replica only at a site that lacks one, and never on a witness.
   const staying = holders.filter((node) => node !== from.node);
-  const lacking = sites.filter((site) => countAtSite(site, staying, nodes) < site.copies);
+  const lacking = sites.filter((site) => countAtSite(site, staying, nodes) < site.replicaCount);
   const usable = lacking.length > 0 ? lacking : sites;
   return !free.some((node) => holdsItems(node) && usable.some((site) => isAtSite(site, node)));
 }

@@ -12,7 +12,7 @@ import {
 } from "../../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
 import { isActive, isCurrent, isEligible } from "../state/registry.js";
-import type { ChangeCopies, ChangeInSync, CommandResult } from "./command.js";
+import type { ChangeInSync, ChangeReplicas, CommandResult } from "./command.js";
 import { withoutReplicas } from "./followers.js";
 import { withoutMovedReplica } from "./moved-replica.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
@@ -22,7 +22,7 @@ import { findDuplicate } from "./shard-change.js";
  * Adds joining replicas on ACTIVE nodes and drops replicas that are not in sync. A read replica
  * that joins keeps its data.
  */
-export function applyChangeCopies(draft: Draft, command: ChangeCopies): CommandResult {
+export function applyChangeReplicas(draft: Draft, command: ChangeReplicas): CommandResult {
   const batch = new Batch(draft);
   for (const { expect, join, drop } of command.items) {
     batch.applyIfCurrent(expect, (shard) => {

@@ -8,7 +8,7 @@ import { isEligible } from "../state/registry.js";
 import type { AbsentNodes } from "./absences.js";
 
 /** The replica requirements for accepting writes. */
-export type WriteRequirements = { readonly copies: number; readonly regions: number };
+export type WriteRequirements = { readonly replicas: number; readonly regions: number };
 
 /** The strictest requirements of any namespace and of the cluster settings. */
 export function writeRequirementsOf({ namespaces, settings }: ControlState): WriteRequirements {
@@ -18,7 +18,7 @@ export function writeRequirementsOf({ namespaces, settings }: ControlState): Wri
     replicaCount = Math.max(replicaCount, config.minInSync, min);
   }
   const spansRegions = settings.home !== "" && settings.survive === "region";
-  return { copies: Math.min(replicaCount, settings.copies), regions: spansRegions ? 2 : 1 };
+  return { replicas: Math.min(replicaCount, settings.copies), regions: spansRegions ? 2 : 1 };
 }
 
 /** Whether the shard's remaining replicas suffice until the others return. */
@@ -34,7 +34,7 @@ export function canWaitForRestart(
   if (remaining.length < 2 && areSeveralMachinesAway(absent, nodes)) return false;
   const regions = new Set(remaining.map(({ node }) => nodes.get(node)?.region));
   // ⚑ writes-do-not-wait
-  return remaining.length >= needs.copies && regions.size >= needs.regions;
+  return remaining.length >= needs.replicas && regions.size >= needs.regions;
 }
 
 /** The processes of one machine stop together, which is still an ordinary rolling restart. */

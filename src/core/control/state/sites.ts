@@ -12,7 +12,7 @@ export type Site = {
   /** The number of replicas per shard that belong at this site. */
   readonly wanted: number;
   /** `wanted`, capped at the number of nodes. */
-  readonly copies: number;
+  readonly replicaCount: number;
 };
 
 type SiteInputs = Pick<ControlState, "settings" | "nodes">;
@@ -27,16 +27,16 @@ export function sitesOf(
   excluding: ReadonlySet<NodeId> = new Set(),
 ): readonly Site[] {
   const { home, nextRegion, survive, copies } = settings;
-  if (home === "") return [{ region: undefined, wanted: copies, copies }];
+  if (home === "") return [{ region: undefined, wanted: copies, replicaCount: copies }];
   const counted = [...nodes.values()].filter(
     (node) => node.state !== "GONE" && !excluding.has(node.id) && holdsItems(node),
   );
   const [first, second] = rankRegions([home, nextRegion], counted);
-  if (first === undefined) return [{ region: home, wanted: copies, copies }];
+  if (first === undefined) return [{ region: home, wanted: copies, replicaCount: copies }];
   // A region cannot hold more replicas than it has nodes.
   const site = (region: string, wanted: number): Site => {
     const present = counted.filter((node) => node.region === region).length;
-    return { region, wanted, copies: Math.min(wanted, present) };
+    return { region, wanted, replicaCount: Math.min(wanted, present) };
   };
   return survive === "region" && second !== undefined && copies > 1
     ? [site(first, copies - 1), site(second, 1)]
@@ -61,7 +61,7 @@ export function countAtSite(
 
 /** The total number of replicas per shard across all sites. */
 export function totalReplicas(sites: readonly Site[]): number {
-  return sites.reduce((sum, { copies }) => sum + copies, 0);
+  return sites.reduce((sum, { replicaCount }) => sum + replicaCount, 0);
 }
 
 /** The regions that have nodes: the chosen ones in order, then the others by descending memory. */

@@ -29,12 +29,12 @@ export function hasLostData(
   const namespaces = [...state.namespaces.values()];
   const unjournaled = namespaces.filter((one) => isUnjournaled(one, state));
   const durable = namespaces.filter(({ config }) => config.durable);
-  return copies.some((copy) => {
-    const replica = inventory?.get(copy.shard);
+  return copies.some((sealed) => {
+    const replica = inventory?.get(sealed.shard);
     const has = (some: readonly NamespaceRecord[]): boolean =>
       replica === undefined || some.some(({ id }) => replica.namespaces.has(id));
     const epoch = replica?.epoch ?? incarnation;
-    const shards = shardsOf(copy, state);
+    const shards = shardsOf(sealed, state);
     const losses = state.losses.filter(
       ({ shard, toEpoch }) => toEpoch > epoch && shards.some(({ id }) => id === shard),
     );
@@ -42,7 +42,7 @@ export function hasLostData(
       return true;
     // A backup took over without the last writes of the primary that wrote this file.
     const isAhead = losses.some(
-      ({ from, keptThrough }) => from?.incarnation === incarnation && keptThrough < copy.last,
+      ({ from, keptThrough }) => from?.incarnation === incarnation && keptThrough < sealed.last,
     );
     const isValuable = replica?.hasUnflushed === true || has(unjournaled);
     return isValuable && (isAhead || shards.some((shard) => wasReset(shard, epoch, state)));
@@ -51,7 +51,7 @@ export function hasLostData(
 
 /** Whether durable items of these replicas depend on a journal that may turn out damaged. */
 export function awaitsRecovery({ copies }: SealedReplicas, state: ControlState): boolean {
-  return copies.some((copy) => shardsOf(copy, state).some(({ recovery }) => recovery));
+  return copies.some((sealed) => shardsOf(sealed, state).some(({ recovery }) => recovery));
 }
 
 /** Who has the current data of all these replicas. */
@@ -62,7 +62,7 @@ export function holderOf(
 ): "self" | "primaries" | "unknown" {
   if (awaitsRecovery(replicas, state)) return "unknown";
   const others = replicas.copies
-    .flatMap((copy) => shardsOf(copy, state))
+    .flatMap((sealed) => shardsOf(sealed, state))
     .filter(({ inSync }) => !hasMember(inSync, self));
   if (others.length === 0) return "self";
   const areServed = others.every(({ primary }) => primary && isEligible(state.nodes, primary));

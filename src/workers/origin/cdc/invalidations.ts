@@ -9,8 +9,8 @@ import type { Targets } from "../../../core/changes/targets.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { slotOfText } from "../../../model/slot.js";
 import type { Cache, CacheClient } from "../../../sdk/cache-client.js";
-import { copyClient } from "../../../sdk/copy-client.js";
 import { queriesNamespace } from "../../../sdk/query-contract.js";
+import { reloadableClient } from "../../../sdk/reloadable-client.js";
 
 /** Milliseconds before a failed invalidation is retried. */
 const pauseMsMin = 50;
@@ -189,7 +189,7 @@ export class Invalidations {
   ): Promise<void> {
     // Each region has its own origin worker, which knows when its replicas have the change.
     const options = { ...callOptions, local: true };
-    const namespace = copyClient(this.#cache.namespace(name));
+    const namespace = reloadableClient(this.#cache.namespace(name));
     if (kind === "keys") await namespace.invalidateKeys(names, options);
     else if (kind === "tags") await namespace.invalidateTags(names, options);
     else await namespace.invalidateAll(options);

@@ -6,7 +6,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type LogPosition, parseLsn } from "../../../core/changes/log-position.js";
 import { CacheError } from "../../../model/cache-error.js";
-import type { CopyClient } from "../../../sdk/copy-client.js";
 import {
   boardKey,
   flushWalQuery,
@@ -16,12 +15,13 @@ import {
   type QueryBoard,
   walEndQuery,
 } from "../../../sdk/query-contract.js";
+import type { ReloadableClient } from "../../../sdk/reloadable-client.js";
 import type { Database } from "../../postgres/database.js";
 
 export type QueryHeartbeatDeps = {
   readonly database: Pick<Database, "rows">;
   readonly databaseId: string;
-  readonly items: CopyClient<unknown>;
+  readonly items: ReloadableClient<unknown>;
   readonly maxStalenessMs: number;
   /** Undefined while a schema change is being handled. */
   readonly board: () => QueryBoard | undefined;

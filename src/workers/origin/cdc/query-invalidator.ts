@@ -7,7 +7,6 @@ import { formatLsn, type LogPosition, parseLsn } from "../../../core/changes/log
 import { Targets } from "../../../core/changes/targets.js";
 import type { CacheClient } from "../../../sdk/cache-client.js";
 import { json } from "../../../sdk/codec.js";
-import { type CopyClient, copyClient } from "../../../sdk/copy-client.js";
 import {
   type QueryBoard as Board,
   databaseIdQuery,
@@ -20,6 +19,7 @@ import {
   watermarkKey,
   writersKey,
 } from "../../../sdk/query-contract.js";
+import { type ReloadableClient, reloadableClient } from "../../../sdk/reloadable-client.js";
 import { type Database, describeDbError } from "../../postgres/database.js";
 import type { OriginSettings } from "../origin-options.js";
 import { NearConfirmation } from "./near-confirmation.js";
@@ -50,7 +50,7 @@ export class QueryInvalidator implements Disposable {
   readonly board: QueryBoard;
   readonly #deps: QueryInvalidatorDeps;
   readonly #databaseId: string;
-  readonly #items: CopyClient<unknown>;
+  readonly #items: ReloadableClient<unknown>;
   readonly #unreadTables: UnreadTables;
   readonly #near: NearConfirmation;
   readonly #watermark: QueryWatermark;
@@ -77,7 +77,7 @@ export class QueryInvalidator implements Disposable {
     const { signal } = this.#abort;
     this.#deps = deps;
     this.#databaseId = id;
-    this.#items = copyClient(client.namespace(queriesNamespace, { codec: json<unknown>() }));
+    this.#items = reloadableClient(client.namespace(queriesNamespace, { codec: json<unknown>() }));
     // A heartbeat's TTL starts when it arrives, which may take another `max_staleness`.
     this.#unreadTables = new UnreadTables(Math.max(boardTtlMs, 2 * settings.maxStalenessMs));
     this.board = new QueryBoard({ ...deps, databaseId: id, unread: this.#unreadTables });

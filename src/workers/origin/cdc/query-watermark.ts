@@ -3,11 +3,11 @@
 
 import { formatLsn, type LogPosition } from "../../../core/changes/log-position.js";
 import { CacheError } from "../../../model/cache-error.js";
-import type { CopyClient } from "../../../sdk/copy-client.js";
 import type { Watermark } from "../../../sdk/query-contract.js";
+import type { ReloadableClient } from "../../../sdk/reloadable-client.js";
 
 export type QueryWatermarkDeps = {
-  readonly items: Pick<CopyClient<unknown>, "store">;
+  readonly items: Pick<ReloadableClient<unknown>, "store">;
   readonly key: string;
   readonly epoch: string;
   /** Without readers on standbys, the item stays blank, which saves each write a round trip. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Member } from "../../../../src/model/shard-map.js";
 import { type Machine, threeNodes } from "../machine.js";
 
-describe("ChangeCopies", () => {
+describe("ChangeReplicas", () => {
   const change = (machine: Machine, join: Member[], drop: Member[] = []) =>
     ({
       kind: "change-copies",

@@ -166,6 +166,6 @@ it.each([
   machine.serve(0, "primary", "first");
   const away = new Set([first.node, second.node]);
   const absent = { away, awaited: away, lost: new Set<never>(), mayReturn: new Set<never>() };
-  const needs = { copies: 1, regions: 1 };
+  const needs = { replicas: 1, regions: 1 };
   expect(canWaitForRestart(machine.shard(), { needs, absent }, machine.state)).toBe(waits);
 });

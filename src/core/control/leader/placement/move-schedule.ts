@@ -12,7 +12,7 @@ import {
   replicasOf,
   type Shard,
 } from "../../../../model/shard-map.js";
-import type { ChangeCopies } from "../../commands/command.js";
+import type { ChangeReplicas } from "../../commands/command.js";
 import { type DrainRecord, type MoveRecord, movesByShard } from "../../state/operation.js";
 import { isActive } from "../../state/registry.js";
 import type { ProposalTracker } from "../proposals.js";
@@ -93,7 +93,7 @@ function joinTargets(
   );
   if (queued.length === 0) return;
   const busy = transfersOf(state.shards, moves, slow);
-  const items: ChangeCopies["items"][number][] = [];
+  const items: ChangeReplicas["items"][number][] = [];
   let left = quota;
   for (const { shard: id, to, parent } of queued) {
     const shard = state.shards[id];

@@ -21,7 +21,7 @@ export type PlacementInput = {
   readonly nodes: readonly PlacementNode[];
   readonly shardCount: number;
   /** Replicas of each shard, the primary included; fewer where there are fewer nodes. */
-  readonly copies: number;
+  readonly replicationFactor: number;
 };
 
 /**
@@ -33,7 +33,7 @@ export function placeShards(input: PlacementInput): readonly (readonly NodeId[])
   const topology = new NodeTopology(input.nodes);
   const ids = Array.from({ length: input.shardCount }, (_, id) => id);
   const owners = ids.map((): NodeId[] => []);
-  const replicaCount = Math.min(input.copies, input.nodes.length);
+  const replicaCount = Math.min(input.replicationFactor, input.nodes.length);
   const primaries = new NodeLoads(topology, input.shardCount);
   const loads = new NodeLoads(topology, input.shardCount * replicaCount);
   for (let replica = 0; replica < replicaCount; replica++) {

@@ -50,7 +50,7 @@ function planSite(site: Site, context: PlanContext): void {
   const { state, shards, excluding, leaving, unreachable, joins } = context;
   const nodes = activeNodes(state, excluding).filter((node) => isAtSite(site, node));
   const topology = new NodeTopology(nodes, [...state.nodes.values()]);
-  const replicaCount = Math.min(site.copies, nodes.length);
+  const replicaCount = Math.min(site.replicaCount, nodes.length);
   const loads = new NodeLoads(topology, state.shards.length * replicaCount);
   const placement = planPlacement(state, excluding);
   const isCounted = (node: NodeId) => !excluding.has(node) && isAtSite(site, state.nodes.get(node));
@@ -67,7 +67,7 @@ function planSite(site: Site, context: PlanContext): void {
     const preferred = [...followersOf(shard), ...(placement[shard.id] ?? [])]
       .map(({ node }) => node)
       .filter(isCounted);
-    while (counted.length < site.copies) {
+    while (counted.length < site.replicaCount) {
       const candidates = topology.candidatesFor(shard.id, preferred);
       const node = topology.chooseOwner(
         cutOff.length === 0
@@ -136,7 +136,7 @@ function computePlacement(
   const members = new Map(nodes.map((node) => [node.id, memberOf(node)]));
   const plans = sites.map((site) => {
     const local = nodes.filter((node) => isAtSite(site, node));
-    return placeShards({ nodes: local, shardCount, copies: site.copies });
+    return placeShards({ nodes: local, shardCount, replicationFactor: site.replicaCount });
   });
   return Array.from({ length: shardCount }, (_, id) =>
     plans.flatMap((plan) => plan[id] ?? []).flatMap((node) => members.get(node) ?? []),

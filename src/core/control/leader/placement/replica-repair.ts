@@ -14,7 +14,7 @@ import {
   type Shard,
   sameMember,
 } from "../../../../model/shard-map.js";
-import type { ChangeCopies } from "../../commands/command.js";
+import type { ChangeReplicas } from "../../commands/command.js";
 import type { DropRequest } from "../../lease/message.js";
 import type { ControlState, NodeRecord } from "../../state/control-state.js";
 import { drainOf, type MoveRecord, movesByShard } from "../../state/operation.js";
@@ -32,7 +32,7 @@ import { departureBatchSize } from "./departures.js";
 import { affordablePlans, fitWithoutEviction } from "./rebuild-cost.js";
 import { planReplicas, type ReplicaPlan } from "./replica-plans.js";
 
-type ReplicaChange = ChangeCopies["items"][number];
+type ReplicaChange = ChangeReplicas["items"][number];
 type DropItem = DropRequest["items"][number];
 
 /** Repairs replica sets for one leader term. */
@@ -44,7 +44,7 @@ export class ReplicaRepair {
   #isHandingOver: (node: NodeId) => boolean = () => false;
   #isQuorumEnding = false;
   /** Replica counts per node, cached when a shard has a surplus, since many others may too. */
-  #cachedCounts: { shards: readonly Shard[]; copies: ReadonlyMap<NodeId, number> } | undefined;
+  #cachedCounts: { shards: readonly Shard[]; counts: ReadonlyMap<NodeId, number> } | undefined;
   /** When the wait for each live spare replica's loss report began, by shard and member. */
   #awaitedSince: ReadonlyMap<string, Instant> = new Map();
 
@@ -203,7 +203,7 @@ export class ReplicaRepair {
     const counted = replicasOf(shard)
       .map(({ node }) => node)
       .filter((node) => !excluded.has(node) && node !== leaving);
-    return this.#sites.filter((site) => countAtSite(site, counted, nodes) < site.copies);
+    return this.#sites.filter((site) => countAtSite(site, counted, nodes) < site.replicaCount);
   }
 
   /** The node whose replica is moving away: it no longer counts. */
@@ -353,16 +353,16 @@ export class ReplicaRepair {
     const held = [primary, ...spare].flatMap((member) => member?.node ?? []);
     return spare.filter(({ node }) => {
       const site = this.#sites.find((one) => isAtSite(one, nodes.get(node)));
-      return site === undefined || countAtSite(site, held, nodes) > site.copies;
+      return site === undefined || countAtSite(site, held, nodes) > site.replicaCount;
     });
   }
 
   /** Returns the member whose node has the most replicas. */
   #mostLoaded(members: readonly Member[], { shards }: ControlState): Member | undefined {
     if (this.#cachedCounts?.shards !== shards)
-      this.#cachedCounts = { shards, copies: replicaCounts(shards) };
-    const { copies } = this.#cachedCounts;
-    return members.toSorted((a, b) => (copies.get(b.node) ?? 0) - (copies.get(a.node) ?? 0))[0];
+      this.#cachedCounts = { shards, counts: replicaCounts(shards) };
+    const { counts } = this.#cachedCounts;
+    return members.toSorted((a, b) => (counts.get(b.node) ?? 0) - (counts.get(a.node) ?? 0))[0];
   }
 }
 
@@ -414,7 +414,7 @@ function hasSpareReplicas(
     .filter(({ node }) => node !== leaving)
     .map(({ node }) => node);
   // ⚑ place-outlasts-the-wait
-  return sites.every((site) => countAtSite(site, live, state.nodes) >= site.copies);
+  return sites.every((site) => countAtSite(site, live, state.nodes) >= site.replicaCount);
 }
 
 /** Whether the shard's primary is staying. A departing primary needs replicas to hand over to. */

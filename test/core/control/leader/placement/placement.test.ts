@@ -58,7 +58,7 @@ describe("placeShards", () => {
   it("gives every shard the requested number of distinct nodes", () => {
     fc.assert(
       fc.property(nodesArbitrary, fc.integer({ min: 1, max: 4 }), (nodes, copies) => {
-        const plan = placeShards({ nodes, shardCount: 64, copies });
+        const plan = placeShards({ nodes, shardCount: 64, replicationFactor: copies });
         expect(plan).toHaveLength(64);
         for (const owners of plan) {
           expect(owners).toHaveLength(Math.min(copies, nodes.length));
@@ -72,8 +72,10 @@ describe("placeShards", () => {
   it("is the same for the same nodes in any order", () => {
     fc.assert(
       fc.property(nodesArbitrary, (nodes) => {
-        const plan = placeShards({ nodes, shardCount: 64, copies: 2 });
-        expect(placeShards({ nodes: nodes.toReversed(), shardCount: 64, copies: 2 })).toEqual(plan);
+        const plan = placeShards({ nodes, shardCount: 64, replicationFactor: 2 });
+        expect(
+          placeShards({ nodes: nodes.toReversed(), shardCount: 64, replicationFactor: 2 }),
+        ).toEqual(plan);
       }),
       parameters,
     );
@@ -87,7 +89,7 @@ describe("placeShards", () => {
         const regionOf = (id: NodeId) => byId.get(id)?.region;
         const zones = new Set(nodes.map((one) => zoneOf(one.id))).size;
         const regions = new Set(nodes.map((one) => one.region)).size;
-        for (const owners of placeShards({ nodes, shardCount: 64, copies })) {
+        for (const owners of placeShards({ nodes, shardCount: 64, replicationFactor: copies })) {
           expect(new Set(owners.map(regionOf)).size).toBe(Math.min(owners.length, regions));
           if (regions > 1) continue;
           expect(new Set(owners.map(zoneOf)).size).toBe(Math.min(owners.length, zones));
@@ -99,7 +101,7 @@ describe("placeShards", () => {
 
   it("prefers another zone within a region when all regions have a replica", () => {
     const nodes = [node("a", "z1", "eu"), node("b", "z1", "eu"), node("c", "z2", "eu")];
-    for (const owners of placeShards({ nodes, shardCount: 64, copies: 2 })) {
+    for (const owners of placeShards({ nodes, shardCount: 64, replicationFactor: 2 })) {
       expect(owners.includes("c" as NodeId)).toBe(true);
     }
   });
@@ -108,7 +110,7 @@ describe("placeShards", () => {
     fc.assert(
       fc.property(nodeNames, fc.constantFrom(64, 128, 1024), (names, shardCount) => {
         const nodes = names.map((name) => node(name));
-        const plan = placeShards({ nodes, shardCount, copies: 2 });
+        const plan = placeShards({ nodes, shardCount, replicationFactor: 2 });
         const check = (counts: ReadonlyMap<unknown, number>, share: number) => {
           expect(counts.size).toBe(nodes.length);
           const [min, max] = [share * (1 - loadTolerance), share * (1 + loadTolerance)];
@@ -123,7 +125,7 @@ describe("placeShards", () => {
   });
 
   it("gives three equal nodes nearly as many primaries of 64 shards each", () => {
-    const plan = placeShards({ nodes: numbered(3), shardCount: 64, copies: 2 });
+    const plan = placeShards({ nodes: numbered(3), shardCount: 64, replicationFactor: 2 });
     const primaries = [...count(plan.map((owners) => owners[0])).values()];
     expect(primaries).toHaveLength(3);
     expect(Math.min(...primaries)).toBeGreaterThanOrEqual(16);
@@ -132,7 +134,7 @@ describe("placeShards", () => {
 
   it("gives a node of twice the memory about twice the shards", () => {
     const nodes = [node("a", "", "", 2 * gib), node("b"), node("c")];
-    const plan = placeShards({ nodes, shardCount: 1024, copies: 1 });
+    const plan = placeShards({ nodes, shardCount: 1024, replicationFactor: 1 });
     const primaries = count(plan.flat());
     expect(primaries.get("a" as NodeId)).toBeGreaterThan(450);
     expect(primaries.get("a" as NodeId)).toBeLessThanOrEqual(Math.ceil(512 * (1 + loadTolerance)));
@@ -141,7 +143,7 @@ describe("placeShards", () => {
   it("assigns replicas in proportion to memory", () => {
     const sizes = [2, 1, 1, 3, 1];
     const nodes = sizes.map((size, at) => node(`n${at}`, "", "", size * gib));
-    const replicas = count(placeShards({ nodes, shardCount: 64, copies: 2 }).flat());
+    const replicas = count(placeShards({ nodes, shardCount: 64, replicationFactor: 2 }).flat());
     for (const [at, size] of sizes.entries()) {
       const share = (128 * size) / 8;
       const actual = replicas.get(`n${at}` as NodeId);
@@ -151,9 +153,9 @@ describe("placeShards", () => {
   });
 
   it("has empty lists without nodes and survives nodes without memory", () => {
-    expect(placeShards({ nodes: [], shardCount: 2, copies: 2 })).toEqual([[], []]);
+    expect(placeShards({ nodes: [], shardCount: 2, replicationFactor: 2 })).toEqual([[], []]);
     const nodes = [node("a", "", "", 0), node("b", "", "", 0)];
-    const plan = placeShards({ nodes, shardCount: 4, copies: 2 });
+    const plan = placeShards({ nodes, shardCount: 4, replicationFactor: 2 });
     expect(plan.every((owners) => owners.length === 2)).toBe(true);
   });
 });
@@ -166,8 +168,8 @@ describe("adding one node to N", () => {
 
   const movedFractions = (names: readonly string[], shardCount: number) => {
     const nodes = names.map((name) => node(name));
-    const before = placeShards({ nodes: nodes.slice(1), shardCount, copies: 2 });
-    const after = placeShards({ nodes, shardCount, copies: 2 });
+    const before = placeShards({ nodes: nodes.slice(1), shardCount, replicationFactor: 2 });
+    const after = placeShards({ nodes, shardCount, replicationFactor: 2 });
     let primaries = 0;
     let fresh = 0;
     for (const [shard, owners] of after.entries()) {

@@ -1,5 +1,6 @@
-// The view of a namespace for code that maintains copies, such as adapters and workers. With
-// write-through or write-behind, `set` and `delete` change the database, so this view has neither.
+// The view of a namespace for code that stores only reloadable values, such as adapters and
+// workers. With write-through or write-behind, `set` and `delete` change the database, so this
+// view has neither.
 
 import type { SetResult } from "./call/operation.js";
 import { neverReplayed } from "./call-options.js";
@@ -12,7 +13,7 @@ import type { SetOptions } from "./set-fields.js";
 type Reads = "get" | "getMany" | "lookup" | "getOrLoad";
 type Invalidations = "invalidateKeys" | "invalidateTags" | "invalidateAll";
 
-export type CopyClient<Value> = Pick<NamespaceClient<Value>, Reads | Invalidations> & {
+export type ReloadableClient<Value> = Pick<NamespaceClient<Value>, Reads | Invalidations> & {
   readonly rules: NamespaceRules | undefined;
   /** Caches a value. It reaches neither an origin nor a linked cluster. */
   store(key: Key, value: Value, options: SetOptions): Promise<SetResult>;
@@ -21,7 +22,7 @@ export type CopyClient<Value> = Pick<NamespaceClient<Value>, Reads | Invalidatio
 /** Adapters and workers retry their invalidations themselves. */
 const unqueued = { [neverReplayed]: true };
 
-export function copyClient<Value>(items: NamespaceClient<Value>): CopyClient<Value> {
+export function reloadableClient<Value>(items: NamespaceClient<Value>): ReloadableClient<Value> {
   return {
     get rules() {
       return items.rules;
