@@ -1,4 +1,4 @@
-// Attributes each authorized call to the client of its connection.
+// Records which client connection made each gRPC call, for the console and CLIENT LIST.
 
 import type { Socket } from "node:net";
 import type { Metadata, ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";

@@ -1,5 +1,6 @@
-// Counts gRPC messages as traffic. Their bytes are copied several times inside grpc-js and Node.js,
-// where the node cannot see them.
+// Adds gRPC messages to the count of bytes by which a node schedules garbage collection
+// (base/buffer-traffic.ts). They are copied several times inside grpc-js and Node.js, where the
+// node cannot see them.
 
 import type { ServiceDefinition } from "@grpc/grpc-js";
 import { countTraffic } from "../../base/buffer-traffic.js";

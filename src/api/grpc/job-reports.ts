@@ -1,5 +1,5 @@
-// Reads the health report of an origin, purge or import worker, keeping only the duties (jobs) that
-// its role permits it to report.
+// Reads the health report that a worker process (origin, purge or import) sends to a node, and
+// keeps only the duties (jobs) that the worker's role permits it to report.
 
 import { oneLine } from "../../base/one-line.js";
 import type { cache } from "../../gen/messages.js";

@@ -1,4 +1,5 @@
-// InvalidationService handlers for the status and the heartbeats of links between clusters.
+// gRPC handlers for the status and heartbeats of links, which forward invalidations between the
+// clusters of different regions.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import { after, earlier } from "../../base/time.js";

@@ -1,5 +1,5 @@
-// Sends a Redis client's atomic operations (steps) to the shards' primaries, and hands their
-// effects to completion.ts.
+// Sends a Redis client's commands, as atomic operations (steps), to the primaries of their shards.
+// completion.ts then handles their side effects, such as notifications.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";

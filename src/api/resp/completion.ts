@@ -1,6 +1,6 @@
-// The last stage of every Redis command, on the client's node. It passes on the effects of the
-// command's execution and counts the command, so that neither depends on where it ran or on how
-// many requests it took. Hot path: `npm run bench -- mix`.
+// The last stage of every Redis command, on the client's node: passes on its keyspace events,
+// messages and tracked keys, and updates the statistics. Neither then depends on where the command
+// ran or on how many requests it took. Hot path: `npm run bench -- mix`.
 
 import { performance } from "node:perf_hooks";
 import type { ErrorCode } from "../../model/cache-error.js";

@@ -1,6 +1,7 @@
-// Decides what a lost connection says about the other node. Clients must not be redirected to a
-// dead node, since most report a refused connection as an error. But a node that is only cut off
-// from this one still serves its clients, and this node could not proxy their requests.
+// Decides whether Redis clients may still be redirected to a node to which this one has lost its
+// connection. Clients must not be redirected to a dead node, since most report a refused connection
+// as an error. But a node that is only cut off from this one still serves its clients, and this
+// node could not proxy their requests.
 
 import type { Instant } from "../../base/time.js";
 import type { NodeId } from "../../model/ids.js";

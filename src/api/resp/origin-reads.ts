@@ -1,5 +1,6 @@
-// Makes the commands that read strings agree with GET under read-through. An atomic operation
-// cannot wait for an origin, so a command that misses is answered from the loaded values instead.
+// Makes the Redis commands that read strings load missing keys from the backing database (origin),
+// as GET does. An atomic operation cannot wait for an origin, so a command that misses is answered
+// from the loaded values instead.
 
 import { emptyBytes, utf8 } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";

@@ -1,4 +1,5 @@
-// One entry of the near cache: its value, expiry, memory cost and eviction links.
+// One entry of the near cache, which keeps values in the client's own process: its value, expiry,
+// memory cost and eviction links.
 
 import type { Slot } from "../../model/ids.js";
 

@@ -1,4 +1,5 @@
-// The near cache's entries for one namespace, and when each of its tags was last invalidated.
+// The entries of one namespace in the client-side (near) cache, and when each of its tags was last
+// invalidated.
 
 import type { NearItem } from "./near-item.js";
 

@@ -1,5 +1,5 @@
-// The near cache's position in one shard's invalidation stream, and the time until which that
-// shard's cached values count as fresh.
+// The position of a client-side (near) cache in one shard's invalidation stream, and the time until
+// which that shard's cached values count as fresh.
 
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";

@@ -1,5 +1,5 @@
-// The near cache's storage, with SIEVE eviction and without I/O or a clock. Invalidation events are
-// applied here, and `find` returns only values that are still valid.
+// The storage of the client-side (near) cache, with SIEVE eviction and without I/O or a clock.
+// Invalidation events are applied here, and `find` returns only values that are still valid.
 // Hot path: `npm run bench -- sdk`.
 
 import { getOrCreate } from "../../base/maps.js";

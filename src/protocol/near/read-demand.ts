@@ -1,5 +1,6 @@
-// Tracks what an application reads through its near cache, which decides the namespaces that it
-// subscribes to, how often each primary is probed, and which streams are closed (ADR 14).
+// Tracks what an application reads through its client-side (near) cache. That decides which
+// namespaces the cache subscribes to, how often it probes each primary, and which streams it closes
+// (ADR 14).
 
 import type { NearNamespace } from "./near-namespace.js";
 

@@ -1,4 +1,5 @@
-// The log position in every shard, for consumers of invalidations that cache no items themselves.
+// Tracks how far a subscriber has read each shard's invalidations, so that it can resume there. It
+// serves subscribers that cache no items themselves, such as the CDN purge worker.
 
 import { epoch, type ShardId, sequence, shardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";

@@ -1,6 +1,6 @@
-// The header and methods of relayed calls. Only one specific node can serve such a call, so a
-// client that cannot reach it goes through another node. Data requests need no relay, since every
-// node forwards them.
+// Defines which gRPC methods one node may relay to another, and the header that names the target.
+// Only one specific node can serve such a call, so a client that cannot reach it goes through
+// another node. Data requests need no relay, since every node forwards them.
 
 /** The header with the id of the node that a call is for. */
 export const relayHeader = "holdfast-node";

@@ -1,5 +1,6 @@
-// With `link=writes`, each write invalidates the other regions, so a collection usually exists in
-// only one. A write that finds no key here must still invalidate it there (PROTOCOL §20).
+// Makes a Redis write that finds no key in this region still invalidate that key in the clusters of
+// other regions (PROTOCOL §20). With `link=writes`, each write invalidates the others, so a
+// collection usually exists in only one region.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { type Args, textOf, upper } from "../types/args.js";

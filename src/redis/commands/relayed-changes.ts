@@ -1,5 +1,6 @@
-// Derives what links forward from the commands that an import's source server has run. No shard
-// evaluates them, and the importer cannot tell a delete from an expiry (PROTOCOL §20).
+// Finds the keys to invalidate in other regions after the old Redis server has run a command during
+// a live migration. No shard evaluates such a command, and the importer cannot tell a delete from
+// an expiry (PROTOCOL §20).
 
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../model/limits.js";

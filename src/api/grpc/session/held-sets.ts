@@ -1,5 +1,5 @@
-// Holds one client stream's writes with write concern `insync` until the shard's replicas
-// acknowledge them. They are rows of parallel arrays, to avoid allocation. Writes that one
+// Delays the responses to an SDK client's `insync` writes until the shard's replicas have
+// acknowledged them. They are rows of parallel arrays, to avoid allocation. Writes that one
 // acknowledgement completes get their responses in one frame. Hot path: `npm run bench -- sdk`.
 
 import { distantPast, type Instant } from "../../../base/time.js";

@@ -1,6 +1,7 @@
-// Executes the operations of a batch on local primaries, for this node's clients and for those of
-// its peers. It handles only success: an operation that fails, has to wait or needs more than a
-// batch's view offers is declined, and has had no effect. Hot path: `npm run bench -- mix`.
+// The fast path of Redis commands: executes a batch of them on this node's primary shards, for its
+// own clients and for those of other nodes. A command that would fail, wait or need more than a
+// batch offers is declined without effect, and repeated on the general path.
+// Hot path: `npm run bench -- mix`.
 
 import { CommitError } from "../../../base/assert.js";
 import { emptyBytes } from "../../../base/bytes.js";

@@ -1,6 +1,6 @@
-// Runs a short Lua script in a batch. It handles only success: whatever else a script does makes
-// it throw, and the general path repeats the script with all its rules.
-// Hot path: `npm run bench -- mix`.
+// The fast path for short Lua scripts, which runs one inside a batch of commands. It handles only
+// success: anything else makes it throw, and the general path repeats the script with all its
+// rules. Hot path: `npm run bench -- mix`.
 
 import { performance } from "node:perf_hooks";
 import { isError, type Reply } from "../../../protocol/resp/reply.js";

@@ -1,7 +1,7 @@
-// Takes a connection's consecutive data commands through the request pipeline together: admit,
-// order, route, execute, complete. The clock, the namespace and the permissions are read once, and
-// the lease is checked last. Commands for other primaries form a run (pending-run.ts). The first
-// command that needs more stays in the input, for command-pipeline.ts.
+// The fast path of a Redis connection: admits, orders, routes and executes consecutive data
+// commands as one batch. The clock, the namespace and the permissions are read once, and the node's
+// lease is checked last. Commands for other nodes are forwarded together (pending-run.ts). The
+// first command that a batch cannot serve stays in the input, for command-pipeline.ts.
 // Hot path: `npm run bench -- mix`.
 
 import { performance } from "node:perf_hooks";

@@ -1,5 +1,5 @@
-// Decodes the requests that may run in a batch: a data command, or a script or complete transaction
-// on one key. GET and simple SET are decoded in place, without allocation.
+// Decodes the Redis requests that the fast path may run in a batch: a data command, or a script or
+// complete transaction on one key. GET and simple SET are decoded in place, without allocation.
 // Hot path: `npm run bench -- mix`.
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";

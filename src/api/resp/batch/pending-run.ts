@@ -1,6 +1,6 @@
-// A connection's consecutive commands while some of them are at other primaries. They share one
-// pending reply, which is put together from local and remote bytes. A command that is declined,
-// lost or slow leaves the run and gets a pending reply of its own.
+// Collects the replies to a sequence of pipelined Redis commands (a run) of which some were
+// forwarded to other nodes, and joins local and remote replies in request order. A command that is
+// declined, lost or slow leaves the run and gets a pending reply of its own.
 // Hot path: `npm run bench -- mix`.
 
 import { pooledCopy } from "../../../base/byte-pool.js";

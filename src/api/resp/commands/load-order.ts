@@ -1,5 +1,6 @@
-// Keeps a connection's pipelined loads from holding back each other's leases. Replies are sent in
-// order, so two clients could each wait for a lease that the other cannot receive yet.
+// Prevents a deadlock between pipelined HOLDFAST.LOAD commands, each of which may grant the right
+// to load a missing key (a lease). Replies are sent in order, so two clients could each wait for a
+// lease that the other cannot receive yet.
 
 import type { Client } from "../client.js";
 

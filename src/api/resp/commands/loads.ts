@@ -1,5 +1,6 @@
-// HOLDFAST.LOAD and HOLDFAST.FILL: load leases for Redis clients (PROTOCOL §C4). A lease belongs to
-// its token, not to a connection, since a pool may send the fill over any other.
+// HOLDFAST.LOAD and HOLDFAST.FILL: cache stampede protection for Redis clients, in which one caller
+// gets a lease to load a missing key (PROTOCOL §C4). A lease belongs to its token, not to a
+// connection, since a pool may send the fill over any other.
 
 import { CacheError, invalid } from "../../../model/cache-error.js";
 import type {

@@ -1,5 +1,6 @@
-// Creates a single-slot database before a connection's first command on its keys. The slot and the
-// stored keys depend on the namespace's id, so no such command can be routed earlier.
+// Creates a Redis database that keeps all its keys in one hash slot, before a connection's first
+// command on them. The slot and the stored keys depend on the namespace's id, so no such command
+// can be routed earlier.
 
 import { keysOf } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";

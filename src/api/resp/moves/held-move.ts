@@ -1,4 +1,5 @@
-// One attempt to move a value between slots while holding both keys (PROTOCOL §16).
+// One attempt of RENAME or COPY between hash slots, which locks (holds) both keys while it moves
+// the value (PROTOCOL §16).
 //
 //   hold both keys → read the source → write the destination → delete the source → release
 //   └─────── a lost hold: no effect, start again ────────────┘ └ a lost hold: the version decides

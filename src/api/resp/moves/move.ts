@@ -1,4 +1,5 @@
-// The atomic operations that a move between slots consists of.
+// The parts of RENAME or COPY between hash slots, each an atomic operation: read the source, write
+// the destination, delete the source.
 //
 // Invariant: the source is deleted only at a version that the destination has received. So no write
 // to it is lost and a failure never loses both keys, even without holds.

@@ -1,5 +1,6 @@
-// A move between slots at cluster version 5, whose primaries know no holds. It relies on versions
-// alone, so it fails if a key keeps changing. Delete it with the support for that version.
+// RENAME or COPY between hash slots at cluster version 5, whose primaries cannot lock keys. It
+// relies on versions alone, so it fails if a key keeps changing. Delete it with the support for
+// that version.
 
 import { bytesEqual } from "../../../base/bytes.js";
 import type { Reply } from "../../../protocol/resp/reply.js";

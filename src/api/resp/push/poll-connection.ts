@@ -1,4 +1,5 @@
-// Presents successive polls of one node as the invalidation stream that a near cache would read.
+// Polls another node for changed keys on behalf of CLIENT TRACKING. It presents the polls as an
+// invalidation stream, so that the code of the SDK's client-side (near) cache can read them.
 
 import { epoch, type NodeId, type ShardId, sequence, shardId } from "../../../model/ids.js";
 import type { Clock } from "../../../ports/clock.js";

@@ -1,6 +1,6 @@
-// This node's tables of the other nodes' subscribers (cluster version 4). They decide which nodes a
-// message skips (PROTOCOL §16), and let PUBLISH count subscribers in a script, which cannot wait
-// for the network.
+// Records which Pub/Sub channels have subscribers on the other nodes (cluster version 4). These
+// tables decide which nodes a message skips (PROTOCOL §16), and let PUBLISH count subscribers in a
+// script, which cannot wait for the network.
 
 import { distantPast, type Instant, isSameInterval } from "../../../base/time.js";
 import { matchesGlob } from "../../../model/glob.js";

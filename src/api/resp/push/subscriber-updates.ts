@@ -1,6 +1,6 @@
-// Sends this node's subscriber counts to the other nodes, and grants them leases on the result
-// (PROTOCOL §16). Each peer has one update in flight. If that is lost, or either process restarts,
-// the full state is resent.
+// Sends this node's Pub/Sub subscriber counts to the other nodes, and grants them leases during
+// which they may rely on those counts (PROTOCOL §16). Each peer has one update in flight. If that
+// is lost, or either process restarts, the full state is resent.
 
 import { appendTo } from "../../../base/maps.js";
 import {

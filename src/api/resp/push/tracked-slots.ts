@@ -1,4 +1,5 @@
-// The slots of the keys that clients track, which decide the shards that this node follows.
+// The hash slots of the keys that Redis clients cache with CLIENT TRACKING. This node subscribes to
+// the changes of only those shards.
 
 import type { Slot } from "../../../model/ids.js";
 import type { SlotRange } from "../../../model/shard-map.js";
