@@ -1,5 +1,6 @@
-// The stored outcome of a deduplicated delete, and of the claim that begins a write-through
-// (PROTOCOL §14). Its value is twice the claim's token, plus 1 if the item existed.
+// Encodes the result of a delete, which a shard stores so that a retry gets the same response. A
+// write-through begins with such a delete, its claim (PROTOCOL §14). The value is twice the claim's
+// token, plus 1 if the item existed.
 
 import type { MutationOutcome } from "./data-record.js";
 import type { ClaimResult, WriteClaim } from "./data-request.js";

@@ -1,5 +1,5 @@
-// Typed reasons for the errors that need other handling than the rest of their code (PROTOCOL §14
-// and §16). Released peers know a reason only by its sentence, so that remains its encoding.
+// Distinguishes errors that share a code but need different handling (PROTOCOL §14 and §16).
+// Earlier releases recognize such a reason only by its message, so that remains its encoding.
 
 import { CacheError, type ErrorCode } from "./cache-error.js";
 import { reasonTexts } from "./released-texts.js";

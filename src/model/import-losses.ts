@@ -1,5 +1,6 @@
-// Data that the cluster loses during a live migration (PROTOCOL §19). After the cutover, the source
-// server may then have the only copy, so the importer must not mirror those slots.
+// Describes the data that the cluster loses during a live migration from Redis (PROTOCOL §19).
+// After the cutover, the source server may then have the only copy, so the importer must not mirror
+// those slots.
 
 import type { ImportPhase } from "./namespace-config.js";
 import type { Range } from "./slot-ranges.js";

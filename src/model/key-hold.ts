@@ -1,4 +1,5 @@
-// How an atomic operation takes, uses and releases an exclusive hold on its key (PROTOCOL §16).
+// The request with which an atomic operation takes, renews or releases a short exclusive lock (a
+// hold) on its key, as RENAME between hash slots does (PROTOCOL §16).
 
 import { enumOf, struct, text, type ValueOf } from "../base/schema.js";
 

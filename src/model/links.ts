@@ -1,5 +1,5 @@
-// Links between clusters (PROTOCOL §20): what the control state and the shards store about them,
-// and when one counts as a problem.
+// Links forward invalidations between the clusters of different regions (PROTOCOL §20). This file
+// defines what the control state and the shards store about them, and when one counts as a problem.
 
 import { counter, flag, list, struct, text, type ValueOf } from "../base/schema.js";
 import type { Sequence } from "./ids.js";

@@ -1,4 +1,4 @@
-// The TTL of a loaded value whose loader names none.
+// Computes the TTL, with its jitter, of a value that was loaded from the database without one.
 
 import type { StoredConfig } from "./namespace-config.js";
 

@@ -1,5 +1,6 @@
-// Decides which loads may use the permits of paused loads (PROTOCOL §C5). A loader may query while
-// it waits, so its permit serves only deeper loads. This bounds the loaders at each depth.
+// Keeps nested loads from deadlocking on the limit of concurrent database loads (PROTOCOL §C5). A
+// load that waits for nested ones lends them its permit. It may query while it waits, so only
+// deeper loads may use that permit, which bounds the loaders at each depth.
 
 export class PausedPermits {
   /** The number of paused loads by depth. A load that no other load encloses has depth 0. */

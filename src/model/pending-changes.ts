@@ -1,6 +1,7 @@
-// What a dirty item must remember besides its value, so that write-behind ends with the same rows
-// as write-through (PROTOCOL §14). A set of a row changes only the columns that it names, so it
-// supersedes neither an earlier set nor an earlier delete.
+// The changes of a row that write-behind has yet to send to the database. They are stored beside
+// the item's value, so that the rows end up as with write-through (PROTOCOL §14). A set of a row
+// changes only the columns that it names, so it supersedes neither an earlier set nor an earlier
+// delete.
 
 import { counter, flag, list, optional, struct, text, type ValueOf } from "../base/schema.js";
 import type { FlushRow } from "./flush.js";

@@ -1,5 +1,5 @@
-// How a primary discards the outcomes of writes that their clients never acknowledged (PROTOCOL
-// §5).
+// A shard stores the result (outcome) of each write to recognize its retry. These are the types and
+// records with which a primary discards those that clients never acknowledge (PROTOCOL §5).
 
 import type { DataRecord } from "./data-record.js";
 import { type ClientId, type Sequence, shardTime } from "./ids.js";

@@ -1,4 +1,5 @@
-// Keys and tags as templates over a row's columns: "{id}", "org:{org_id}".
+// Templates such as "{id}" or "org:{org_id}", which build a key or tag from the columns of a
+// database row, and parse it back.
 
 /** A row's values as text. null is SQL NULL; undefined or missing means unknown. */
 export type Row = Readonly<Record<string, string | null | undefined>>;

@@ -1,6 +1,6 @@
-// The items of a large group record that are not stored yet (PROTOCOL §16). The record has taken
-// effect, and their memory is reserved. They are stored in slices, or when their key is looked up,
-// so the deferral is invisible to readers.
+// Spreads the storing of a large atomic write over time, so that it does not pause the node
+// (PROTOCOL §16). The write has taken effect, and its items' memory is reserved. They are stored in
+// slices, or when their key is looked up, so readers cannot notice the delay.
 
 import { CommitError } from "../../base/assert.js";
 import type { NamespaceId } from "../../model/ids.js";

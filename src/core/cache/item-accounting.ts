@@ -1,5 +1,5 @@
-// Charges the footprints of items to their namespace, budget and nodes.
-// Hot path: `npm run bench -- engine`.
+// Keeps the memory counters of namespaces, budgets and nodes up to date as items are added, resized
+// and removed. Hot path: `npm run bench -- engine`.
 
 import type { MemoryAccount } from "../../model/memory/room.js";
 import type { BudgetWatchlist } from "./budget/watchlist.js";

@@ -1,4 +1,5 @@
-// What a reader sees of a stored item. Hot path: `npm run bench -- engine`.
+// Builds the result of a read from a stored item, including stale values and cached absences
+// (negative entries). Hot path: `npm run bench -- engine`.
 
 import { viewOf } from "../../base/byte-ranges.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";

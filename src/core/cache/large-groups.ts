@@ -1,5 +1,6 @@
-// Applies a large group record without storing most of its items yet (PROTOCOL §16). Everything but
-// the items changes at once, so the shard's tables are always those of its last record.
+// Applies a large atomic write (a group record) to a shard, and leaves most of its items for
+// deferred-writes.ts to store (PROTOCOL §16). Everything but the items changes at once, so the
+// shard's metadata is always that of its last record.
 
 import { hash32 } from "../../base/hash.js";
 import {

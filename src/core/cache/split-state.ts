@@ -1,4 +1,5 @@
-// What the shards that result from a split inherit. Their items follow later (item-migration.ts).
+// Copies a shard's metadata to the shards that result from splitting it. Their items follow later
+// (item-migration.ts).
 
 import type { SlotRange } from "../../model/shard-map.js";
 import { LinkLog } from "./link-log.js";

@@ -1,4 +1,5 @@
-// A read-only view of a store for checkers, and the invariants between the parts of its state.
+// A read-only view of a shard's store for tests and the fault suite's checkers. It also checks that
+// the parts of the store's state agree.
 
 import { assert } from "../../base/assert.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";

@@ -1,5 +1,6 @@
-// Tracks the targets that a transaction invalidates before the queries that their loaders may read.
-// Such an item can be loaded again from an old result, so it needs a second invalidation.
+// Tracks the keys and tags that a database transaction invalidates before it invalidates the cached
+// queries that their loaders may read. Such an item can be loaded again from an old query result,
+// so it needs a second invalidation.
 
 import { Targets } from "./targets.js";
 

@@ -1,5 +1,6 @@
-// Scans the items for a full resynchronization (PROTOCOL §7). Each chunk is ordered in the stream
-// at the sequence at which it was read.
+// Sends all items of a shard, in chunks, to a new or outdated replica while writes continue
+// (PROTOCOL §7). Each chunk takes its place in the replication stream at the sequence at which it
+// was read.
 
 import { limits } from "../../model/limits.js";
 import { scanEnd } from "../../model/shard-store.js";

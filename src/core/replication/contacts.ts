@@ -1,5 +1,5 @@
-// Per-peer liveness, shared by all primaries of a process. While shards are idle, one replica's
-// heartbeat covers all replicas on the same node.
+// Tracks whether each peer node still responds, for all primaries of this process. While shards are
+// idle, one replica's heartbeat covers all replicas on the same node.
 
 import { type Duration, type Instant, isSameInterval } from "../../base/time.js";
 import type { Incarnation, NodeId } from "../../model/ids.js";

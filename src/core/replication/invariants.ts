@@ -1,4 +1,5 @@
-// The invariants of PROTOCOL §10 that replication asserts in production, each O(1) per step.
+// The safety assertions of replication, such as "a record is applied only in the current epoch"
+// (PROTOCOL §10). They take constant time, and stay on in production.
 
 import { assert } from "../../base/assert.js";
 import { bytesEqual } from "../../base/bytes.js";

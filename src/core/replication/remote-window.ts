@@ -1,6 +1,7 @@
-// Limits the chunks in flight to a node in another region, over all shards. The records of in-sync
-// replicas queue behind them, and would time out on a slow link. The window therefore follows the
-// delay of the acknowledgements. While it is the limit, shards are copied one after the other.
+// Flow control for the chunks in which whole shards are copied to a node in another region. The
+// records of in-sync replicas queue behind them, and would time out on a slow link. The window
+// therefore follows the delay of the acknowledgements. While it is the limit, shards are copied one
+// after the other.
 
 import { type Duration, distantPast, type Instant } from "../../base/time.js";
 

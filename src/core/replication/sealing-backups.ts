@@ -1,5 +1,5 @@
-// Pauses a primary for in-sync backups that are writing their shutdown checkpoints (PROTOCOL §12).
-// Each is told the primary's last sequence, which proves that its checkpoint lacks no write.
+// Pauses a primary's writes while an in-sync backup writes its shutdown checkpoint (PROTOCOL §12).
+// The backup is told the primary's last sequence, as proof that its checkpoint lacks no write.
 //
 //   paused ── the node leaves the in-sync set, or its next process acknowledges ──→ ended
 //

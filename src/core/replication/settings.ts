@@ -1,4 +1,4 @@
-// Replication's settings, with defaults from the limits.
+// The timeouts and size limits of shard replication, with their defaults.
 
 import type { Duration } from "../../base/time.js";
 import { limits } from "../../model/limits.js";

@@ -1,5 +1,6 @@
-// Approximate expiry times in the hash index: 16 bits per entry, relative to a base time that each
-// segment advances. Hot path: `npm run bench -- engine`.
+// Lets the hash index find expired items without reading them. It stores an approximate expiry time
+// in 16 bits per entry, relative to a base time that each segment advances.
+// Hot path: `npm run bench -- engine`.
 
 /** One step of the column in milliseconds of shard time. */
 export const dueUnitMs = 1024;

@@ -1,6 +1,6 @@
-// Converts between stored items and the items of a run (model/item-run.ts). Both encode tags and
-// optional fields alike, so these are copied without decoding.
-// Hot path: `npm run bench -- reshard`.
+// Converts between stored items and the encoded batches in which they travel to another replica or
+// a checkpoint (model/item-run.ts). Both encode tags and optional fields alike, so these are copied
+// without decoding. Hot path: `npm run bench -- reshard`.
 
 import { Reader, Writer } from "../../../base/binary.js";
 import { viewOf } from "../../../base/byte-ranges.js";

@@ -1,5 +1,6 @@
-// Decides which tag invalidations a primary need not log, and rejects the loads that they make
-// stale (PROTOCOL §C3). Nothing here is replicated. Hot path: `npm run bench -- mix`.
+// Lets a primary skip the invalidation of a tag that none of its items has, by means of a Bloom
+// filter. It still rejects the loads that such an invalidation makes stale (PROTOCOL §C3). Nothing
+// here is replicated. Hot path: `npm run bench -- mix`.
 //
 // Invariant: the filter contains the tags of all items that existed at any sequence from its base
 // on. A filter is built by a scan, activated once the replicas reach its base, and used until

@@ -1,5 +1,6 @@
-// Limits TTL renewals in linked namespaces (PROTOCOL §20). While a link is down, another region may
-// have invalidated an item, and only its expiry ends the staleness.
+// Limits how far a TTL can be extended in a namespace that receives invalidations from other
+// regions over a link (PROTOCOL §20). While a link is down, another region may have invalidated an
+// item, and only its expiry ends the staleness.
 
 import type { NamespaceId, Sequence, ShardTime } from "../../../model/ids.js";
 import type { Handle } from "../eviction/item-access.js";

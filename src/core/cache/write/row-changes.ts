@@ -1,4 +1,5 @@
-// Combines a write-behind write with the unflushed changes of its key (PROTOCOL §14).
+// With write-behind, a write reaches the database later. This file merges a new write of a row with
+// the earlier changes that have not reached it yet (PROTOCOL §14).
 
 import type { WriteBehindRequest } from "../../../model/data-request.js";
 import type { Sequence } from "../../../model/ids.js";

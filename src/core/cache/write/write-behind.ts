@@ -1,4 +1,5 @@
-// Evaluates a write-behind write (PROTOCOL §14) into a record that marks the item dirty.
+// Evaluates a write to a write-behind namespace, which updates the database later (PROTOCOL §14).
+// The resulting record marks the item as dirty until then.
 
 import { emptyBytes, utf8 } from "../../../base/bytes.js";
 import {

@@ -1,4 +1,4 @@
-// Decides which invalidations a lane sends a second time (PROTOCOL §20).
+// Decides which invalidations are sent to another region's cluster a second time (PROTOCOL §20).
 //
 // An application invalidates a product, and then the page that is built from it. A backlog is
 // delivered in no particular order, so the target may get the page first, and rebuild it from the

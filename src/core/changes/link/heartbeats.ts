@@ -1,5 +1,5 @@
-// The heartbeats from a link's worker to its target (PROTOCOL §20): when one is due, and what it
-// may claim. Pure: the caller sends them, one at a time.
+// Decides when the worker that forwards invalidations to another region sends a heartbeat there,
+// and how much progress it may claim (PROTOCOL §20). Pure: the caller sends them, one at a time.
 
 import { after, distantPast, type Instant } from "../../../base/time.js";
 import type { Heartbeat, HeartbeatReply } from "../../../model/links.js";

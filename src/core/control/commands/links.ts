@@ -1,5 +1,6 @@
-// The commands that add and remove links to and from other clusters (PROTOCOL §20). They address
-// individual links, so concurrent workers and operators cannot undo each other's changes.
+// The commands that add and remove links, which forward invalidations between the clusters of
+// different regions (PROTOCOL §20). They address individual links, so concurrent workers and
+// operators cannot undo each other's changes.
 
 import { introducedIn } from "../../../model/feature-versions.js";
 import { incomingLinkName, linksMax } from "../../../model/links.js";

@@ -1,5 +1,6 @@
-// The life of a shutdown checkpoint in the control state (PROTOCOL §12). A registration takes over
-// its replicas, and their activation uses it up.
+// The control plane's side of warm restarts (PROTOCOL §12). A restarted node registers with the
+// replicas in its shutdown checkpoint, and activates them once they are loaded. After that, the
+// checkpoint cannot be used again.
 
 import type { Duration } from "../../../base/time.js";
 import { introducedIn } from "../../../model/feature-versions.js";

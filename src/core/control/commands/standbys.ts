@@ -1,5 +1,6 @@
-// The life of a standby in the control state (PROTOCOL §6.10). It begins with the entry that
-// removes a shard's last backup from the in-sync set, and ends with a later entry or its promotion.
+// The commands that appoint, promote and dismiss a shard's standby: its last backup, which has
+// fallen out of sync but can still take over (PROTOCOL §6.10). See replication/standby/notes.ts for
+// the idea.
 
 import type { Epoch } from "../../../model/ids.js";
 import {

@@ -1,4 +1,5 @@
-// The commands that register and forget the jobs of workers. Only health checks read them.
+// The commands that record which jobs the cluster expects its worker processes to do, such as
+// following a database. Health checks use them to notice a missing worker.
 
 import { jobKey, type RegisteredJob, registeredJobsMax } from "../../../model/worker-jobs.js";
 import type { Draft } from "../state/draft.js";

@@ -1,5 +1,6 @@
-// Delays a failover while a stopped node may have the shard's last writes (PROTOCOL §12). Replicas
-// seal at different times, and a primary acknowledges `async` writes until its own seal.
+// Delays a failover while a node that was shut down may have the shard's last writes in its
+// checkpoint (PROTOCOL §12). Replicas stop at different times, and a primary acknowledges `async`
+// writes until its own checkpoint begins.
 
 import { after, type Instant } from "../../../base/time.js";
 import type { Epoch, ShardId } from "../../../model/ids.js";

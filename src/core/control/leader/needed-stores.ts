@@ -1,5 +1,6 @@
-// Finds the shards that need a node's data directory (PROTOCOL §12). A registration with another
-// directory would give their data up, although the node's volume may only be unmounted.
+// Finds the shards that can resume only from the files in one node's data directory (PROTOCOL §12).
+// If the node registered with another directory, their data would be given up, although its volume
+// may only be unmounted.
 
 import type { ShardId } from "../../../model/ids.js";
 import { hasMember, type Shard } from "../../../model/shard-map.js";

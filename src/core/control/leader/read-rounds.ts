@@ -1,5 +1,6 @@
-// Schedules and times the leader's ReadIndex rounds. A few may be in flight, and they run often
-// enough to show that the leader still has a quorum.
+// Schedules the rounds in which the Raft leader confirms that it still leads (ReadIndex), before it
+// renews the nodes' leases. A few may be in flight, and they run often enough to show that the
+// leader still has a quorum.
 
 import {
   after,

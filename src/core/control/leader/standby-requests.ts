@@ -1,6 +1,6 @@
-// Asks standbys to take over the shards that have lost their last in-sync replica, and delays their
-// cold starts meanwhile (PROTOCOL §6.10). A standby proposes its promotion itself, once it has the
-// notes.
+// When a shard has lost its last in-sync replica, asks its standby (a former backup) to take over,
+// and keeps the shard from restarting empty meanwhile (PROTOCOL §6.10). The standby proposes its
+// promotion itself, once it knows which of its items are outdated.
 
 import { appendTo } from "../../../base/maps.js";
 import { after, type Duration, type Instant } from "../../../base/time.js";

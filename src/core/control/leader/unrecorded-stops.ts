@@ -1,6 +1,6 @@
-// Finds the nodes that may have been stopped while no quorum could record it (PROTOCOL §12). The
-// evidence is that another node has returned from a checkpoint, and that this leader has never seen
-// them running.
+// Makes the Raft leader wait for nodes that may have shut down cleanly while no quorum could record
+// that, since they may return with their data (PROTOCOL §12). The evidence is that another node has
+// returned from a checkpoint, and that this leader has never seen them running.
 
 import type { ProposalTracker } from "./proposals.js";
 import { type LeaderView, wasRunning } from "./roster.js";

@@ -1,4 +1,5 @@
-// The keys that wait for a permit. The deepest come first, since they complete work that has begun.
+// Queues the keys that wait for their turn to be loaded from the backing database. The most deeply
+// nested loads come first, since they complete work that has begun.
 
 import type { KeyAddress } from "./key-address.js";
 

@@ -1,4 +1,5 @@
-// What the control state says about nodes that were stopped on purpose (PROTOCOL §12).
+// Queries the control state about nodes that were stopped on purpose: which replicas are expected
+// back, and whether a quorum will remain (PROTOCOL §12).
 
 import type { NodeId } from "../../../model/ids.js";
 import type { Member, Shard } from "../../../model/shard-map.js";

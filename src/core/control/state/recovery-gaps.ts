@@ -1,5 +1,5 @@
-// Records which writes a shard's recoveries may have left out, so that a node that returns at any
-// later time can tell whether its journal is their only copy (PROTOCOL §21).
+// Records which writes may be missing from a shard that was recovered from disk. A node that
+// returns later can then tell whether they exist only in its write-ahead log (PROTOCOL §21).
 
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { Epoch, Sequence, Slot } from "../../../model/ids.js";

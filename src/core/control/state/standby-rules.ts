@@ -1,4 +1,5 @@
-// Which shards get a standby, and which node keeps its notes (PROTOCOL §6.10).
+// Decides which shards keep their last out-of-sync backup as a standby for failover, and which
+// third node records the keys that change meanwhile (PROTOCOL §6.10).
 
 import { machineOf, zoneOf } from "../../../model/failure-domains.js";
 import { introducedIn } from "../../../model/feature-versions.js";

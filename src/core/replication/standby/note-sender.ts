@@ -1,5 +1,6 @@
-// The primary's side of a standby: sends the notes for its records to the keeper, one batch at a
-// time, and decides when the keeper has taken too long.
+// While a shard's only backup is out of sync (a standby), the primary sends the names of changed
+// keys and tags (notes) to a third node, the keeper. This file sends them, one batch at a time, and
+// decides when the keeper has taken too long. See notes.ts for the idea.
 
 import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import type { Sequence } from "../../../model/ids.js";

@@ -1,5 +1,6 @@
-// The keeper's side of standbys: holds the notes of all shards within one memory limit, until a
-// standby fetches them or ends.
+// Stores, for other nodes' shards, the keys and tags that changed since their last backup fell out
+// of sync (notes; see notes.ts). All shards share one memory limit. The notes stay until that
+// backup, the standby, fetches them or is no longer one.
 
 import { byteText } from "../../../base/bytes.js";
 import { getOrCreate } from "../../../base/maps.js";

@@ -1,5 +1,6 @@
-// The standby's side: works out which of its items to drop if it is promoted. It fetches the notes
-// page by page, and then scans the unevictable namespaces. The replica is frozen meanwhile.
+// Prepares an out-of-sync backup (a standby; see notes.ts) for promotion by working out which of
+// its items to drop. It fetches the list of changed keys and tags page by page, and then scans the
+// unevictable namespaces. The replica is frozen meanwhile.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Instant } from "../../../base/time.js";

@@ -1,4 +1,4 @@
-// Paces the handovers and replica removals of a departing node.
+// Decides how many shards a node that is shutting down hands over at a time.
 
 import { limits } from "../../../../model/limits.js";
 
