@@ -1,5 +1,5 @@
-// One pass over a shutdown checkpoint, which reads the wanted replicas into stores (PROTOCOL §12).
-// Nothing else knows of these stores until the replicas are activated.
+// Loads replicas from the file that a node wrote at its shutdown (the checkpoint), in one pass
+// (PROTOCOL §12). Nothing else knows of these stores until the replicas are activated.
 
 import type { Instant } from "../base/time.js";
 import type { SealedReplica } from "../core/control/commands/command.js";

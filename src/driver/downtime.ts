@@ -1,5 +1,5 @@
-// Measures a downtime, for which a node has only its wall clock (PROTOCOL §12). Shard time never
-// decreases, so items that a wrong clock has aged cannot be brought back.
+// Measures how long a node was stopped, for which it has only its wall clock (PROTOCOL §12). Shard
+// time never decreases, so items that a wrong clock has aged cannot be brought back.
 
 import type { Duration } from "../base/time.js";
 import { limits } from "../model/limits.js";

@@ -1,5 +1,6 @@
-// Handles the leader's indirect probe requests (PROTOCOL §13). It pings each peer, because an
-// unsolicited message would prove only one direction of the link.
+// Tests, at the Raft leader's request, whether this node can reach peers that the leader cannot
+// (PROTOCOL §13). It pings each peer, because an unsolicited message would prove only one direction
+// of the link.
 
 import { counter, message, struct } from "../base/schema.js";
 import { after, type Instant } from "../base/time.js";

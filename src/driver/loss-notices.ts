@@ -1,6 +1,6 @@
-// Notifies callers of responses that this node could not deliver (PROTOCOL §C1). A notice
-// identifies the last affected call, and queues behind the responses that were not lost, so those
-// arrive first.
+// Tells another node that responses to its calls were dropped, so that it can resend them without
+// waiting for a timeout (PROTOCOL §C1). A notice identifies the last affected call, and queues
+// behind the responses that were not lost, so those arrive first.
 
 import type { NodeId } from "../model/ids.js";
 

@@ -1,4 +1,5 @@
-// Finds the voters that will not return. A short absence does not replace one.
+// Finds the Raft voters whose nodes will not return, so that they can be replaced. A short absence
+// does not replace one.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { VoterInput } from "../../core/control/leader/voter-replacement.js";

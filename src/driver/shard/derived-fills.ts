@@ -1,5 +1,6 @@
-// Decides which derived fills a shard's primary rejects (PROTOCOL §C4): those whose load began
-// before the end of an invalidation of their tags, and may have read a value that it covers.
+// Keeps a value that was computed from other cached values (a derived fill) out of the cache if its
+// inputs may be outdated (PROTOCOL §C4). The primary rejects it if its load began before the end of
+// an invalidation of its tags.
 
 import { after, distantPast, type Instant, later } from "../../base/time.js";
 import type { FillRequest } from "../../model/data-request.js";

@@ -1,6 +1,7 @@
-// Applies the chunks of full resynchronizations as background work. A chunk has a fixed place in
-// its shard's stream, so later records wait behind it, which the replica cannot tell from a network
-// delay. Only incomplete replicas have a queue, and no write waits for their acknowledgements.
+// Applies, as background work, the chunks in which a new or outdated replica receives all items of
+// its shard. A chunk has a fixed place in its shard's stream, so later records wait behind it,
+// which the replica cannot tell from a network delay. Only incomplete replicas have a queue, and no
+// write waits for their acknowledgements.
 
 import { cloneMessage } from "../../core/replication/codec.js";
 import type { Append, Changes, Chunk, ReplicationMessage } from "../../core/replication/message.js";

@@ -1,4 +1,5 @@
-// Exclusive holds on keys of this node's primaries, for moves between slots (PROTOCOL §16).
+// Short exclusive locks (holds) on keys of this node's primaries, for RENAME and COPY between hash
+// slots (PROTOCOL §16).
 //
 // Invariant: while a key is held, only its owner writes it. Reads, invalidations, expiry and
 // eviction never wait. Holds are not replicated, so an owner must expect to lose one.

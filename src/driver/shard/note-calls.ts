@@ -1,5 +1,6 @@
-// The peer calls that carry notes from a primary to their keeper, and from there to the standby
-// (PROTOCOL §6.10). Every node serves them, since even a witness can be a keeper.
+// The peer calls of the standby mechanism (core/replication/standby/notes.ts). They carry the names
+// of changed keys from a primary to a third node, the keeper, and from there to the backup that
+// takes over (PROTOCOL §6.10). Every node serves them, since even a witness can be a keeper.
 
 import { counter, message, optional, struct } from "../../base/schema.js";
 import { after } from "../../base/time.js";

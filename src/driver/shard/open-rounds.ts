@@ -1,6 +1,7 @@
-// The rounds of tag invalidations that have reached this node, and when they ended (PROTOCOL §C4).
-// During a round, a loader can still read an invalidated value from a shard that the round has not
-// reached. Nothing here is replicated. Hot path: `npm run bench -- mix`.
+// Tracks the cluster-wide tag invalidations (rounds) that have reached this node, and when each
+// ended (PROTOCOL §C4). During one, a loader can still read an invalidated value from a shard that
+// it has not reached, so derived-fills.ts consults this table. Nothing here is replicated.
+// Hot path: `npm run bench -- mix`.
 //
 // Invariant: for every round that was opened here and is acknowledged, `closedAt` of each of its
 // tags is no earlier than the moment when the last shard applied it.

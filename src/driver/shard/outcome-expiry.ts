@@ -1,5 +1,6 @@
-// Bounds the outcomes that primaries store for retries, by age and by memory (PROTOCOL §5). A
-// client that never sends `acked_up_to` would otherwise keep thousands in every shard.
+// Discards the write results (outcomes) that primaries store to recognize retries, by age and by
+// memory (PROTOCOL §5). A client that never sends `acked_up_to` would otherwise keep thousands in
+// every shard.
 //
 // Invariant: an outcome is discarded only by a record, and only up to its client's floor, so
 // replicas stay equal (I21) and a late retry is rejected instead of running again (I16).

@@ -1,5 +1,6 @@
-// Reads the chunks of full resynchronizations as background work. A primary that could send a chunk
-// is refused and queued. When its turn comes it is run again, and may send one to each replica.
+// Schedules, as background work, the chunks in which primaries send all their items to new or
+// outdated replicas. A primary that could send a chunk is queued. When its turn comes, it may send
+// one to each replica.
 
 import type { NodeId, ShardId } from "../../model/ids.js";
 import type { Background, Job } from "../background.js";

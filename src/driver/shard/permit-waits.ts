@@ -1,5 +1,5 @@
-// Lets a load give up its origin permit while it waits for nested loads, and holds its request to
-// get the permit back (PROTOCOL §C5).
+// Lets a load give up its permit to query the backing database while it waits for nested loads, and
+// queues its request to get the permit back (PROTOCOL §C5).
 
 import type { Instant } from "../../base/time.js";
 import type { Origin } from "../../core/control/origin/origin.js";

@@ -1,5 +1,6 @@
-// Copies a shard's retained results to its backups when a handover begins (PROTOCOL §16). If a
-// reply was lost just before, its retry reaches the next primary, which has only the record.
+// Sends the stored results of recent writes (retained-results.ts) to a shard's backups before a
+// planned change of primary (PROTOCOL §16). If a reply was lost just before, its retry reaches the
+// next primary, which could not otherwise repeat it.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { bytes, counter, message, struct, text } from "../../base/schema.js";

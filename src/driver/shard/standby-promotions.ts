@@ -1,6 +1,6 @@
-// Handles the leader's requests that a local standby take over its shard (PROTOCOL §6.10): fetches
-// the notes, runs the scan, and proposes the promotion. The leader repeats its request, which
-// retries every step.
+// Promotes a local out-of-sync backup (a standby) at the Raft leader's request: fetches the names
+// of the keys that have changed, scans the items, and proposes the promotion (PROTOCOL §6.10). The
+// leader repeats its request, which retries every step.
 
 import type { Command, PromoteStandby } from "../../core/control/commands/command.js";
 import type { TakeoverRequest } from "../../core/control/lease/message.js";

@@ -1,4 +1,5 @@
-// Connects the background jobs that maintain a process's stores to its replicas and its memory.
+// Creates the background jobs that maintain a node's stores, such as freeing expired items and
+// storing the items of large writes.
 
 import type { ShardId } from "../../model/ids.js";
 import type { CacheEngine } from "../../model/shard-store.js";
