@@ -1,4 +1,5 @@
-// Warns that a small `max_items` is not exact, since keys spread unevenly over its shares.
+// Warns an operator who sets a small `max_items` that the limit is not exact. It is divided into
+// shares across the cluster, and keys spread unevenly over them.
 
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
 import type { PolicyChange } from "../../src/model/policy.js";

@@ -1,4 +1,5 @@
-// Warns of the one `trusted_outage` that nodes cannot tell from the default of older namespaces.
+// Warns an operator who sets `trusted_outage`, the longest outage after which cached items still
+// count as fresh, to the one value that nodes cannot tell from the default of older namespaces.
 
 import { initialNamespaceConfig } from "../../src/model/namespace-config.js";
 import { parseDuration } from "../../src/model/quantity.js";

@@ -1,4 +1,4 @@
-// The settings that `cachectl namespace create --queue` expands to.
+// The namespace settings for job queues, which `cachectl namespace create --queue` expands to.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { introducedIn } from "../../src/model/feature-versions.js";

@@ -1,7 +1,6 @@
-// Adapts Keyv 6's `clear()`, which must delete no rows and must be queued in an outage. Its bridge
-// adapter owns the namespace and separator, and clears by passing each `entry[0]` of the store's
-// iterator to `delete`. For a listing it destructures the entries instead, so only the keys of
-// `clear()` carry the marker.
+// Makes `clear()` of Keyv 6 safe: it must delete no database rows, and must be queued in an outage.
+// Keyv clears by passing each `entry[0]` of the store's iterator to `delete`, so those keys get a
+// marker. For a listing it destructures the entries instead, which yields keys without one.
 
 import { randomUUID } from "node:crypto";
 import { CacheError } from "../sdk/index.js";

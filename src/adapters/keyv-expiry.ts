@@ -1,6 +1,7 @@
-// Keeps Keyv's reads from deleting rows. Keyv calls `delete` for each entry that has expired by the
-// time it is decoded, so the store hides expired entries, and remembers the live ones that it
-// returns. Removing their expiry instead would break `getRaw`, on which cache-manager relies.
+// Keeps reads through the Keyv adapter from deleting database rows. Keyv calls `delete` for each
+// entry that has expired by the time it is decoded, so the store hides expired entries, and
+// remembers the live ones that it returns. Removing their expiry instead would break `getRaw`, on
+// which cache-manager relies.
 
 /** How long a decoder that waits for I/O is assumed to take at most. */
 const decodeMsMax = 5000;

@@ -1,5 +1,6 @@
-// When a session ends. In a plain namespace, the item's TTL decides. A row in an origin has no TTL
-// and can be loaded again at any time, so there the expiry inside the session decides.
+// Decides when a session of `holdfast/session` ends. Normally the item's TTL decides. If the
+// namespace is backed by a database, the row has no TTL and can be loaded again at any time, so the
+// expiry inside the session decides.
 
 import type { Lookup, Ttl } from "../sdk/index.js";
 import { ttlOf } from "../sdk/item-fields.js";

@@ -1,4 +1,4 @@
-// The parts of a client that its namespaces share.
+// The type of the components of a client that all its namespace clients share.
 
 import type { IdentitySource } from "../model/identity-source.js";
 import type { SlotSequences } from "../model/slot-sequences.js";

@@ -1,5 +1,6 @@
-// Describes how this process turns PostgreSQL's text into values. If an adapter sees only decoded
-// results, the description is part of their keys: time zone, type parsers and decoded samples.
+// Describes how this process turns PostgreSQL's text into values: time zone, type parsers and
+// decoded samples. The query cache adds the description to the keys of decoded results, so that
+// processes which decode differently do not share them.
 
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";

@@ -1,7 +1,7 @@
-// Narrows the dependency on a table that is joined to rows selected by key, such as the author of
-// one post. The result may lack the foreign key, so a miss reads it with a separate statement. That
-// runs under the load lease: if the key changes afterwards, the result is invalidated anyway, since
-// it also depends on the row that holds the key.
+// Lets a cached join depend on a few rows of the joined table instead of all of them, such as the
+// author of one post. The result may lack the foreign key, so a miss reads it with a separate
+// statement. That runs under the load lease: if the key changes afterwards, the result is
+// invalidated anyway, since it also depends on the row that holds the key.
 
 import type { KeyColumn, KeyKind, TrackedTable } from "../../sdk/query-contract.js";
 import type { Rows, Statement } from "./database-session.js";

@@ -1,5 +1,6 @@
-// Runs a query after a cache miss, and decides whether and with which tags its result is cached.
-// On a standby the order is essential: load lease, watermark, replay position, query
+// Runs a query after a cache miss, and decides whether and with which tags its result is cached. A
+// database standby may be behind, so there the order is essential: load lease, watermark (the WAL
+// position that it must have reached), replay position, query
 // (test/workers/origin/cdc/watermark-model.test.ts).
 
 import { isDatabaseUnavailable } from "./database-errors.js";

@@ -1,5 +1,5 @@
-// Reads what the CDC worker publishes for a database: its heartbeat, the list of tracked tables,
-// and the WAL position up to which it has invalidated.
+// Reads, for the query cache, what the change data capture (CDC) worker publishes about a database:
+// its heartbeat, the tracked tables, and the WAL position up to which it has invalidated.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { notAnInput } from "../../sdk/call-options.js";

@@ -1,5 +1,5 @@
-// The clients of one namespace in each cluster. They are replaced at every switch, so that no call
-// shares a load that began before it.
+// Keeps one namespace client for each cluster to which an application can fail over. They are
+// replaced at every switch, so that no call shares a load that began before it.
 
 import { SessionToken } from "../../model/session-token.js";
 import { alwaysReachable } from "../call/reachability.js";

@@ -1,6 +1,7 @@
-// Versions and load stamps are sequence numbers of one cluster, and applications keep them between
-// calls. Those of a fallback cluster carry its number in their highest bits, so that the client
-// never uses them in another. Those of the client's own cluster, number 0, are unchanged.
+// Marks item versions and load stamps with the cluster that issued them, for failover. Versions and
+// load stamps are sequence numbers of one cluster, and applications keep them between calls. Those
+// of a fallback cluster carry its number in their highest bits, so that the client never uses them
+// in another. Those of the client's own cluster, number 0, are unchanged.
 
 export { earliestStamp, unconditionalStamp } from "../../model/sequence.js";
 

@@ -1,6 +1,6 @@
-// The namespace client of an application with `fallback` clusters. If the namespace is linked, it
-// describes each call to `RegionFailover`. A call may be sent later or twice, so mutable keys and
-// values are copied first. Locks are inherited unchanged, and so never leave the client's own
+// The namespace client of an application with `fallback` clusters. If links keep the namespace
+// consistent across them, `RegionFailover` chooses the cluster for each call. A call may be sent
+// later or twice, so mutable keys and values are copied first. Locks never leave the client's own
 // cluster.
 
 import { CacheError } from "../../model/cache-error.js";

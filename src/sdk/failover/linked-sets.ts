@@ -1,4 +1,5 @@
-// Prepares a `set` for whichever cluster it is sent to, and interprets its result.
+// Adapts a `set` for failover between clusters: encodes its value in advance, translates its
+// options for the cluster that receives it, and interprets the result.
 
 import { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";

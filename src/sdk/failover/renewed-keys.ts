@@ -1,5 +1,6 @@
-// A bounded record of when this client last overwrote or invalidated keys in the active cluster.
-// Such a key cannot hold a value that the client had replaced elsewhere before then. No I/O.
+// Remembers, in bounded memory, when this client last overwrote or invalidated keys in the cluster
+// that it now uses. After a failover, such a key cannot hold a value that the client had replaced
+// in another cluster before then. No I/O.
 
 /** The heap memory of an entry besides its characters. */
 const entryOverheadBytes = 96;

@@ -1,4 +1,5 @@
-// What a caller does with the cache's response, in single and batch loads alike.
+// Decides what `getOrLoad` and `getOrLoadMany` do with the cache's response for a key, such as
+// returning the cached value or running the loader.
 
 import type { Claim } from "./load-operations.js";
 

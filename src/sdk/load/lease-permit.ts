@@ -1,4 +1,5 @@
-// The permit that comes with the load leases of a namespace with `origin_concurrency`.
+// Pauses and resumes a load's permit to query the database, in a namespace that limits concurrent
+// loads with `origin_concurrency`. The permit comes with the right to load a key (its lease).
 
 import { cache } from "../../gen/messages.js";
 import { limits } from "../../model/limits.js";

@@ -1,6 +1,6 @@
-// What one run of a loader has read from the cache (PROTOCOL §C4). Its tagged value may be stored
-// only if a primary has confirmed every input since the load began, and an untagged one unless a
-// primary has reported an input as invalidated.
+// Tracks the cached values that a loader of `getOrLoad` reads, so that a value built from outdated
+// ones is not stored (PROTOCOL §C4). With tags, it is stored only if a primary has confirmed every
+// input since the load began. Without, it is stored unless an input was reported as invalidated.
 
 import { within } from "./deadlines.js";
 import type { InputVersion, Provenance } from "./provenance.js";

@@ -1,4 +1,5 @@
-// Runs the loader of keys that a caller has claimed, and stores its results.
+// Runs the application's loader for the missing keys that this caller has the right to load, and
+// stores the results in the cache.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { invalid } from "../../model/cache-error.js";

@@ -1,5 +1,5 @@
-// Limits the concurrent loads of one client that bypass the cache. As on the nodes, only deeper
-// loads may use the permit of a loader that waits for them.
+// Limits how many database loads one client runs at a time while it bypasses the cache. As on the
+// nodes, only deeper loads may use the permit of a loader that waits for them.
 
 import { PausedPermits } from "../../model/paused-permits.js";
 import type { Permit } from "./permit.js";

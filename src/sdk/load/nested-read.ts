@@ -1,6 +1,6 @@
-// Plain reads (`get`, `lookup` and `getMany`) by a loader. A near cache or replica may not have an
-// acknowledged invalidation yet, so the primary must confirm their values if the loaded value may
-// have tags, unless the call itself accepts an old value.
+// Handles the `get`, `lookup` and `getMany` calls that a loader of `getOrLoad` makes. A near cache
+// or replica may not have an acknowledged invalidation yet, so the primary must confirm their
+// values if the loaded value may have tags, unless the call itself accepts an old value.
 
 import type { RunParts } from "../call/run-parts.js";
 import { type CallOptions, checkCallOptions, notAnInput, timeoutOf } from "../call-options.js";

@@ -1,5 +1,5 @@
-// Makes a loader give up its permit to query the origin while it waits for nested loads, which may
-// need that very permit (PROTOCOL §C5).
+// The number of concurrent database loads is limited by permits. This file makes a loader give up
+// its permit while it waits for nested loads, which may need that very permit (PROTOCOL §C5).
 //
 //   held ── a wait outlasts the grace ──→ paused ── the last wait ends ──→ resuming ──→ held
 

@@ -1,5 +1,6 @@
-// Where a result came from. Callers learn its status, and an enclosing loader learns whether it may
-// store a value that it builds from the result.
+// Describes where a result of `getOrLoad` came from, and whether it may be outdated. Callers learn
+// its status, and an enclosing loader learns whether it may store a value that it builds from the
+// result.
 
 import type { Claim } from "./load-operations.js";
 import type { LoadStatus } from "./load-options.js";

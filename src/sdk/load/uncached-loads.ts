@@ -1,4 +1,5 @@
-// Paces the loads of one namespace that bypass the cache, and reuses their results.
+// Protects the database when `getOrLoad` has to bypass the cache, as in an outage: limits the rate
+// and concurrency of a namespace's loads, and reuses their results.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Key } from "../item-fields.js";

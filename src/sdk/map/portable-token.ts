@@ -1,4 +1,5 @@
-// The token of a session that may visit several linked clusters, whose sequences are unrelated.
+// Encodes the read-your-writes token of a session that may visit the clusters of several regions,
+// whose sequence numbers are unrelated.
 //
 // Every reader of a SessionToken ignores entries with sequence 0, so these carry the headers that
 // name each section's cluster. The issuing cluster's positions follow as ordinary entries. Those of

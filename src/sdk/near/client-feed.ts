@@ -1,5 +1,5 @@
-// Runs the invalidation consumer of invalidation-feed.ts against a real cluster, by supplying it
-// with gRPC streams, shard map updates and a timer.
+// Connects invalidation-feed.ts, with which workers subscribe to a cluster's invalidations, to a
+// real client: its gRPC streams, shard map updates and a timer.
 
 import type { CacheClient } from "../cache-client.js";
 import type { FeedSource, InvalidationFeed } from "./invalidation-feed.js";

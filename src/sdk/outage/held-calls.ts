@@ -1,4 +1,5 @@
-// Holds calls that cannot be sent yet, each until its obstacle is gone or its time is up.
+// Queues the calls that an outage keeps the client from sending, until they can proceed or time
+// out.
 
 import type { CacheError } from "../../model/cache-error.js";
 

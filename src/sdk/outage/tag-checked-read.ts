@@ -1,5 +1,6 @@
-// Reads while tag invalidations are queued. Blocking every read of the affected shards would stop
-// the local reads of a partitioned region, so the node returns each item's tags instead.
+// Keeps a client from reading an item whose tag it has invalidated, while an outage delays that
+// invalidation. Blocking every read of the affected shards would stop the local reads of a
+// partitioned region, so the node returns each item's tags instead.
 
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
