@@ -1,5 +1,6 @@
-// Keeps a launcher from leaving out members of the cluster whose data directories it manages. Each
-// node sees only its own directory, so only the launcher can notice that.
+// Checks that a command which starts several nodes on one machine does not leave out members that
+// their cluster needs. Each node sees only its own data directory, so only this launcher can notice
+// that.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

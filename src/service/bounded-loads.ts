@@ -1,5 +1,6 @@
-// Lets a replica serve the hits of a load whose caller accepts bounded staleness (PROTOCOL §C4).
-// Every other result needs the primary, which grants the leases.
+// Decides when a replica may serve the read of `getOrLoad`: only for a hit, and only if the caller
+// accepts bounded staleness (PROTOCOL §C4). A miss needs the primary, which chooses the one caller
+// that loads the key.
 
 import { readModeOf } from "../core/control/state/control-state.js";
 import {

@@ -1,5 +1,6 @@
-// Checks that the nodes whose clients are blocked here still respond. An element that is sent to a
-// stalled or partitioned node is lost if that node never returns (PROTOCOL §16).
+// Checks that other nodes still respond while their clients wait here in a blocking command, such
+// as BLPOP. An element that is sent to a stalled or partitioned node is lost if that node never
+// returns (PROTOCOL §16).
 
 import type { Instant } from "../base/time.js";
 import type { NodeId } from "../model/ids.js";

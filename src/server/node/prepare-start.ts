@@ -1,5 +1,6 @@
-// Applies the start-up decision to a node's configuration. Only a new node that joins waits for
-// other nodes here.
+// Determines from a node's data directory and flags whether it creates, joins or resumes a cluster,
+// and completes its configuration accordingly. Only a new node that joins waits for other nodes
+// here.
 
 import {
   type DataDirectory,

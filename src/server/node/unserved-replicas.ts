@@ -1,4 +1,5 @@
-// Tells whether the cluster depends on the replicas of a node that is still starting. Pure.
+// Checks whether a node that is still starting has a replica of a shard that no other node serves.
+// No I/O.
 
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { isEligible } from "../../core/control/state/registry.js";

@@ -1,6 +1,6 @@
-// The items that an atomic operation sees inside a batch (fast-path.ts). It reads in place, and
-// may change one plain item. Anything else throws before it has had an effect, and the caller
-// repeats the operation as a step. Hot path: `npm run bench -- mix`.
+// The restricted view of a shard against which the fast path runs a Redis command. It reads in
+// place, and may change one simple item. Anything else throws before it has had an effect, and the
+// caller repeats the command on the general path. Hot path: `npm run bench -- mix`.
 
 import { copyBytes } from "../../base/byte-pool.js";
 import { viewOf } from "../../base/byte-ranges.js";

@@ -1,5 +1,6 @@
-// Forwards runs of Redis commands to their primaries, in one call per peer and event loop iteration
-// (PROTOCOL §16). The caller retries a declined or lost command individually.
+// Forwards sequences of pipelined Redis commands (runs) to their primaries, in one call per node
+// and event loop iteration (PROTOCOL §16). The caller retries a declined or lost command
+// individually.
 //
 // Invariant: a run's commands on one slot share a frame, and those that take effect are a prefix of
 // them. A write has an identity and its record stores the reply, so a retry has no effect.

@@ -1,6 +1,6 @@
-// The wire format of forwarded runs, and the receiver's side of that call (PROTOCOL §16). Requests
-// and replies stay RESP bytes, which the sender neither decodes nor encodes.
-// Hot path: `npm run bench -- mix`.
+// The wire format in which a node forwards sequences of pipelined Redis commands (runs) to their
+// primary, and the receiver's side of that call (PROTOCOL §16). Requests and replies stay RESP
+// bytes, which the sender neither decodes nor encodes. Hot path: `npm run bench -- mix`.
 //
 //   request:  namespace | RESP version | client | acked up to | (slot | epoch | number | request)*
 //   response: replies | (length | sequence)*, where length 0 means that the command had no effect

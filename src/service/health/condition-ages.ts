@@ -1,4 +1,5 @@
-// Measures how long conditions have held without interruption.
+// Measures how long each health problem has lasted without interruption, so that brief ones raise
+// no warning.
 
 import type { Duration } from "../../base/time.js";
 

@@ -1,4 +1,5 @@
-// The warnings that follow from the control state alone.
+// The health warnings that follow from the cluster's replicated state alone, such as that a shard
+// has lost its data.
 
 import type { Duration } from "../../base/time.js";
 import type {

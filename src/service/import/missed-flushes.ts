@@ -1,7 +1,8 @@
-// Flushes that a link delivers while an import's source server is authoritative (PROTOCOL §20).
-// That server may hold irreplaceable data, and a late flush would erase newer writes, so a flush
-// is never applied. The link is told, and the namespace is marked until an operator acts. After the
-// cutover the flush is applied, but counts as a loss of data, which does not reach the source.
+// Handles a flush of a namespace that arrives from another region while the old Redis server of a
+// live migration is still authoritative (PROTOCOL §20). That server may hold irreplaceable data,
+// and a late flush would erase newer writes, so a flush is never applied. The link is told, and the
+// namespace is marked until an operator acts. After the cutover the flush is applied, but counts as
+// a loss of data, which does not reach the source.
 
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";

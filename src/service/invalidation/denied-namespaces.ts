@@ -1,5 +1,6 @@
-// A near cache may hold values of a namespace that its user can no longer read. Its stream omits
-// their events but still proves freshness, so it must invalidate them as a whole.
+// Empties a namespace in a client-side (near) cache whose user has lost the right to read it. The
+// cache no longer gets that namespace's invalidations, and would otherwise take its values for
+// fresh.
 
 import type { HistoryRow } from "../../core/control/state/control-state.js";
 import { lastRevocationIndex } from "../../core/control/state/history.js";

@@ -1,5 +1,6 @@
-// Collects a primary's confirmations from near caches for one invalidation. Hundreds of
-// invalidations may each wait for thousands of near caches, so there is no object per pair.
+// Collects, on a primary, the confirmations of client-side (near) caches that they have applied one
+// invalidation. Hundreds of invalidations may each wait for thousands of near caches, so there is
+// no object per pair.
 
 import { distantPast, type Instant } from "../../base/time.js";
 import type { DeliveryAck } from "./delivery-message.js";

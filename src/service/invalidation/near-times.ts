@@ -1,5 +1,6 @@
-// Merges the primaries' reports about near caches into one time per name. A node retains a thousand
-// receipts, so they hold arrays of numbers and share the names.
+// Computes when each client-side (near) cache confirmed an invalidation, from the reports of all
+// primaries. A node retains a thousand such receipts, so they hold arrays of numbers and share the
+// names.
 
 import type { NodeId } from "../../model/ids.js";
 import type { DeliveryAck } from "./delivery-message.js";

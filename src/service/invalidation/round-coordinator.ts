@@ -1,6 +1,7 @@
-// Runs a round of tag invalidations so that it also covers derived values (PROTOCOL §C4, I56).
-// Each primary rejects derived fills from its part until the round closes. The round is
-// acknowledged only if none can have stopped doing so before the last part was applied:
+// Runs one cluster-wide invalidation of tags (a round) so that it also covers values that are being
+// computed from other cached values (PROTOCOL §C4, I56). Each primary refuses to store such values
+// from its part of the round until the round closes. The round is acknowledged only if none can
+// have stopped doing so before the last part was applied:
 //
 //   fan out → close → fast: acknowledge
 //                   → slow: read the shard map → same epochs: acknowledge

@@ -1,6 +1,6 @@
-// Notifies nodes that a round of tag invalidations has ended (PROTOCOL §C4). A late or lost notice
-// only keeps derived values out of the cache for longer, so most travel with the next round.
-// Hot path: `npm run bench -- mix`.
+// Notifies nodes that a cluster-wide invalidation of tags (a round) has reached all shards
+// (PROTOCOL §C4). A late or lost notice only keeps derived values out of the cache for longer, so
+// most travel with the next round. Hot path: `npm run bench -- mix`.
 
 import { after, type Instant } from "../../base/time.js";
 import type { NodeId } from "../../model/ids.js";

@@ -1,7 +1,7 @@
-// The target's side of links (PROTOCOL §20). A worker's heartbeat registers its link in the control
-// state, and reports to every node when the link was last caught up. That time stays in memory. It
-// is relative to a reading of the node's own clock, so a delayed heartbeat cannot understate the
-// lag.
+// Tracks the links over which this cluster receives invalidations from other regions, and their lag
+// (PROTOCOL §20). A worker's heartbeat registers its link in the control state, and tells every
+// node when it was last caught up. That time stays in memory, and is relative to a reading of the
+// node's own clock, so a delayed heartbeat cannot understate the lag.
 
 import { double, list, message, pair, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, earlier, type Instant } from "../../base/time.js";

@@ -1,4 +1,5 @@
-// Chooses the mapping for a key in a namespace that has several tables, as its worker does.
+// Finds the database table to which a key belongs, in a namespace that caches several tables. It
+// makes the same choice as the origin worker.
 
 import { fromUtf8 } from "../../base/bytes.js";
 import type { KeyMapping, TableMapping } from "../../model/flush.js";

@@ -1,5 +1,6 @@
-// Imitates the claim of a write-through in clusters before version 7, with an invalidation and then
-// a mark. It recognizes a retried set, but neither overlapping attempts nor a retried delete.
+// Deduplicates retried write-through calls in clusters before version 7, whose primaries cannot do
+// that themselves. It recognizes a retried set, but neither overlapping attempts nor a retried
+// delete.
 
 import type { Respond } from "../../driver/shard/shard-call.js";
 import type { ClaimResult, DeleteRequest } from "../../model/data-request.js";

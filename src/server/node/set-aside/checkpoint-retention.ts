@@ -1,5 +1,6 @@
-// Retains a used-up checkpoint until its shards are known to have survived, and sets it aside for
-// an operator if one has not (PROTOCOL §12). It lacks later deletes, so it is never loaded.
+// Keeps a shutdown checkpoint after a restart until its shards are known to have survived, and sets
+// it aside for an operator if one has not (PROTOCOL §12). It lacks later deletes, so it is never
+// loaded again.
 
 import { currentRecord } from "../../../core/control/state/registry.js";
 import type { NodeDriver } from "../../../driver/node.js";

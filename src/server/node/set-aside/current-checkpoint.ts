@@ -1,5 +1,5 @@
-// The checkpoint that a node finds at its start. One that the system refuses to read may be intact,
-// so the node retries while it is needed, and never overwrites it (PROTOCOL §12).
+// Opens the shutdown checkpoint that a node finds at its start. One that the system refuses to read
+// may be intact, so the node retries while it is needed, and never overwrites it (PROTOCOL §12).
 
 import { join } from "node:path";
 import { after, earlier, type Instant } from "../../../base/time.js";

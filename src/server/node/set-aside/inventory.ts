@@ -1,4 +1,4 @@
-// Reads which irreplaceable data a checkpoint has, without loading its items.
+// Lists the data in a shutdown checkpoint that may exist nowhere else, without loading its items.
 
 import { concatBytes } from "../../../base/bytes.js";
 import { createCacheEngine } from "../../../core/cache/cache-engine.js";

@@ -1,4 +1,5 @@
-// Decides whether a used-up checkpoint has data that the cluster has lost, or may yet lose. Pure.
+// Decides whether an old shutdown checkpoint, which will not be loaded again, must be kept for an
+// operator because it has data that the cluster has lost or may yet lose. No I/O.
 
 import type { SealedReplicas } from "../../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../../core/control/state/control-state.js";
