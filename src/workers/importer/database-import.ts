@@ -1,6 +1,6 @@
-// The live migration of one Redis database during one importer's term (PROTOCOL §19). Exactly one
-// side is authoritative at any time, and a copier keeps the other in sync. Requests are held during
-// cutover and rollback.
+// Runs the live migration of one Redis database, for as long as this importer is in charge of it
+// (PROTOCOL §19). Exactly one side is authoritative at any time, and a copier keeps the other in
+// sync. Requests are held during cutover and rollback.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";

@@ -1,5 +1,6 @@
-// Repeats the pass of a one-time import until one is complete. A scan's cursor is meaningless after
-// a restart of its server, and a shard can lose keys that were already written.
+// Repeats a one-time import from the beginning until one pass has copied all keys. A scan's cursor
+// is meaningless after a restart of its server, and a shard can lose keys that were already
+// written.
 
 import { CacheError } from "../../model/cache-error.js";
 import { NotCopyable } from "../../redis/rdb/key-content.js";

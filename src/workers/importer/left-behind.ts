@@ -1,5 +1,5 @@
-// Finds the keys that a forced cutover leaves behind in the source server, so that the reverse copy
-// does not take them for deleted ones.
+// Finds the keys that a forced cutover to Holdfast leaves behind in the old Redis server. Changes
+// are copied back to that server afterwards, and these keys must not be taken for deleted ones.
 
 import type { Copier } from "./copier.js";
 import { isCopyable } from "./key-reader.js";

@@ -1,5 +1,6 @@
-// Decides which keys of Holdfast's own exports are restored. A restore must neither change an
-// origin nor revive cached copies whose invalidations came after the export.
+// Decides which keys are restored from an RDB file that Holdfast itself has exported. A restore
+// must neither change a backing database nor revive reloadable items that were invalidated after
+// the export.
 
 import { invalid } from "../../model/cache-error.js";
 import {

@@ -1,5 +1,6 @@
-// Decides what the reverse copy may do to the source server after the cutover (PROTOCOL §19). The
-// source is no cache: after a loss in the cluster, it may have the only copy of a key.
+// After a live migration's cutover, changes are copied back to the old Redis server (the source).
+// This file decides which keys may be replaced or deleted there (PROTOCOL §19). The source is no
+// cache: after a loss in the cluster, it may have the only copy of a key.
 //
 // Invariant: a key in the source is replaced only by a whole value, and deleted only if the cluster
 // had it and did not lose it.

@@ -1,4 +1,5 @@
-// Tries a blocking command once on the source server, without blocking the shared connection.
+// Tries a blocking command, such as BLPOP, once on the old Redis server of a live migration,
+// without blocking the shared connection.
 
 import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
 import { errorTextOf, splitArrayReply } from "../../protocol/resp/reply-parser.js";

@@ -1,5 +1,6 @@
-// Finds linked namespaces that an origin worker invalidates in the source, but none in the target.
-// Links do not forward these invalidations, so such a target serves old rows until their TTL.
+// Finds namespaces that follow a database's changes in the source cluster of a link, but not in its
+// target. Links do not forward these invalidations, so such a target serves old rows until their
+// TTL.
 
 import type { CacheClient } from "../../sdk/cache-client.js";
 

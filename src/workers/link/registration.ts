@@ -1,5 +1,5 @@
-// Registers a worker's links in its source cluster, so that receipts wait for them even while no
-// worker is running.
+// Tells a cluster to which other regions this worker forwards its invalidations, so that callers
+// can wait for their delivery even while no worker is running.
 
 import { CacheError } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";

@@ -1,4 +1,5 @@
-// Tells the operator of an origin worker that its invalidations stay in its own region.
+// Tells the operator of an origin worker, which invalidates items when their rows change, that
+// these invalidations are not forwarded to the clusters of other regions.
 
 import type { ClusterMap } from "../../sdk/map/shard-view.js";
 import { followedNamespaces, type OriginSettings } from "./origin-options.js";

@@ -1,4 +1,5 @@
-// What an origin worker tells the cluster about its jobs, and which secrets it must not tell.
+// Lists the jobs that an origin worker reports to the cluster for health checks, and the secrets
+// that must be kept out of those reports.
 
 import { secretsOfUrl } from "../../base/redaction.js";
 import { formatDuration } from "../../model/quantity.js";

@@ -1,5 +1,6 @@
-// Decides when a worker without a WAL stream must invalidate what it has loaded. An address that
-// balances over equal servers looks like one that flaps during a failover, until the flapping ends.
+// Decides whether a database failover may have made cached items outdated, for a worker that does
+// not follow the WAL and must then invalidate what it has loaded. An address that balances over
+// equal servers looks like one that flaps during a failover, until the flapping ends.
 
 import type { ServerHistory } from "./session-settings.js";
 

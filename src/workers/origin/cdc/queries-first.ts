@@ -1,5 +1,6 @@
-// Orders the invalidations of one change. A loader may read through a cached ORM, so a mapped item
-// that is invalidated before the queries could be loaded again from an old result.
+// Invalidates cached query results before the other items that the same database change affects. A
+// loader may read through a cached ORM, so a mapped item that is invalidated before the queries
+// could be loaded again from an old result.
 
 import { within } from "../../../sdk/load/deadlines.js";
 

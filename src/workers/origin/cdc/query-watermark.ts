@@ -1,5 +1,6 @@
-// Publishes the watermark, against which applications check results from standbys. It may be absent
-// at any time, but must never be lower than a commit whose invalidation has begun.
+// Publishes the WAL position (the watermark) that a database standby must have replayed before
+// query results from it may be cached. It may be absent at any time, but must never be lower than a
+// commit whose invalidation has begun.
 
 import { formatLsn, type LogPosition } from "../../../core/changes/log-position.js";
 import { CacheError } from "../../../model/cache-error.js";

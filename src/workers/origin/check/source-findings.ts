@@ -1,4 +1,5 @@
-// Finds mappings under which a read, set or delete may reach other data than the user meant.
+// Checks, for `holdfast origin check`, whether a mapping from keys to table rows lets a read, set
+// or delete reach other data than the user meant.
 
 import { qualifiedName } from "../../../core/changes/schema-snapshot.js";
 import type { Database } from "../../postgres/database.js";

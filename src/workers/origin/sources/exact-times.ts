@@ -1,5 +1,6 @@
-// Canonical forms of times and durations, in ISO 8601 or as PostgreSQL prints them. They keep all
-// digits, so a rounded value differs from its original. Unknown spellings have no canonical form.
+// Compares times and durations that were written to the database with what it has stored, by
+// converting ISO 8601 and PostgreSQL's output to canonical forms. These keep all digits, so a
+// rounded value differs from its original. Unknown spellings have no canonical form.
 
 const date = /^(\d{4})-?(\d\d)-?(\d\d)(?:[T ](.+))?$/i;
 const clock = /^T?(\d\d):?(\d\d)(?::?(\d\d(?:\.\d+)?))?(?:Z|([+-])(\d\d)(?::?(\d\d))?)?$/i;

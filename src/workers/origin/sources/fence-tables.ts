@@ -1,4 +1,5 @@
-// Creates the fence tables of write-behind, and registers a cluster in them.
+// Creates the tables that keep a delayed write-behind batch from overwriting a newer one
+// (fence.ts), and registers a cluster in them.
 
 import type { Database } from "../../postgres/database.js";
 

@@ -1,5 +1,6 @@
-// Decides about a row that has failed alone. Splitting a batch separates rows that reference each
-// other or hand over unique values, so the rows that it depends on are written first, or with it.
+// Decides how to retry a row of a write-behind batch that the database has rejected on its own.
+// Splitting a batch separates rows that reference each other or hand over unique values, so the
+// rows that it depends on are written first, or with it.
 
 import { appendTo } from "../../../base/maps.js";
 import type { FlushBudget } from "./flush-budget.js";

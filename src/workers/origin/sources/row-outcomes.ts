@@ -1,4 +1,5 @@
-// What has become of each row of a write-behind batch so far. A row without an outcome is open.
+// Tracks the result of each row while a write-behind batch is written to the database. A row
+// without a result has yet to be written.
 
 import { type DelayedRow, flushStages, type RefusedRow } from "../../../model/flush.js";
 import {

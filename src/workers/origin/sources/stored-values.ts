@@ -1,5 +1,6 @@
-// Decides whether a flushed value may stay cached: only if it provably equals the stored one.
-// Nothing here rounds or predicts PostgreSQL's parsing, so an unknown spelling costs a cache miss.
+// Decides whether a value may stay cached after write-behind has written it to the database: only
+// if it provably equals what the database has stored. Nothing here rounds or predicts PostgreSQL's
+// parsing, so an unknown spelling costs a cache miss.
 
 import { isDeepStrictEqual } from "node:util";
 import { exactDuration, exactTime } from "./exact-times.js";
