@@ -1,6 +1,6 @@
-// A frame stream on a dedicated socket, with or without TLS. It detects dead connections with
-// pings, and buffers a bounded amount while its listener is paused (backpressure).
-// Hot path: `npm run bench -- sdk`.
+// Carries messages (frames) between two nodes, or between the SDK and a node, on a dedicated socket
+// with or without TLS. It detects dead connections with pings, and buffers a bounded amount while
+// its listener is paused (backpressure). Hot path: `npm run bench -- sdk`.
 
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";

@@ -1,5 +1,6 @@
-// Voter placement with a home region (PROTOCOL §13). Home plus any other region must form a quorum,
-// to survive a failed link, and no region may form one alone, to survive its loss. Pure.
+// Spreads the Raft voters over regions when one, the home region, hosts all primaries
+// (PROTOCOL §13). Home plus any other region must form a quorum, to survive a failed link, and no
+// region may form one alone, to survive its loss. Pure.
 
 import type { NodeId } from "../../../model/ids.js";
 import type { ControlState } from "../state/control-state.js";
