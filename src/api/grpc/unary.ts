@@ -1,6 +1,6 @@
 // Shared wrappers for gRPC handlers: convert the deadline to the node's clock, apply rate limits,
-// and map errors to status codes. A failed assertion is not treated as a call error; it terminates
-// the process.
+// and map errors to status codes. Unexpected exceptions follow the rule of
+// driver/internal-errors.ts.
 
 import type {
   ServerUnaryCall,
