@@ -13,7 +13,12 @@ export type Permits = (action: "read" | "write", namespace?: string) => boolean;
 const nameLengthMax = 200;
 const jobsMax = jobKinds.length * limits.namespacesMax;
 
-export function workerReportOf(worker: cache.v1.OriginWorker, permits: Permits): WorkerReport {
+/** @param user undefined if security is off */
+export function workerReportOf(
+  worker: cache.v1.OriginWorker,
+  permits: Permits,
+  user?: string,
+): WorkerReport {
   const isEarlier = worker.jobs.length === 0;
   const claimed = isEarlier ? impliedJobs(worker) : worker.jobs.slice(0, jobsMax);
   const jobs = claimed.flatMap(({ kind, name, active, problem }): JobReport | never[] => {
@@ -21,9 +26,11 @@ export function workerReportOf(worker: cache.v1.OriginWorker, permits: Permits):
     if (!isJobKind(kind) || !(kind === "purge" ? permits("read") : permits("write", name)))
       return [];
     const cause = problem && oneLine(`worker ${worker.name}: ${problem}`);
-    return { kind, name: oneLine(name, nameLengthMax), active, problem: cause };
+    const owner = kind === "purge" ? user : undefined;
+    return { kind, name: oneLine(name, nameLengthMax), user: owner, active, problem: cause };
   });
-  return { jobs, followsUnknown: isEarlier && worker.state === "following" && permits("write") };
+  if (!isEarlier || worker.state !== "following") return { jobs };
+  return { jobs, mayFollow: (namespace) => permits("write", namespace) };
 }
 
 function isJobKind(kind: string): kind is JobKind {

@@ -187,7 +187,8 @@ export class OriginStreams {
           if (accepted === undefined) call.write({});
           accepted = worker;
           link?.updateView(worker);
-          jobs.report(call, workerReportOf(worker, permits), this.#context.clock.now());
+          const report = workerReportOf(worker, permits, callerOf(call).name);
+          jobs.report(call, report, this.#context.clock.now());
         }
         if (result) link?.complete(result.id, outcomeOf(result));
       } catch (error) {

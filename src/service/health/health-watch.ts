@@ -8,7 +8,6 @@ import type { NodeDriver } from "../../driver/node.js";
 import type { Warning } from "../../driver/node-warnings.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import { sameMember } from "../../model/shard-map.js";
-import { type RegisteredJob, registeredJobsMax } from "../../model/worker-jobs.js";
 import type { AdminService } from "../admin/admin-service.js";
 import type { Flushes } from "../origin/flushes.js";
 import { JobWatch } from "./job-watch.js";
@@ -85,10 +84,7 @@ export class HealthWatch {
     const { namespaces, settings, clusterVersion } = node.state;
     if (this.#isChanging || clusterVersion < introducedIn.workerJobs) return;
     const { jobs: known = [] } = settings;
-    const purgers = known.filter(({ kind }) => kind === "purge").length;
-    const hasRoom = ({ kind }: RegisteredJob) =>
-      kind === "cdc" || purgers < registeredJobsMax.purge;
-    const jobs = this.jobs.unregistered(node.state, now).filter(hasRoom);
+    const jobs = this.jobs.unregistered(node.state, now);
     // A later namespace of the same name must not inherit the job.
     const names = known.flatMap(({ kind, name }) =>
       kind === "cdc" && !namespaces.has(name) ? name : [],

@@ -1,16 +1,18 @@
 // The warnings about workers, each with its cause, consequence and remedy.
 
-import type { JobKind, RegisteredKind } from "../../model/worker-jobs.js";
+import { type Job, qualifiedName } from "../../model/worker-jobs.js";
 import { listText } from "../admin/removal-loss.js";
 
-/** With more names than this, the command forgets all workers of the kind. */
+export type JobGroup = Omit<Job, "name"> & { readonly names: readonly string[] };
+
 const commandNamesMax = 20;
 
 export function namespacesText(names: readonly string[]): string {
   return `namespace${names.length === 1 ? "" : "s"} ${listText(names)}`;
 }
 
-export function absentWorkerText(kind: JobKind, names: readonly string[]): string {
+export function absentWorkerText(group: JobGroup): string {
+  const { kind, names, user } = group;
   const namespaces = namespacesText(names);
   switch (kind) {
     case "origin":
@@ -29,17 +31,18 @@ export function absentWorkerText(kind: JobKind, names: readonly string[]): strin
     case "cdc":
       return (
         `no origin worker follows the database for ${namespaces}, so changed rows are not ` +
-        `invalidated: start \`holdfast origin\`, or ${forgetAdvice(kind, names)}`
+        `invalidated: start \`holdfast origin\`, or ${forgetAdvice(group)}`
       );
     case "purge":
       return (
-        `no purge worker serves ${listText(names)}, so invalidated pages stay cached there: ` +
-        `start \`holdfast purge\`, or ${forgetAdvice(kind, names)}`
+        `no purge worker ${user === undefined ? "" : `of user ${user} `}serves ` +
+        `${listText(names)}, so invalidated pages stay cached there: ` +
+        `start \`holdfast purge\`, or ${forgetAdvice(group)}`
       );
   }
 }
 
-export function failingWorkerText(kind: JobKind, names: readonly string[], cause: string): string {
+export function failingWorkerText({ kind, names, user }: JobGroup, cause: string): string {
   const namespaces = namespacesText(names);
   switch (kind) {
     case "origin":
@@ -59,16 +62,20 @@ export function failingWorkerText(kind: JobKind, names: readonly string[], cause
       );
     case "purge":
       return (
+        (user === undefined ? "" : `user ${user} reports that `) +
         `purges of ${listText(names)} are failing or late (${cause}), so invalidated pages stay ` +
         "cached there: check the CDN, its token and the worker's log"
       );
   }
 }
 
-function forgetAdvice(kind: RegisteredKind, names: readonly string[]): string {
-  const listed = names.length > commandNamesMax ? [] : names.map(shellWord);
-  const separator = names.some((name) => name.startsWith("-")) ? ["--"] : [];
-  const command = ["cachectl worker forget", kind, ...separator, ...listed].join(" ");
+function forgetAdvice({ kind, names, user }: JobGroup): string {
+  // Without names, the command forgets all jobs of the kind, including those of other users.
+  const isAll = names.length > commandNamesMax && user === undefined;
+  const listed = isAll ? [] : names.map((name) => qualifiedName({ kind, name, user }));
+  const separator = listed.some((name) => name.startsWith("-")) ? ["--"] : [];
+  const words = [kind, ...separator, ...listed.map(shellWord)];
+  const command = `cachectl worker forget ${words.join(" ")}`;
   // A purge worker that was rolled back does its job, but no longer reports it.
   const reason = kind === "purge" ? "was retired or downgraded" : "was retired";
   return `if it ${reason}, run \`${command}\``;

@@ -8,20 +8,20 @@ import { isImporting } from "../../model/import-losses.js";
 import {
   isRegisteredKind,
   type Job,
-  type JobKind,
   type JobReport,
   jobKey,
   type RegisteredJob,
+  withinLimits,
 } from "../../model/worker-jobs.js";
 import { ConditionAges } from "./condition-ages.js";
-import { absentWorkerText, failingWorkerText } from "./job-texts.js";
+import { absentWorkerText, failingWorkerText, type JobGroup } from "./job-texts.js";
 
 type State = Pick<ControlState, "namespaces" | "settings">;
 
 export type WorkerReport = {
   readonly jobs: readonly JobReport[];
-  /** Set by a worker of an earlier release that follows a database, but does not say for what. */
-  readonly followsUnknown?: boolean;
+  /** For a worker of an earlier release that follows a database, but does not say for what. */
+  readonly mayFollow?: ((namespace: string) => boolean) | undefined;
 };
 
 /** A frozen worker, or one whose machine has died, leaves its connection open. */
@@ -46,25 +46,28 @@ export class JobWatch {
     this.#reports.delete(connection);
   }
 
-  /** The reported jobs that the cluster has yet to register. */
+  /** The reported jobs that the cluster has yet to register, and has room for. */
   unregistered({ namespaces, settings }: State, now: Instant): RegisteredJob[] {
-    const known = new Set(settings.jobs?.map(jobKey));
-    return this.#validReports(now)
+    const { jobs: known = [] } = settings;
+    const reported = this.#validReports(now)
       .flatMap(({ jobs }) => jobs)
-      .flatMap(({ kind, name }) => (isRegisteredKind(kind) ? { kind, name } : []))
-      .filter((job) => !known.has(jobKey(job)) && (job.kind !== "cdc" || namespaces.has(job.name)));
+      .flatMap(({ kind, name, user }) => (isRegisteredKind(kind) ? { kind, name, user } : []))
+      .filter(({ kind, name }) => kind !== "cdc" || namespaces.has(name));
+    return withinLimits([...known, ...reported]).slice(known.length);
   }
 
   check(state: State, now: Instant, elapsedMs: Duration): Warning[] {
     const reports = this.#validReports(now);
     const reported = reports.flatMap(({ jobs }) => jobs);
     const active = new Set(reported.filter((job) => job.active).map(jobKey));
-    const followsUnknown = reports.some((report) => report.followsUnknown);
+    const mayBeFollowed = ({ kind, name }: Job): boolean =>
+      kind === "cdc" && reports.some((report) => report.mayFollow?.(name));
     const inactive = this.#expected(state).filter(
-      (job) => !active.has(jobKey(job)) && !(followsUnknown && job.kind === "cdc"),
+      (job) => !active.has(jobKey(job)) && !mayBeFollowed(job),
     );
     // One failing worker counts even beside healthy ones, since it gets its share of the work.
-    const failing = new Map(reported.flatMap((job) => (job.problem ? [[jobKey(job), job]] : [])));
+    const troubled = withinLimits(reported.filter((job) => job.problem));
+    const failing = new Map(troubled.map((job) => [jobKey(job), job]));
     this.#inactive.update(inactive.map(jobKey), elapsedMs);
     this.#failing.update(failing.keys(), elapsedMs);
 
@@ -99,18 +102,17 @@ function configuredJobs(namespaces: State["namespaces"]): Job[] {
   return jobs;
 }
 
-/** One warning for the jobs of a kind that have the same problem, or none if they are absent. */
+/** One warning for the jobs of a kind and user that have the same problem, or are absent. */
 function warningsOf(jobs: readonly Omit<JobReport, "active">[]): Warning[] {
-  const groups = new Map<string, { kind: JobKind; problem: string; names: string[] }>();
-  for (const { kind, name, problem } of jobs) {
-    getOrCreate(groups, `${kind} ${problem}`, () => ({ kind, problem, names: [] })).names.push(
-      name,
-    );
+  const groups = new Map<string, JobGroup & { problem: string; names: string[] }>();
+  for (const { kind, name, user, problem } of jobs) {
+    const create = () => ({ kind, user, problem, names: [] });
+    getOrCreate(groups, JSON.stringify([kind, user, problem]), create).names.push(name);
   }
-  return Array.from(groups.values(), ({ kind, problem, names }): Warning => {
-    names.sort();
-    if (problem === "") return { kind: "worker_absent", text: absentWorkerText(kind, names) };
-    const text = failingWorkerText(kind, names, problem);
-    return { kind: "worker_failing", text, subject: `${kind} ${names[0]}` };
+  return Array.from(groups.values(), ({ problem, ...group }): Warning => {
+    const [name = ""] = group.names.sort();
+    if (problem === "") return { kind: "worker_absent", text: absentWorkerText(group) };
+    const text = failingWorkerText(group, problem);
+    return { kind: "worker_failing", text, subject: jobKey({ name, ...group }) };
   });
 }

@@ -202,7 +202,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
   },
   "accept-import-loss": { name: text, through: fc.nat() },
   "register-jobs": {
-    jobs: fc.array(fc.record({ kind: fc.constantFrom("cdc", "purge"), name: text })),
+    jobs: fc.array(fc.record({ kind: fc.constantFrom("cdc", "purge"), name: text, user: text })),
   },
   "forget-jobs": { jobKind: fc.constantFrom("cdc", "purge"), names: texts },
   "end-standby": { shard: fc.nat(), since: counter, by: member },

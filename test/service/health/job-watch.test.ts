@@ -6,7 +6,12 @@ import { instant } from "../../../src/base/time.js";
 import type { Command } from "../../../src/core/control/commands/command.js";
 import { cache } from "../../../src/gen/messages.js";
 import { newNamespaceConfigAt } from "../../../src/model/namespace-config.js";
-import { type JobKind, jobKinds, registeredJobsMax } from "../../../src/model/worker-jobs.js";
+import {
+  type JobKind,
+  jobKinds,
+  jobsPerUserMax,
+  registeredJobsMax,
+} from "../../../src/model/worker-jobs.js";
 import { JobWatch } from "../../../src/service/health/job-watch.js";
 import { type Machine, threeNodes } from "../../core/control/machine.js";
 
@@ -110,6 +115,68 @@ describe.each(["cdc", "purge"] as const)("a retired %s worker", (jobKind) => {
   });
 });
 
+describe("purge jobs of several users", () => {
+  type Reports = Record<string, readonly object[]>;
+  const purge = (fields: object, target = name) => ({ kind: "purge", name: target, ...fields });
+
+  /** Returns a function that runs for 40 s with one connection per job, and returns the texts. */
+  function secured() {
+    const machine = expecting("cdc");
+    machine.must({ kind: "forget-jobs", jobKind: "cdc", names: [] });
+    const watch = new JobWatch();
+    let now = 0;
+    const second = (reports: Reports): string[] => {
+      now += 1000;
+      for (const [user, jobs] of Object.entries(reports)) {
+        for (const job of jobs) {
+          const worker = new cache.v1.OriginWorker({ name: "w", jobs: [job] });
+          watch.report(
+            job,
+            workerReportOf(worker, (action) => action === "read", user),
+            instant(now),
+          );
+        }
+      }
+      const jobs = watch.unregistered(machine.state, instant(now));
+      if (jobs.length > 0) machine.must({ kind: "register-jobs", jobs });
+      expect(watch.unregistered(machine.state, instant(now))).toEqual([]);
+      return watch.check(machine.state, instant(now), 1000).map(({ text }) => text);
+    };
+    const run = (reports: Reports) =>
+      Array.from({ length: 40 }, () => second(reports)).at(-1) ?? [];
+    return { machine, run };
+  }
+
+  it("do not hide another user's dead worker", () => {
+    const { run } = secured();
+    expect(run({ cdn: [purge(working)] })).toEqual([]);
+    expect(run({ eve: [purge(working)] })).toEqual([
+      expect.stringMatching(/^no purge worker of user cdn serves orders.*purge cdn\/orders`/),
+    ]);
+  });
+
+  it("do not replace another user's error", () => {
+    const other = { active: true, problem: "all is well" };
+    expect(secured().run({ cdn: [purge(failing)], eve: [purge(other)] })).toEqual([
+      expect.stringMatching(/^user cdn reports that purges of orders .*access denied/),
+      expect.stringMatching(/^user eve reports that purges of orders .*all is well/),
+    ]);
+  });
+
+  it("are bounded per user, and forgotten without those of others", () => {
+    const { machine, run } = secured();
+    const eve = Array.from({ length: registeredJobsMax.purge }, (_, at) =>
+      purge({ active: true, problem: `${at}` }, at === 0 ? name : `t${at}`),
+    );
+    expect(run({ eve, cdn: [purge(working)] })).toHaveLength(jobsPerUserMax);
+    const [ofEve = "", ofCdn, ...rest] = run({});
+    expect([ofCdn, ...rest]).toEqual([expect.stringContaining("of user cdn")]);
+    const names = /forget purge (.*)`/.exec(ofEve)?.[1]?.split(" ") ?? [];
+    machine.must({ kind: "forget-jobs", jobKind: "purge", names });
+    expect(run({})).toEqual([ofCdn]);
+  });
+});
+
 describe("a worker's report", () => {
   const reportOf = (fields: object, permitted: string) =>
     workerReportOf(new cache.v1.OriginWorker(fields), (action) => action === permitted);
@@ -119,6 +186,18 @@ describe("a worker's report", () => {
     const kindsFor = (action: string) => reportOf({ jobs }, action).jobs.map(({ kind }) => kind);
     expect(kindsFor("read")).toEqual(["purge"]);
     expect(kindsFor("write")).toEqual(["origin", "import", "cdc"]);
+  });
+
+  it("of an earlier release covers no CDC that its user may not write", () => {
+    const { state } = expecting("cdc");
+    const watch = new JobWatch();
+    const worker = new cache.v1.OriginWorker({ state: "following" });
+    const report = workerReportOf(worker, (_action, namespace) => namespace !== name);
+    const seen = Array.from({ length: 40 }, (_, at) => {
+      watch.report(watch, report, instant(at * 1000));
+      return watch.check(state, instant(at * 1000), 1000);
+    });
+    expect(seen.at(-1)).toMatchObject([{ kind: "worker_absent" }]);
   });
 
   it.each(["origin", "import", "cdc"] as const)("of an earlier release covers %s", (kind) => {
