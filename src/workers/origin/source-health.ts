@@ -11,18 +11,21 @@ import type { Source } from "./sources/source.js";
 /** Loads may succeed while all writes fail, so they are judged separately. */
 export type Access = "read" | "write";
 
-/** Failures without a success between them. */
-type Streak = { readonly since: number; lastAt: number; count: number; reason: string };
+/** Failures without a success between them, however far apart: a cache may load very rarely. */
+type Streak = {
+  readonly since: number;
+  readonly lastAt: number;
+  readonly longestGapMs: number;
+  readonly count: number;
+  readonly reason: string;
+};
 
 const probeIntervalMs = 1000;
 const probeTimeoutMs = 5000;
 /** A streak counts from this length and duration. */
 const streakMin = { count: 3, ms: 5000 };
-/**
- * A streak ends after this gap. Failed flushes are repeated sooner, whereas a cache with a high hit
- * rate loads rarely.
- */
-const streakGapMs: Readonly<Record<Access, number>> = { write: 12_000, read: 300_000 };
+/** A failure is not overdue before this. Failed flushes are repeated sooner. */
+const overdueMsMin = 12_000;
 
 export class SourceHealth {
   readonly #source: Pick<Source, "probe">;
@@ -48,12 +51,16 @@ export class SourceHealth {
   }
 
   recordFailure(access: Access, error: unknown, now: number): void {
-    const before = this.#streaks.get(access);
-    const continues = before !== undefined && now - before.lastAt < streakGapMs[access];
-    const { since, count } = continues ? before : { since: now, count: 0 };
+    const {
+      since = now,
+      lastAt = now,
+      longestGapMs = 0,
+      count = 0,
+    } = this.#streaks.get(access) ?? {};
     this.#streaks.set(access, {
       since,
       lastAt: now,
+      longestGapMs: Math.max(longestGapMs, now - lastAt),
       count: count + 1,
       reason: describeDbError(error),
     });
@@ -78,11 +85,10 @@ export class SourceHealth {
   }
 }
 
-function isLasting({ since, lastAt, count }: Streak, now: number): boolean {
+function isLasting({ since, lastAt, longestGapMs, count }: Streak, now: number): boolean {
   if (count < streakMin.count || lastAt - since < streakMin.ms) return false;
   // Without further requests nothing shows a recovery, so it is assumed once a failure is overdue.
-  const meanGapMs = (lastAt - since) / (count - 1);
-  return now - lastAt < Math.max(streakGapMs.write, 2 * meanGapMs);
+  return now - lastAt < Math.max(overdueMsMin, 2 * longestGapMs);
 }
 
 /** Whether the request's key or value is at fault. Such an error may also quote them. */

@@ -33,7 +33,9 @@ it.each<[string, Position, Position, object]>([
 it.each([
   ["one failure", [0], 1, undefined],
   ["a burst", [0, 0, 0, 1], 1, undefined],
-  ["rare failures", [0, 20, 40, 60], 60, undefined],
+  ["rare failures", [0, 20, 40, 60], 60, "denied"],
+  ["two failures", [0, 3600], 3600, undefined],
+  ["a long burst and a late failure", [...Array(5000).fill(0), 3600], 3660, "denied"],
   ["lasting failures", [0, 3, 6], 6, "denied"],
   ["failures that have ended", [0, 3, 6], 20, undefined],
 ])("judges an origin after %s of writes", (_name, seconds, now, expected) => {
@@ -45,7 +47,7 @@ it.each([
   expect(health.problem(now * 1000)).toBeUndefined();
 });
 
-it.each([1, 13, 60, 240])("reports an origin that fails a load every %i s", (gap) => {
+it.each([1, 13, 60, 240, 3600, 86_400])("reports an origin that fails a load every %i s", (gap) => {
   const health = new SourceHealth({}, AbortSignal.abort());
   const lastAt = 10 * gap * 1000;
   for (let now = 0; now <= lastAt; now += gap * 1000) {
