@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { constants, createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, createServer, type Server } from "node:net";
-import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
+import { Client, credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { errorOfCall } from "../../src/sdk/call/call-failure.js";
 
@@ -61,6 +61,15 @@ it.each([
   [constants.NGHTTP2_INTERNAL_ERROR, "INDETERMINATE indeterminate"],
 ])("reports a stream that was reset with code %i as %s", async (code, expected) => {
   expect(await failureAt(await listen(resettingServer(code)))).toBe(expected);
+});
+
+it("blames an unknown method on the node's release", () => {
+  const details = "The server does not implement the method /cache.v1.AdminService/ForgetWorkers";
+  const error = { code: status.UNIMPLEMENTED, details, metadata: new Metadata() };
+  expect(errorOfCall(error as ServiceError, "n1:7401")).toMatchObject({
+    code: "UNIMPLEMENTED",
+    message: expect.stringMatching(/^n1:7401 is probably too old .*; finish the upgrade/),
+  });
 });
 
 it("recognizes a message that is too large", async () => {

@@ -107,7 +107,11 @@ export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): C
     case status.NOT_FOUND:
       return callError("NOT_FOUND", "answered", text);
     case status.UNIMPLEMENTED:
-      return callError("UNIMPLEMENTED", "answered", text);
+      return callError(
+        "UNIMPLEMENTED",
+        "answered",
+        `${address} is probably too old for this request; finish the upgrade (${text})`,
+      );
     default:
       return callError("INDETERMINATE", "dropped", `call to ${address} failed: ${text}`);
   }
