@@ -12,7 +12,7 @@ export function addWorker(program: Command, register: RegisterVerb): void {
     .command("forget")
     .description("stop expecting a retired worker; a running one registers again")
     .argument("<kind>", registeredKinds.join(" or "))
-    .argument("[names...]", "namespaces for cdc, CDNs or proxies for purge; default: all");
+    .argument("[names...]", "namespaces for cdc, [USER/]CDN or proxy for purge; default: all");
   register(forget, async (context, call) => {
     const [kind = "", ...names] = call.args;
     if (!isRegisteredKind(kind)) {

@@ -472,7 +472,8 @@ export class AdminClient {
 
   /**
    * Ends the health warning about retired workers. A running worker registers again.
-   * @param names namespaces for `cdc`, and CDNs or proxies for `purge`; empty means all
+   * @param names namespaces for `cdc`, and CDNs or proxies for `purge`, each as `USER/NAME` on a
+   *   secure cluster; empty means all
    * @throws {CacheError} NOT_FOUND if a name is not registered
    */
   async forgetWorkers(
