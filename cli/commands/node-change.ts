@@ -61,8 +61,13 @@ function addRemove(node: Command, register: RegisterVerb): void {
       });
     }
     await confirmLoss(context, name);
+    const { awaitedNodes = [] } = await admin.status();
     const work = admin.setNodeState({ node: name, state: "GONE", reason });
     const { index } = await context.change(`removing ${name}`, work);
+    if (awaitedNodes.some(({ node, hasNewStore }) => node === name && hasNewStore)) {
+      const result = { node: name, removed: true, index, canStop: false, rejoins: true };
+      return context.emit(result, () => rejoinText(name));
+    }
     const warning =
       `keep ${name} running: the Raft quorum may still need its vote. ` +
       "It exits by itself once it has none; see `cachectl raft status`";
@@ -76,6 +81,13 @@ function addRemove(node: Command, register: RegisterVerb): void {
       return `${name} was removed from the cluster${canStop ? "; its process can be stopped" : ""}`;
     });
   });
+}
+
+function rejoinText(name: string): string {
+  return (
+    `${name} was removed with its previous data directory; keep its process running, ` +
+    "which now joins with the new one"
+  );
 }
 
 /** Call this after the drain, during which the node or its peers may have failed. */

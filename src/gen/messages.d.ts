@@ -499,6 +499,9 @@ export namespace cache {
             /** A description of everything that waits for the node. */
             waits: string[];
 
+            /** Whether a process with another data directory waits to register as this node. */
+            hasNewStore: boolean;
+
             /**
              * Creates a new AwaitedNode instance using the specified properties.
              * @param [properties] Properties to set
@@ -539,6 +542,9 @@ export namespace cache {
 
                 /** A description of everything that waits for the node. */
                 waits?: (string[]|null)|undefined;
+
+                /** Whether a process with another data directory waits to register as this node. */
+                hasNewStore?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -777,6 +777,7 @@ export const cache = $root.cache = (() => {
             AwaitedNode.prototype.node = "";
             AwaitedNode.prototype.inMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             AwaitedNode.prototype.waits = $util.emptyArray;
+            AwaitedNode.prototype.hasNewStore = false;
 
             AwaitedNode.create = function(properties) {
                 return new AwaitedNode(properties);
@@ -796,6 +797,8 @@ export const cache = $root.cache = (() => {
                 if (message.waits != null && message.waits.length)
                     for (let i = 0; i < message.waits.length; ++i)
                         writer.uint32(26).string(message.waits[i]);
+                if (message.hasNewStore != null && $Object.hasOwnProperty.call(message, "hasNewStore") && message.hasNewStore !== false)
+                    writer.uint32(32).bool(message.hasNewStore);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -853,6 +856,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.waits && message.waits.length))
                                 message.waits = [];
                             message.waits.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasNewStore = value;
+                            else
+                                delete message.hasNewStore;
                             continue;
                         }
                     }

@@ -115,6 +115,26 @@ it("keeps all data when one node of a healthy cluster gets a new data directory"
   await expectAllData();
 });
 
+it("says that a process which waits with a new data directory joins after the removal", async () => {
+  await cluster.bootstrap("n1", "n2", "n3");
+  await cluster.run("cluster set copies=1");
+  await using cache = await cluster.connect();
+  await eventually(async () => {
+    const nodes = await cache.admin.nodes();
+    expect(nodes.map(({ backups }) => backups)).toEqual([0, 0, 0]);
+    expect(nodes.find(({ id }) => id === "n3")?.primaries).toBeGreaterThan(0);
+  }, 200);
+  await cluster.stop("SIGKILL", "n3");
+  cluster.start(`--id n3 --data n3-new --join ${cluster.addressOf("n1")}`);
+  await eventually(async () => {
+    const { awaitedNodes, nodes } = await cache.admin.status();
+    expect(nodes).toContainEqual(expect.objectContaining({ id: "n3", state: "FENCED" }));
+    expect(awaitedNodes).toMatchObject([{ node: "n3", hasNewStore: true }]);
+  }, 200);
+  expect(await cluster.run("node remove n3")).toContain("keep its process running");
+  await eventually(async () => expect(await cluster.run("node list")).toMatch(/n3 +ACTIVE/), 200);
+});
+
 it("warns before it removes the last replicas, whose data stays exportable", async () => {
   await cluster.bootstrap("n1", "n2", "n3", "n4", "n5");
   await placeFirstShard(["n4", "n5"]);

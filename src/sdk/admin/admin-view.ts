@@ -114,6 +114,8 @@ export type ClusterStatus = VersionView & {
     readonly node: string;
     readonly inMs: number;
     readonly waits: readonly string[];
+    /** Set if a process with another data directory waits to register as this node. */
+    readonly hasNewStore?: true;
   }[];
   /** Conditions that need attention, but leave the cluster healthy, such as an expiring token. */
   readonly warnings?: readonly string[];
@@ -336,10 +338,11 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     linkProblems: reply.linkProblems,
     ...(reply.shardWaits.length > 0 && { shardWaits: reply.shardWaits }),
     ...(reply.awaitedNodes.length > 0 && {
-      awaitedNodes: reply.awaitedNodes.map(({ node, inMs, waits }) => ({
+      awaitedNodes: reply.awaitedNodes.map(({ node, inMs, waits, hasNewStore }) => ({
         node: node ?? "",
         inMs: inMs ?? 0,
         waits: waits ?? [],
+        ...(hasNewStore && { hasNewStore }),
       })),
     }),
     ...(reply.warnings.length > 0 && { warnings: reply.warnings }),

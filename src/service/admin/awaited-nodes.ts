@@ -15,6 +15,7 @@ export type AwaitedNode = {
   readonly node: string;
   readonly inMs: number;
   readonly waits: string[];
+  readonly hasNewStore: boolean;
 };
 
 /** The leader's deadlines, for its report. */
@@ -43,13 +44,14 @@ export function awaitedNodes(
     const record = state.nodes.get(node);
     if (record === undefined) return [];
     const isVoter = voters.includes(node) && state.settings.autoVoters === true && !record.drained;
+    const hasNewStore = deferredFor.length > 0;
     const waits = [
       ...shardsWaitingFor(record, state, leader?.coldStarts ?? []),
-      ...(deferredFor.length > 0 ? ["its registration with another data directory"] : []),
+      ...(hasNewStore ? ["its registration with another data directory"] : []),
       ...(awaitsRebuild(record, state) ? ["the rebuild of its replicas"] : []),
       ...(isVoter ? ["any replacement of its vote"] : []),
     ];
-    return waits.length === 0 ? [] : { node, inMs, waits };
+    return waits.length === 0 ? [] : { node, inMs, waits, hasNewStore };
   });
 }
 
