@@ -48,6 +48,7 @@ import {
   RunningForwards,
   renewOwnerWait,
   requestContextOf,
+  type Sender,
   waitsOutOutages,
 } from "./request-context.js";
 import { asIndeterminate, mayRetry, RefusalCache } from "./request-errors.js";
@@ -129,6 +130,12 @@ export class CacheService {
       effective = readYourWrites.withReadMode(namespace, request, shard?.slots);
     }
     this.#dispatch(requestContextOf(effective, options, response, now), now);
+  }
+
+  /** Sends a sender's matching writes that wait in the pacer, ahead of any later peer call. */
+  sendWaitingWrites(sender: Sender, matches: (request: DataRequest) => boolean): void {
+    this.pacer.startMatching(sender, matches);
+    this.#batches.sendAll();
   }
 
   /** Wraps `respond` to log the request with its trace id. */

@@ -130,11 +130,12 @@ export class ForwardBatches<Handle> {
       if (batch.to === to && slack >= 0 && slack <= deadlineSlackMs) return batch;
     }
     const batch = { to, deadline, writer: new Writer().withVersion(version), requests: [] };
-    if (this.#open.push(batch) === 1) this.#node.timers.soon(this.#sendAll);
+    if (this.#open.push(batch) === 1) this.#node.timers.soon(this.sendAll);
     return batch;
   }
 
-  readonly #sendAll = (): void => {
+  /** Sends the open batches now, instead of at the end of the turn. */
+  readonly sendAll = (): void => {
     const open = this.#open;
     this.#open = [];
     for (const batch of open) this.#send(batch);

@@ -8,7 +8,7 @@ import { bytesEqual } from "../base/bytes.js";
 import { getOrCreate } from "../base/maps.js";
 import { after, type Duration, type Instant } from "../base/time.js";
 import { CacheError } from "../model/cache-error.js";
-import { isRead, valueBytesOf } from "../model/data-request.js";
+import { type DataRequest, isRead, valueBytesOf } from "../model/data-request.js";
 import type { NodeId, Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { slotOf } from "../model/slot.js";
@@ -143,6 +143,15 @@ export class ForwardPacer {
       // A large write queues behind it.
       if (peer === write.peer && valueBytesOf(request) > smallRequestBytes) return;
       this.#start(write, peer ?? this.#node.self);
+    }
+  }
+
+  /** Dispatches a sender's writes to each peer, up to the last one that matches. */
+  startMatching(sender: Sender, matches: (request: DataRequest) => boolean): void {
+    for (const [peer, { senders }] of [...this.#backlogs]) {
+      const writes = [...(senders.get(sender) ?? [])];
+      const count = writes.findLastIndex(({ context }) => matches(context.request)) + 1;
+      for (const write of writes.slice(0, count)) this.#start(write, peer);
     }
   }
 

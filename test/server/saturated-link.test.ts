@@ -3,6 +3,7 @@
 
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
+import { cache } from "../../src/gen/messages.js";
 import { cacheServiceDefinition as methods } from "../../src/gen/services.js";
 import { slotOf } from "../../src/model/slot.js";
 import { ForwardPacer } from "../../src/service/forward-pacer.js";
@@ -17,6 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => nodes[Symbol.asyncDispose]());
 
+const { Scope } = cache.v1.InvalidateRequest;
 const large = "x".repeat(50_000);
 
 function keysOn(node: string, prefix: string): string[] {
@@ -82,6 +84,42 @@ it.each(["delete", "invalidate"] as const)("lets no %s overtake a waiting set", 
   link.end();
   await set;
   expect(await nodes.first.client().exists(name)).toBe(0);
+});
+
+it.each([
+  ["tag", 5000],
+  ["tag", 50_000],
+  ["namespace", 5000],
+  ["namespace", 50_000],
+])("lets no %s invalidation overtake a waiting set of %i bytes", async (scope, bytes) => {
+  const [name = "", later = ""] = keysOn("n2", `${scope}${bytes}-`);
+  const [namespace, value] = ["default", Buffer.alloc(bytes)];
+  using client = new RawClient(nodes.first.endpoint);
+  const link = saturate();
+  const sets: unknown[] = [];
+  // The untagged set of the same key must stay first.
+  for (const [key, ...tags] of [[name], [name, "t"], [later, "other"]] as const) {
+    sets.push(client.call(methods.set, { namespace, key: Buffer.from(key), value, tags } as never));
+    await eventually(() => expect(link.waits()).toBe(sets.length));
+  }
+  const targets = scope === "tag" ? { tags: ["t"] } : { scope: Scope.NAMESPACE };
+  await client.call(methods.invalidate, { namespace, ...targets } as never);
+  link.end();
+  await Promise.all(sets);
+  expect(await nodes.first.client().exists(name)).toBe(0);
+  expect(await nodes.first.client().exists(later)).toBe(scope === "tag" ? 1 : 0);
+});
+
+it("lets no FLUSHDB overtake a waiting SET", async () => {
+  const [key = ""] = keysOn("n2", "flushed");
+  const client = nodes.first.client();
+  const link = saturate();
+  const replies = [client.set(key, large), client.flushdb()];
+  await eventually(() => expect(link.waits()).toBe(1));
+  await nodes.first.client().exists(key);
+  link.end();
+  await Promise.all(replies);
+  expect(await client.exists(key)).toBe(0);
 });
 
 it("completes a write-through whose row cannot be cached in time, and leaves no old value", async () => {

@@ -51,7 +51,7 @@ export type Invalidation = WaitOptions & {
   /** Whether it is withheld from linked clusters, and does not wait for them. */
   readonly local?: InvalidateShardRequest["local"];
   readonly fromLink?: boolean;
-  /** For keys: the caller's connection, whose waiting writes are not overtaken. */
+  /** The caller's connection, whose waiting writes are not overtaken. */
   readonly sender?: Sender | undefined;
   /** The caller's region, if specified. Default: that of this node. */
   readonly region?: string;
@@ -174,11 +174,25 @@ export class InvalidationService {
       problem ??= this.#cleanupProblem(namespace, invalidation);
     if (problem !== undefined) {
       respond({ ok: false, error: new CacheError(problem.code, problem.message) });
-    } else if (invalidation.tags.length === 0 || this.#isStopped) this.#run(invalidation, respond);
+      return;
+    }
+    if (this.#cache.pacer.isPacing) this.#sendEarlierWrites(invalidation);
+    if (invalidation.tags.length === 0 || this.#isStopped) this.#run(invalidation, respond);
     else {
       const rounds = waitsBeyondInSync(invalidation) ? this.#slowRounds : this.#rounds;
       rounds.add(groupOf(invalidation), invalidation, respond);
     }
+  }
+
+  /** A set that waits for a saturated link would store its item after the invalidation. */
+  #sendEarlierWrites({ sender, namespace, namespaces, keys, tags }: Invalidation): void {
+    // The deletes of keys see to this themselves.
+    if (sender === undefined || keys.length > 0) return;
+    const [names, targets] = [new Set(namespaces ?? [namespace]), new Set(tags)];
+    this.#cache.sendWaitingWrites(sender, (write) => {
+      if (!names.has(write.namespace)) return false;
+      return targets.size === 0 || ("tags" in write && write.tags.some((tag) => targets.has(tag)));
+    });
   }
 
   /** The namespace's settings decide for tags, and for primaries that do not check the item. */
