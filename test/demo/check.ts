@@ -18,7 +18,7 @@ removeOnExit(folder);
 const shortRuns: Readonly<Record<string, readonly string[]>> = {
   "demo:regions": ["--quick"],
   "demo:origins": ["--json", "--rows=5000", "--only=updates"],
-  "demo:move-in": ["--json", "--rows=500", "--nodes=1"],
+  "demo:migration": ["--json", "--rows=500", "--nodes=1"],
   "demo:reshard": ["--json", "--quick"],
   "demo:queries": ["--json", "--reads=500", "--seconds=1", "--samples=5"],
   "demo:stampede": ["--json"],

@@ -1,5 +1,5 @@
-// `npm run demo:move-in`: migrates four application instances from a real Redis to a cluster, cuts
-// over, and rolls back. It checks for stale reads, and measures the hit ratio and database load.
+// `npm run demo:migration`: migrates four application instances from a real Redis to a cluster,
+// cuts over and rolls back. It checks for stale reads, and measures hit ratio and database load.
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
@@ -165,7 +165,7 @@ async function main(): Promise<void> {
   process.once("exit", () => children.map((child) => child.kill("SIGKILL")));
   const server = /^.* v=\S+/.exec(firstLineOf(flags.server, ["--version"]) ?? "")?.[0];
   if (server === undefined) {
-    process.stderr.write(`demo:move-in: needs ${flags.server}; --server names another program\n`);
+    process.stderr.write(`demo:migration: needs ${flags.server}; --server names another program\n`);
     process.exit(exitCodes.skipped);
   }
   await using redis = await RedisProcess.start({ port: sourcePort, program: flags.server });
@@ -205,4 +205,4 @@ async function main(): Promise<void> {
   }).code;
 }
 
-runMain("demo:move-in", main);
+runMain("demo:migration", main);
