@@ -1,6 +1,6 @@
 // Adds to dist/client/ what only a published package needs: ES modules for bundlers, the
 // standalone entry points, and type declarations. bundle-client.js has built the part for Node.js.
-import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
@@ -8,6 +8,16 @@ import { common, entryPointsIn } from "./bundle-client.js";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const target = join(root, "dist/client");
+
+/**
+ * Replaces a file atomically, since a concurrent run may have finished and be packing it. After a
+ * kill, prepare.mjs removes the temporary file by its name.
+ */
+function replaceFile(path, text) {
+  const temporary = join(root, `dist.tmp-${process.pid}-0`);
+  writeFileSync(temporary, text);
+  renameSync(temporary, path);
+}
 
 /** Bundles the client as ES modules, for bundlers. */
 async function bundleModules(entries) {
@@ -19,15 +29,17 @@ async function bundleModules(entries) {
     splitting: true,
     write: false,
   });
-  for (const { path, text } of outputFiles) writeFileSync(path, importing(text));
+  for (const { path, text } of outputFiles) replaceFile(path, importing(text));
 }
 
 /** Bundles a standalone entry point, which depends on neither the others nor Node.js. */
 async function bundleAlone({ name, code }) {
   const small = { platform: "neutral", target: "es2022", minify: true, bundle: true };
   const plain = { ...small, entryPoints: [code], legalComments: "none", logLevel: "warning" };
-  await build({ ...plain, format: "esm", outfile: join(target, `${name}.js`) });
-  await build({ ...plain, format: "cjs", outfile: join(target, `${name}.cjs`) });
+  for (const [extension, format] of Object.entries({ js: "esm", cjs: "cjs" })) {
+    const { outputFiles } = await build({ ...plain, format, write: false });
+    replaceFile(join(target, `${name}.${extension}`), outputFiles[0].text);
+  }
 }
 
 /** Rewrites each `require` of a Node.js built-in as an import, so that it survives rebundling. */
@@ -54,9 +66,9 @@ async function bundleTypes(entries) {
   const { output } = await bundle.generate({ format: "es", chunkFileNames: "shared.d.ts" });
   await bundle.close();
   for (const { fileName, code } of output) {
-    writeFileSync(join(target, fileName), code);
+    replaceFile(join(target, fileName), code);
     const forRequire = code.replace(/((?:from|import) '\.\/[a-z0-9]+)\.js'/g, "$1.cjs'");
-    writeFileSync(join(target, fileName.replace(/\.ts$/, ".cts")), forRequire);
+    replaceFile(join(target, fileName.replace(/\.ts$/, ".cts")), forRequire);
   }
 }
 
@@ -68,5 +80,5 @@ if (!existsSync(stampFile) || readFileSync(stampFile, "utf8") !== stamp) {
   const work = [bundleModules(entries), bundleTypes(all)];
   for (const one of all) if (one.isAlone) work.push(bundleAlone(one));
   await Promise.all(work);
-  cpSync(join(root, "dist/.stamp"), stampFile);
+  replaceFile(stampFile, stamp);
 }

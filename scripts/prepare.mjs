@@ -199,10 +199,14 @@ function makeExecutable(target) {
   }
 }
 
-/** Renames `built` to dist/. A run that loses a race finds dist/ already up to date. */
+/**
+ * Renames `built` to dist/. A run that loses a race keeps the winner's dist/, to which bundle.mjs
+ * may already have added files.
+ */
 function publish(built, stamp) {
   const old = join(root, `dist.old-${own}`);
   for (let attempt = 0; attempt < 100; attempt++) {
+    if (readStamp(dist) === stamp) return;
     try {
       renameSync(dist, old);
     } catch (error) {
@@ -215,7 +219,6 @@ function publish(built, stamp) {
     } catch (error) {
       if (error.code !== "ENOTEMPTY" && error.code !== "EEXIST") throw error;
       rmSync(old, { recursive: true, force: true });
-      if (readStamp(dist) === stamp) return;
     }
   }
   throw new Error("dist/ was replaced by others a hundred times");

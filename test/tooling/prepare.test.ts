@@ -2,7 +2,15 @@
 // runs, and recovers from being killed at any point.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, watch } from "node:fs";
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  watch,
+} from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { makeScratch, type Scratch } from "./scratch.js";
@@ -71,6 +79,23 @@ it("survives being run four times at once", async () => {
   const codes = await Promise.all([1, 2, 3, 4].map(() => exitOf(start(tree))));
   expect(codes).toEqual([0, 0, 0, 0]);
   expect(output(tree)).toBe("3 2");
+  expect(temporaryDirectories(tree)).toEqual([]);
+});
+
+it("keeps the dist of a run that finished first, with the files added to it since", () => {
+  using tree = makeTree();
+  // This step of the build puts the other run's result in place, which makes the race repeatable.
+  tree.write({
+    "src/sdk/index.ts": value(1),
+    "scripts/bundle-client.js":
+      'import { existsSync, renameSync } from "node:fs";\n' +
+      'export const bundleClient = () => existsSync("winner") && renameSync("winner", "dist");\n',
+  });
+  prepare(tree);
+  tree.write({ "dist/client/fetch.js": "" });
+  renameSync(join(tree.root, "dist"), join(tree.root, "winner"));
+  expect(prepare(tree)).toMatchObject({ status: 0, stderr: "" });
+  expect(existsSync(join(tree.root, "dist/client/fetch.js"))).toBe(true);
   expect(temporaryDirectories(tree)).toEqual([]);
 });
 
