@@ -15,7 +15,7 @@ import { workloadNamespaces } from "./scenarios/workload.js";
 import { addCounts, hasPassed, sumOf, verdictText } from "./verdict.js";
 import { Filler } from "./world/live/filler.js";
 import { LiveCluster } from "./world/live/live-cluster.js";
-import { defaultBasePort } from "./world/live/reserved-ports.js";
+import { defaultBasePort } from "./world/live/live-ports.js";
 import { ResourceSampler } from "./world/live/resource-sampler.js";
 
 const flags = readFlags({

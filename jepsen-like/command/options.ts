@@ -5,7 +5,7 @@ import { faultNames } from "../scenarios/redis-clients/faults.js";
 import { type World, worlds } from "../scenarios/registry.js";
 import { linkedScenario, protocolScenario, seedsPerCycle } from "../scenarios/scenarios.js";
 import { workerScenarioOf } from "../workers/scenarios.js";
-import { defaultBasePort, portsOfRuns } from "../world/live/reserved-ports.js";
+import { defaultBasePort, portsOfRuns } from "../world/live/live-ports.js";
 
 /** The seeds of `redis-clients` in the default run: two for each of its faults. */
 export const redisClientSeeds: number = 2 * faultNames.length;

@@ -31,7 +31,7 @@ const maySkip = !process.env["CI"];
 
 /** Returns whether the demo passed. */
 async function run(name: string, script: string, args: readonly string[]): Promise<boolean> {
-  await using ports = await PortBlock.reserve(5);
+  await using ports = await PortBlock.reserve();
   const startedAt = performance.now();
   const program = script.split(" ").at(-1) ?? "";
   const all = ["--import", "tsx", program, ...args, `--base-port=${ports.base}`];

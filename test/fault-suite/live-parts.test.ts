@@ -8,7 +8,7 @@ import { checkCutOff } from "../../jepsen-like/invariants/cut-off.js";
 import { Violation } from "../../jepsen-like/invariants/violation.js";
 import { availabilityOf, type Episode } from "../../jepsen-like/scenarios/live/availability.js";
 import { LinkProxy } from "../../jepsen-like/world/live/link-proxy.js";
-import { ReservedPorts } from "../../jepsen-like/world/live/reserved-ports.js";
+import { LivePorts } from "../../jepsen-like/world/live/live-ports.js";
 
 const leaseMs = 1000;
 
@@ -68,24 +68,24 @@ describe("availability", () => {
 });
 
 describe("a proxy", () => {
-  let ports: ReservedPorts;
+  let ports: LivePorts;
   let echo: Server;
   let proxy: LinkProxy;
   beforeAll(async () => {
-    ports = await ReservedPorts.reserve(2);
+    ports = await LivePorts.reserve(2);
     echo = createServer((socket) => socket.on("error", () => undefined).pipe(socket));
     echo.listen(ports.node(0), "127.0.0.1");
     await once(echo, "listening");
     proxy = await LinkProxy.listen(ports.link(0, 1), ports.node(0));
   });
-  afterAll(() => {
+  afterAll(async () => {
     proxy.close();
     echo.close();
-    ports[Symbol.dispose]();
+    await ports[Symbol.asyncDispose]();
   });
 
   it("listens in the configured port range", async () => {
-    using moved = await ReservedPorts.reserve(3, 14_000);
+    await using moved = await LivePorts.reserve(3, 14_000);
     expect(moved.base).toBeGreaterThanOrEqual(14_000);
     expect(Math.max(moved.clientLink(2), moved.node(2) + 100)).toBeLessThan(15_000);
   });

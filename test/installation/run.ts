@@ -48,7 +48,7 @@ async function startCluster(
 async function check(workspace: Workspace, platform: Platform): Promise<void> {
   const node: Command = platform.node ?? [process.execPath];
   const client = platform.client ?? node;
-  await using ports = await PortBlock.reserve(nodes);
+  await using ports = await PortBlock.reserve();
   const endpoint = `127.0.0.1:${ports.base}`;
   const application = (runtime: Command, step: string) =>
     workspace.run([...runtime, "test/installation/application.mjs", endpoint, step]);

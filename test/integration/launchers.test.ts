@@ -14,7 +14,7 @@ beforeAll(build);
 
 async function machine() {
   const data = mkdtempSync(join(tmpdir(), "holdfast-launcher-"));
-  const ports = await PortBlock.reserve(11);
+  const ports = await PortBlock.reserve();
   const started: CapturedProcess[] = [];
   const stop = async () => {
     for (const one of started.splice(0)) {

@@ -30,7 +30,7 @@ export class OperatedCluster implements AsyncDisposable {
   }
 
   static async create(): Promise<OperatedCluster> {
-    return new OperatedCluster(await PortBlock.reserve(5));
+    return new OperatedCluster(await PortBlock.reserve());
   }
 
   get endpoints(): string[] {

@@ -23,7 +23,7 @@ let ports: PortBlock;
 beforeEach(async () => {
   build();
   folder = mkdtempSync(join(tmpdir(), "holdfast-regions-"));
-  ports = await PortBlock.reserve(ids.length);
+  ports = await PortBlock.reserve();
 });
 afterEach(async () => {
   await stop([...nodes.keys()]);

@@ -22,7 +22,7 @@ const canMount = spawnSync("unshare", mountArgs(tmpdir()), { input: "" }).status
 /** A machine whose data directory is on a 4 MiB volume, unless it is `large`. */
 async function machine(disk: "small" | "large" = "small") {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-stops-"));
-  const ports = await PortBlock.reserve(11);
+  const ports = await PortBlock.reserve();
   const volume = spawn("unshare", mountArgs(folder));
   await once(volume.stdout, "data");
   const data = disk === "small" ? `/proc/${volume.pid}/root${folder}` : folder;

@@ -15,7 +15,7 @@ import { PortBlock } from "../support/port-block.js";
 
 async function startNodes() {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-verify-"));
-  const ports = await PortBlock.reserve(6);
+  const ports = await PortBlock.reserve();
   const address = (at: number) => `127.0.0.1:${ports.base + at}`;
   const ids = ["n1", "n2", "n3"];
   const voters = ids.map((id, at) => `${id}@${address(at)}`).join();

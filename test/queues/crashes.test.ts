@@ -11,7 +11,7 @@ import { createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { runCrashTrial } from "./crash-trial.js";
 
 it("loses no BullMQ job when the only node is killed", async () => {
-  await using ports = await PortBlock.reserve(1);
+  await using ports = await PortBlock.reserve();
   const basePort = ports.base;
   await using cluster = await BenchCluster.start({ nodes: 1, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
@@ -21,7 +21,7 @@ it("loses no BullMQ job when the only node is killed", async () => {
 });
 
 it("reports a queue blocked by an unreadable journal until an operator accepts the loss", async () => {
-  await using ports = await PortBlock.reserve(1);
+  await using ports = await PortBlock.reserve();
   await using cluster = await BenchCluster.start({ nodes: 1, basePort: ports.base });
   await createQueueDatabase(cluster.client, { durable: "true" });
   const write = () => cluster.client.namespace("jobs").set("job", new Uint8Array(1));

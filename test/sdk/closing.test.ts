@@ -177,7 +177,7 @@ it.each([
   { host: "localhost", collects: true },
 ])("keeps no descriptors of failed connections to $host", async ({ host, collects }) => {
   build();
-  await using ports = await PortBlock.reserve(1);
+  await using ports = await PortBlock.reserve();
   const child = run(retrying, [`${host}:${ports.base}`, `${collects}`]);
   expect(Number((await linesOf(child).next()).value)).toBeLessThan(10);
 });

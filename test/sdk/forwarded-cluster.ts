@@ -27,7 +27,7 @@ export async function startForwardedCluster(
 ): Promise<ForwardedCluster> {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-forwarded-"));
   // A port that the system has chosen could go to a forwarder before its node listens on it.
-  const ports = await PortBlock.reserve(count);
+  const ports = await PortBlock.reserve();
   const nodes: ForwardedNode[] = [];
   for (let at = 1; at <= count; at++) {
     const address = `127.0.0.1:${ports.base + at - 1}`;

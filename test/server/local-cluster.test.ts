@@ -18,7 +18,7 @@ const nodesMax = 3;
 let ports: PortBlock;
 beforeAll(async () => {
   build();
-  ports = await PortBlock.reserve(nodesMax);
+  ports = await PortBlock.reserve();
 });
 afterAll(() => ports[Symbol.asyncDispose]());
 

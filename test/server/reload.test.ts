@@ -10,7 +10,7 @@ import { PortBlock } from "../support/port-block.js";
 
 it("applies a new log level, lists changes that need a restart, and ignores a bad file", async () => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-reload-"));
-  const ports = await PortBlock.reserve(1);
+  const ports = await PortBlock.reserve();
   const [address, file] = [`127.0.0.1:${ports.base}`, join(folder, "config.json")];
   const configure = (more: object): void => {
     const fields = { id: "a", data: join(folder, "data"), listen: address, http: "", shards: 4 };

@@ -1,13 +1,17 @@
-// Port ranges for test clusters, exclusive across concurrent runs. A block is reserved by listening
-// on its last port for the cluster's lifetime, even while its nodes are down.
+// Free ports for all tests and fault runs: a block for a cluster, or a single one for a server. A
+// block is reserved by listening on its last port, so it stays reserved while its nodes are down,
+// and the system frees it however the process ends.
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { busyAddresses } from "../../src/platform/free-ports.js";
 
-/** Blocks lie below the ephemeral port range. */
-const firstPort = 10_001;
-const blockPorts = 200;
-const blocks = 50;
+export const blockPorts = 200;
+
+/** Consecutive blocks. Ranges that overlap must begin a multiple of `blockPorts` apart. */
+export type PortRange = { readonly firstPort: number; readonly blocks: number };
+
+/** Below the ephemeral ports. */
+const testRange: PortRange = { firstPort: 10_000, blocks: 50 };
 
 /** A reserved block of ports. */
 export class PortBlock implements AsyncDisposable {
@@ -20,20 +24,18 @@ export class PortBlock implements AsyncDisposable {
     this.#guard = guard;
   }
 
-  /** Reserves a block in which the ports of this many nodes are free. */
-  static async reserve(nodes: number): Promise<PortBlock> {
+  /** Reserves a block whose ports are all free. @throws {Error} when there is none */
+  static async reserve({ firstPort, blocks }: PortRange = testRange): Promise<PortBlock> {
     for (let attempt = 0; attempt < 4 * blocks; attempt++) {
       const base = firstPort + ((process.pid * 7 + attempt) % blocks) * blockPorts;
       const guard = await listenOn(base + blockPorts - 1);
       if (guard === undefined) continue;
-      const ports = Array.from({ length: nodes }, (_, i) =>
-        [0, 50, 100, 150].map((offset) => base + offset + i),
-      ).flat();
-      const busy = await busyAddresses(ports.map((port) => `127.0.0.1:${port}`));
-      if (busy.length === 0) return new PortBlock(base, guard);
+      const others = Array.from({ length: blockPorts - 1 }, (_, at) => `127.0.0.1:${base + at}`);
+      if ((await busyAddresses(others)).length === 0) return new PortBlock(base, guard);
       guard.close();
     }
-    throw new Error("no block of ports is free");
+    const last = firstPort + blocks * blockPorts - 1;
+    throw new Error(`no block of ports between ${firstPort} and ${last} is free`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -42,7 +42,7 @@ export class RealCluster implements AsyncDisposable {
   static async start(options: ClusterOptions = {}): Promise<RealCluster> {
     const { nodes = 3, flags = [] } = options;
     build();
-    const cluster = new RealCluster(await PortBlock.reserve(nodes), nodes, flags);
+    const cluster = new RealCluster(await PortBlock.reserve(), nodes, flags);
     try {
       await cluster.untilHealthy();
       await cluster.#untilPrinted("Holdfast is up");

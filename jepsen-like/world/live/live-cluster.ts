@@ -10,8 +10,8 @@ import { problemOf } from "../../../test/support/cluster-health.js";
 import { ClusterLauncher } from "../../../test/support/cluster-launcher.js";
 import { LiveNetwork } from "./live-network.js";
 import { LiveNode, type UnexpectedExit } from "./live-node.js";
+import { LivePorts } from "./live-ports.js";
 import { Operator } from "./operator.js";
-import { ReservedPorts } from "./reserved-ports.js";
 import { RunDirectory } from "./run-directory.js";
 
 export type LiveClusterOptions = {
@@ -38,7 +38,7 @@ export class LiveCluster implements AsyncDisposable {
   /** Processes that ended although no fault had hit them. */
   readonly unexpectedExits: readonly UnexpectedExit[];
   readonly directory: RunDirectory;
-  readonly #ports: ReservedPorts;
+  readonly #ports: LivePorts;
 
   private constructor(parts: {
     readonly options: LiveClusterOptions;
@@ -46,7 +46,7 @@ export class LiveCluster implements AsyncDisposable {
     readonly network: LiveNetwork;
     readonly unexpectedExits: readonly UnexpectedExit[];
     readonly directory: RunDirectory;
-    readonly ports: ReservedPorts;
+    readonly ports: LivePorts;
   }) {
     this.options = parts.options;
     this.nodes = new Map(parts.nodes.map((node) => [node.id, node]));
@@ -60,7 +60,7 @@ export class LiveCluster implements AsyncDisposable {
   /** Starts the processes; does not wait for them. */
   static async start(options: LiveClusterOptions): Promise<LiveCluster> {
     const directory = RunDirectory.make();
-    const ports = await ReservedPorts.reserve(options.nodes, options.basePort);
+    const ports = await LivePorts.reserve(options.nodes, options.basePort);
     const ids = Array.from({ length: options.nodes }, (_, at) => `n${at + 1}`);
     const network = await LiveNetwork.open(ids, ports);
     const launcher = new ClusterLauncher({
@@ -174,7 +174,7 @@ export class LiveCluster implements AsyncDisposable {
     this.operator[Symbol.dispose]();
     await Promise.all([...this.nodes.values()].map((node) => node.kill()));
     this.network[Symbol.dispose]();
-    this.#ports[Symbol.dispose]();
+    await this.#ports[Symbol.asyncDispose]();
     this.directory[Symbol.dispose]();
   }
 

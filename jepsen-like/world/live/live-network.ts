@@ -2,20 +2,20 @@
 // and one from clients to every node.
 
 import { LinkProxy, type LinkShape } from "./link-proxy.js";
-import type { ReservedPorts } from "./reserved-ports.js";
+import type { LivePorts } from "./live-ports.js";
 
 export class LiveNetwork implements Disposable {
   readonly #nodes: readonly string[];
-  readonly #ports: ReservedPorts;
+  readonly #ports: LivePorts;
   readonly #links = new Map<string, LinkProxy>();
 
-  private constructor(nodes: readonly string[], ports: ReservedPorts) {
+  private constructor(nodes: readonly string[], ports: LivePorts) {
     this.#nodes = nodes;
     this.#ports = ports;
   }
 
   /** Opens all links between nodes of these ids. */
-  static async open(nodes: readonly string[], ports: ReservedPorts): Promise<LiveNetwork> {
+  static async open(nodes: readonly string[], ports: LivePorts): Promise<LiveNetwork> {
     const network = new LiveNetwork(nodes, ports);
     for (const [from, source] of nodes.entries()) {
       for (const [to, sink] of nodes.entries()) {

@@ -58,7 +58,7 @@ export class MixedCluster implements AsyncDisposable {
   /** Creates the data directories and starts all nodes. */
   static async start(options: MixedClusterOptions): Promise<MixedCluster> {
     const { build, shards, populate, hasRedis = false } = options;
-    const ports = await PortBlock.reserve(nodes);
+    const ports = await PortBlock.reserve();
     const isRelease = build !== repoRoot;
     const launcher = new ClusterLauncher({ nodes, basePort: ports.base, build, isRelease });
     populate?.(launcher.data);

@@ -7,7 +7,7 @@ import { ChannelPool, channelTo } from "../../../src/sdk/call/channel-pool.js";
 import { PortBlock } from "../../support/port-block.js";
 
 it.each(["open", "closed"])("a pool that is %s releases them, and never redials", async (state) => {
-  await using ports = await PortBlock.reserve(1);
+  await using ports = await PortBlock.reserve();
   const signals: AbortSignal[] = [];
   const pool = new ChannelPool({
     now: () => Date.now(),

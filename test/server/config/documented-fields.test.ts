@@ -137,7 +137,7 @@ function asConfigFile(flags: Flags): Flags {
 }
 
 it.each(["flags", "a file"])("a node accepts every setting from %s", async (form) => {
-  await using ports = await PortBlock.reserve(2);
+  await using ports = await PortBlock.reserve();
   const data = mkdtempSync(join(folder, "nodes-"));
   await outputOf(start("cert", "init", "--dir", data));
   const ids = ["n1", "n2"];
@@ -174,7 +174,7 @@ it.each(["flags", "a file"])("a node accepts every setting from %s", async (form
 const linkedFlags = { linked: "eu,us", shards: "4", memory: "256mb", "lease-ms": "10000" };
 
 it("holdfast dev links the clusters of several regions", async () => {
-  await using ports = await PortBlock.reserve(11);
+  await using ports = await PortBlock.reserve();
   const location = { data: join(folder, "linked"), "base-port": `${ports.base}` };
   const dev = (flags: Flags) => outputOf(start("dev", ...argsOf({ ...flags, ...location })));
   expect(await dev({ ...linkedFlags, detach: true })).toContain("2 linked clusters");
@@ -201,7 +201,7 @@ describe("with a local cluster", () => {
   });
 
   beforeAll(async () => {
-    ports = await PortBlock.reserve(2);
+    ports = await PortBlock.reserve();
     flags = {
       ...{ nodes: "2", regions: "eu:2", shards: "4", data, "base-port": `${ports.base}` },
       ...{ memory: "1gb", "lease-ms": "10000", secure: true, "one-slot": true },

@@ -73,7 +73,7 @@ it("rejects memory, ports and counts that cannot be divided", () => {
 
 it("runs two nodes of one cluster, restarts a crashed one and stops both on SIGTERM", async () => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-processes-"));
-  const ports = await PortBlock.reserve(2);
+  const ports = await PortBlock.reserve();
   const [listen, http] = [`127.0.0.1:${ports.base}`, `127.0.0.1:${ports.base + 100}`];
   const args = ["--id", "a", "--data", folder, "--listen", listen, "--http", http];
   const more = ["--processes", "2", "--shards", "4", "--memory", "64mb"];

@@ -6,7 +6,8 @@ import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually } from "../../eventually.js";
-import { crashTolerantPool, freePort, serverUser, type TestPostgres } from "./own-postgres.js";
+import { freePort } from "../../support/port-block.js";
+import { crashTolerantPool, serverUser, type TestPostgres } from "./own-postgres.js";
 
 /** Undefined if PgBouncer is not installed. */
 export const pgbouncerPath = ["/usr/sbin", ...(process.env["PATH"] ?? "").split(":")]
