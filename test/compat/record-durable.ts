@@ -6,18 +6,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "../../src/sdk/index.js";
 import { LinkWorker } from "../../src/workers/link/link-worker.js";
+import type { BenchCluster } from "../support/cluster.js";
 import { removeOnExit } from "../support/command-line.js";
 import { repoRoot } from "../tooling/scratch.js";
 import { exportsSince, fillQueue, linkedConfig, queueConfig } from "./durable-items.js";
 import { pack } from "./stores.js";
-import { MixedCluster } from "./upgrade/mixed-cluster.js";
+import { startMixedCluster } from "./upgrade/mixed-cluster.js";
 
 const [folder = ".", clusterVersion] = process.argv.slice(2);
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-durable-"));
 removeOnExit(scratch);
 
-async function start(): Promise<MixedCluster> {
-  const cluster = await MixedCluster.start({ build: repoRoot, shards: 4, hasRedis: true });
+async function start(): Promise<BenchCluster> {
+  const cluster = await startMixedCluster({ build: repoRoot, shards: 4, hasRedis: true });
   await cluster.until("has its version", ({ version }) => version === Number(clusterVersion));
   await cluster.untilHealthy();
   const { admin } = cluster.client;
@@ -31,8 +32,8 @@ async function start(): Promise<MixedCluster> {
 async function record(): Promise<void> {
   await using source = await start();
   await using target = await start();
-  const [cache = ""] = source.endpoints;
-  const targets = { us: { cache: target.endpoints.join() } };
+  const [cache = ""] = source.addresses;
+  const targets = { us: { cache: target.addresses.join() } };
   const worker = await LinkWorker.start(
     { cache, targets, state: join(folder, "link-state.json") },
     { onInfo: () => undefined, onWarning: () => undefined },

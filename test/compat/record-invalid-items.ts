@@ -7,13 +7,13 @@ import { Redis } from "ioredis";
 import { fill } from "./checkpoint-items.js";
 import { acceptingRelease, invalidItemsFile, invalidTags } from "./invalid-items.js";
 import { pack } from "./stores.js";
-import { MixedCluster } from "./upgrade/mixed-cluster.js";
+import { startMixedCluster } from "./upgrade/mixed-cluster.js";
 import { buildOf } from "./upgrade/release-build.js";
 
 const directory = mkdtempSync(join(tmpdir(), "holdfast-items-"));
 try {
   const build = buildOf(acceptingRelease);
-  await using cluster = await MixedCluster.start({ build, shards: 4, hasRedis: true });
+  await using cluster = await startMixedCluster({ build, shards: 4, hasRedis: true });
   await cluster.until("has version 3", ({ version }) => version === 3);
   await cluster.untilHealthy();
   await fill(cluster.client, cluster.redisPort);

@@ -6,9 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as sdk from "../../src/sdk/index.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
+import type { BenchCluster } from "../support/cluster.js";
 import { fill } from "./checkpoint-items.js";
 import { pack, type RecordedState } from "./stores.js";
-import { MixedCluster } from "./upgrade/mixed-cluster.js";
+import { startMixedCluster, untilConverged } from "./upgrade/mixed-cluster.js";
 import { buildOf } from "./upgrade/release-build.js";
 
 const [folder = ".", clusterVersion = "1", commit = "HEAD"] = process.argv.slice(2);
@@ -24,7 +25,7 @@ const namespaces: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   passing: {},
 };
 
-async function exercise(cluster: MixedCluster, build: string): Promise<void> {
+async function exercise(cluster: BenchCluster, build: string): Promise<void> {
   const { client } = cluster;
   const { admin } = client;
   for (const [name, config] of Object.entries(namespaces)) {
@@ -58,10 +59,10 @@ async function writeKeys(client: CacheClient): Promise<void> {
 }
 
 /** Everything that operators see, as reported by the release's own client. */
-async function clusterSnapshot(cluster: MixedCluster, build: string): Promise<RecordedState> {
+async function clusterSnapshot(cluster: BenchCluster, build: string): Promise<RecordedState> {
   const { connect }: typeof sdk = await import(`${build}/dist/src/sdk/index.js`);
-  const { admin } = await connect({ endpoints: cluster.endpoints });
-  const { index, stateHash } = await cluster.untilConverged();
+  const { admin } = await connect({ endpoints: cluster.addresses });
+  const { index, stateHash } = await untilConverged(cluster);
   return {
     index,
     stateHash,
@@ -86,7 +87,7 @@ function jsonByRows(facts: RecordedState): string {
 async function recordCheckpoints(build: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "holdfast-items-"));
   try {
-    await using cluster = await MixedCluster.start({ build, shards, hasRedis: true });
+    await using cluster = await startMixedCluster({ build, shards, hasRedis: true });
     await cluster.until("has the newest version", ({ version }) => {
       return version === Number(clusterVersion);
     });
@@ -104,8 +105,7 @@ const build = buildOf(commit);
 if (Number(clusterVersion) > 1) await recordCheckpoints(build);
 const dataDir = mkdtempSync(join(tmpdir(), "holdfast-kept-"));
 try {
-  await using cluster = await MixedCluster.start({ build, shards });
-  await cluster.untilHealthy();
+  await using cluster = await startMixedCluster({ build, shards });
   await exercise(cluster, build);
   const facts = await clusterSnapshot(cluster, build);
   await cluster.killAndCopy(dataDir);

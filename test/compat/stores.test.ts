@@ -23,7 +23,7 @@ import { durableSince, exportsSince, queueContents, readQueue } from "./durable-
 import { invalidItemsFile, invalidTags, keptKey } from "./invalid-items.js";
 import { folderOf, readFixture, releases } from "./releases.js";
 import { type RecordedState, unpack } from "./stores.js";
-import { MixedCluster } from "./upgrade/mixed-cluster.js";
+import { startMixedCluster } from "./upgrade/mixed-cluster.js";
 
 /** The control state that a store holds, up to an index. */
 async function stateIn(
@@ -80,8 +80,7 @@ for (const release of releases) {
     });
 
     it.concurrent("can start a cluster on the current code", async ({ expect }) => {
-      await using cluster = await MixedCluster.start({ build: repoRoot, shards: 1, populate });
-      await cluster.untilHealthy();
+      await using cluster = await startMixedCluster({ build: repoRoot, shards: 1, populate });
       const { admin } = cluster.client;
       const policies = facts.namespaces.map(({ effectiveVersion: _, ...stored }) => {
         const policy = { ...stored, config: { ...stored.config } };
@@ -114,8 +113,7 @@ for (const release of releases) {
     it.concurrent("contain checkpointed items of every type", async () => {
       const bytes = readFileSync(join(folderOf(release), "items.br"));
       const options = { build: repoRoot, shards: 1, populate: (at: string) => unpack(bytes, at) };
-      await using cluster = await MixedCluster.start({ ...options, hasRedis: true });
-      await cluster.untilHealthy();
+      await using cluster = await startMixedCluster({ ...options, hasRedis: true });
       expect(await readBack(cluster.client, cluster.redisPort)).toEqual(expectedItems);
     });
   });
@@ -126,21 +124,19 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
     const pathOf = (name: string) => join(folderOf(release), name);
     const startFrom = (name: string) => {
       const populate = (folder: string) => unpack(readFileSync(pathOf(name)), folder);
-      return MixedCluster.start({ build: repoRoot, shards: 1, populate, hasRedis: true });
+      return startMixedCluster({ build: repoRoot, shards: 1, populate, hasRedis: true });
     };
 
     it.concurrent("wrote journals that restore a durable namespace after a crash", async () => {
       await using cluster = await startFrom("journals.br");
-      await cluster.untilHealthy();
       expect(await eventually(() => readQueue(cluster.redisPort))).toEqual(queueContents);
     });
 
     it.concurrent("wrote a policy that applies, and a link that has no gap", async (test) => {
       await using source = await startFrom("linked.br");
       await using target = await startOneNode();
-      await source.untilHealthy();
       expect(await eventually(() => readQueue(source.redisPort))).toEqual(queueContents);
-      const cache = source.endpoints.join();
+      const cache = source.addresses.join();
       const policy = ["-f", pathOf("policy.yaml"), "--prune", "--timeout=60s", "--endpoints"];
       expect(await cachectl(["diff", ...policy, cache])).toMatchObject({ code: 0, err: "" });
       expect(await cachectl(["apply", "--wait", ...policy, target.address])).toMatchObject({
@@ -180,7 +176,7 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
 
 it("checkpoints with invalid items lose only those, and report them", async () => {
   const populate = (folder: string) => unpack(readFileSync(invalidItemsFile), folder);
-  await using cluster = await MixedCluster.start({
+  await using cluster = await startMixedCluster({
     build: repoRoot,
     shards: 1,
     populate,

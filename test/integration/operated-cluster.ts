@@ -1,5 +1,6 @@
 // Real nodes that a test operates with the manual's commands. They hold one namespace for each kind
-// of data that cannot be loaded again: durable, unevictable and write-behind.
+// of data that cannot be loaded again: durable, unevictable and write-behind. The manual's command
+// lines start the nodes, so it cannot use the shared fixtures, which write configuration files.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

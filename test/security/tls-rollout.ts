@@ -11,7 +11,7 @@ import {
   retireAuthorities,
   writeCertificate,
 } from "../../src/server/certificates/certificate-files.js";
-import { MixedCluster } from "../compat/upgrade/mixed-cluster.js";
+import { startMixedCluster } from "../compat/upgrade/mixed-cluster.js";
 import { removeOnExit } from "../support/command-line.js";
 import { repoRoot } from "../support/machine.js";
 
@@ -86,9 +86,8 @@ async function main(): Promise<number> {
   };
   const [cert, key] = [join(folder, "admin.pem"), join(folder, "admin.key")];
 
-  await using cluster = await MixedCluster.start({ build: repoRoot, shards: 16 });
-  await cluster.untilHealthy();
-  const { endpoints } = cluster;
+  await using cluster = await startMixedCluster({ build: repoRoot, shards: 16 });
+  const endpoints = cluster.addresses;
   print("without security");
   const old = await Application.start("plain", { endpoints, tls: false });
 

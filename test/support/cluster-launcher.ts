@@ -1,5 +1,6 @@
-// Creates the data directories, configuration files and processes of a cluster on this machine,
-// for benchmarks, demos, upgrade tests and the live fault suite.
+// Creates the data directories, configuration files and processes of a cluster on this machine.
+// Most callers want cluster.ts. Use this directly if the cluster must have no client of this
+// checkout, or needs other waits, as under faults or when its memory is measured.
 
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,12 +1,14 @@
-// A cluster of real node processes on this machine, as `npm start` runs them, with controls to
-// kill, stop and restart individual nodes.
+// The usual cluster of real node processes, with a client, for benchmarks, demos and upgrade tests.
+// The nodes are children of this process, so each can be killed, or restarted with another build.
 
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import {
   type CacheClient,
   CacheError,
   type ClusterStatus,
+  type ConnectOptions,
   connect,
   type SecurityOptions,
 } from "../../src/sdk/index.js";
@@ -15,11 +17,13 @@ import { prepareCredentials } from "../../src/server/local/local-credentials.js"
 import { untilHealthy, untilStatus } from "./cluster-health.js";
 import { ClusterLauncher } from "./cluster-launcher.js";
 import type { NodeProgram } from "./node-program.js";
+import { PortBlock } from "./port-block.js";
 
 /** The cluster to start. */
 export type BenchClusterOptions = {
   readonly nodes: number;
-  readonly basePort: number;
+  /** Ports are laid out as by `holdfast dev`. Default: a block that the cluster reserves. */
+  readonly basePort?: number;
   /** Default: the product's. */
   readonly leaseMs?: number | undefined;
   /** The zone of each node, in order. Default: one zone per node. */
@@ -34,56 +38,137 @@ export type BenchClusterOptions = {
   readonly redisClusterPorts?: boolean | undefined;
   /** The build of an earlier release to run. Default: this checkout. */
   readonly release?: string;
+  /** Writes the data directories n1, n2, … into a folder. By default the cluster is new. */
+  readonly populate?: ((folder: string) => void) | undefined;
+  /** Further fields of a node's configuration, by its position. Undefined omits a field. */
+  readonly fieldsOf?: (at: number) => object;
+  /** Options for Node.js itself. */
+  readonly execArgv?: readonly string[];
+  readonly clientOptions?: ConnectOptions;
 };
 
 /** The time allowed for a cluster to become healthy on a busy machine. */
 const healthyMsMax = 180_000;
+/** Long enough to write a checkpoint. */
+const stopMsMax = 60_000;
 const pollMs = 25;
 
 /** A running cluster and a client of it. */
 export class BenchCluster implements AsyncDisposable {
-  readonly client: CacheClient;
   readonly addresses: readonly string[];
   readonly #launcher: ClusterLauncher;
+  readonly #ports: PortBlock | undefined;
+  #client: CacheClient;
 
-  private constructor(launcher: ClusterLauncher, client: CacheClient) {
+  private constructor(launcher: ClusterLauncher, client: CacheClient, ports?: PortBlock) {
     this.#launcher = launcher;
-    this.client = client;
+    this.#client = client;
+    this.#ports = ports;
     this.addresses = launcher.addresses;
   }
 
   /** Starts a cluster and waits until it is healthy. */
   static async start(options: BenchClusterOptions): Promise<BenchCluster> {
-    const { nodes, basePort, leaseMs, zones = [], memory = "256mb", shards, secure } = options;
+    const { nodes, leaseMs, zones = [], memory = "256mb", shards, secure } = options;
+    let ports: PortBlock | undefined;
+    let { basePort } = options;
+    if (basePort === undefined) {
+      ports = await PortBlock.reserve();
+      basePort = ports.base;
+    }
     const build = options.release !== undefined && { build: options.release, isRelease: true };
     const launcher = new ClusterLauncher({ nodes, basePort, ...build });
     const { data } = launcher;
+    options.populate?.(data);
     await launcher.configure(({ directory, redisAddresses }, at) => {
       const { cert: tlsCert, key: tlsKey, ca: tlsCa } = tlsPathsOf(data, directory);
       const tls = secure && { tlsCert, tlsKey, tlsCa };
       const redis = options.redisClusterPorts
         ? redisAddresses
         : { redisProxy: redisAddresses?.redisProxy };
-      return { leaseMs, memory, shards, zone: zones[at], ...redis, ...tls };
+      return {
+        leaseMs,
+        memory,
+        shards,
+        zone: zones[at],
+        ...redis,
+        ...tls,
+        ...options.fieldsOf?.(at),
+      };
     });
     if (secure) await prepareCredentials(data, launcher.planned);
+    for (const program of launcher.programs) program.execArgv = [...(options.execArgv ?? [])];
     launcher.start();
-    const client = await connectTo(launcher.addresses, secure ? adminOf(data) : {});
-    const cluster = new BenchCluster(launcher, client);
-    await cluster.untilHealthy();
+    const security = secure && adminOf(data);
+    const endpoints = launcher.addresses;
+    const client = await connectTo({ endpoints, ...security, ...options.clientOptions });
+    const cluster = new BenchCluster(launcher, client, ports);
+    try {
+      await cluster.untilHealthy();
+    } catch (error) {
+      await cluster[Symbol.asyncDispose]();
+      throw error;
+    }
     return cluster;
+  }
+
+  get client(): CacheClient {
+    return this.#client;
+  }
+
+  /** Switches to another client, with the credentials that the nodes now require. */
+  async useClient(client: CacheClient): Promise<void> {
+    await this.#client.close();
+    this.#client = client;
+  }
+
+  /** The first node's Redis proxy port. */
+  get redisPort(): number {
+    return Number(this.program("n1").planned.redisAddresses?.redisProxy.split(":")[1]);
   }
 
   /** Starts another node, and waits until it is a member. */
   async join(id: string, fields: object = {}): Promise<void> {
     const { pid } = this.#launcher.join(id, fields);
-    await untilStatus(this.client, `has ${id}`, ({ nodes }) =>
+    await this.until(`has ${id}`, ({ nodes }) =>
       nodes.some((node) => node.id === id && node.pid === pid),
     );
   }
 
   program(id: string): NodeProgram {
     return this.#launcher.program(id);
+  }
+
+  /** Stops a node gracefully and restarts it with another build. */
+  async replace(id: string, build: string, flags: readonly string[] = []): Promise<void> {
+    this.program(id).terminate();
+    await this.program(id).ended();
+    await this.restart(id, build, flags);
+  }
+
+  /** Kills a node and waits until all its shards have failed over. */
+  async crash(id: string): Promise<void> {
+    this.program(id).kill();
+    await this.program(id).ended();
+    await this.until("serves without it", ({ shards }) => shards.serving === shards.total);
+  }
+
+  /** Restarts a stopped node, and waits until the cluster is healthy. */
+  async restart(id: string, build: string, flags: readonly string[] = []): Promise<void> {
+    this.program(id).start(build, flags);
+    await this.untilHealthy();
+  }
+
+  /** Kills all nodes at once and copies their data directories. */
+  async killAndCopy(folder: string): Promise<void> {
+    await this.#launcher.kill();
+    cpSync(this.#launcher.data, folder, { recursive: true });
+  }
+
+  /** Stops all nodes, with a checkpoint, and copies their data directories. */
+  async stopAndCopy(folder: string): Promise<void> {
+    await this.#launcher.stop(stopMsMax);
+    cpSync(this.#launcher.data, folder, { recursive: true });
   }
 
   /** Environment variables with credentials for a secure cluster. */
@@ -104,6 +189,14 @@ export class BenchCluster implements AsyncDisposable {
 
   untilHealthy(): Promise<ClusterStatus> {
     return untilHealthy(this.client, this.#launcher.programs);
+  }
+
+  /** Waits until the status matches. @throws {Error} with the last status on timeout */
+  until(
+    what: string,
+    condition: (status: ClusterStatus) => boolean | Promise<boolean>,
+  ): Promise<ClusterStatus> {
+    return untilStatus(this.client, what, condition);
   }
 
   /** The shards whose recorded primary is this node. */
@@ -153,6 +246,7 @@ export class BenchCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.client.close();
     await this.#launcher[Symbol.asyncDispose]();
+    await this.#ports?.[Symbol.asyncDispose]();
   }
 }
 
@@ -165,14 +259,11 @@ function adminOf(data: string): SecurityOptions {
 }
 
 /** Connects a client as soon as any node responds. */
-async function connectTo(
-  endpoints: readonly string[],
-  security: SecurityOptions,
-): Promise<CacheClient> {
+async function connectTo(options: ConnectOptions): Promise<CacheClient> {
   const deadline = performance.now() + healthyMsMax;
   for (;;) {
     try {
-      return await connect({ endpoints, ...security });
+      return await connect(options);
     } catch (error) {
       if (performance.now() > deadline) throw error;
       await delay(pollMs);

@@ -1,5 +1,6 @@
 // A cluster that the product's own launcher runs, so that tests also cover `npm start` and its
-// output. Single nodes can be signalled, restarted and added.
+// output. Unlike in cluster.ts, the nodes are the launcher's children, and run only this checkout.
+// Single nodes can be signalled, restarted and added.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // A cluster of real node processes with a proxy on every link between them, and everything that a
-// run does to it from outside.
+// run does to it from outside. Unlike test/support/cluster.ts, it reports a cluster that is not
+// healthy or a process that exits as a finding, instead of throwing.
 
 import { execFile } from "node:child_process";
 import { join } from "node:path";

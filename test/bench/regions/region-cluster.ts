@@ -1,11 +1,11 @@
 // Node processes in several regions on this machine. Cross-region traffic, from both nodes and
-// clients, has intercontinental latency.
+// clients, passes through proxies that give it intercontinental latency and can cut it.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { LinkProxy, type LinkShape } from "../../../jepsen-like/world/live/link-proxy.js";
-import { type CacheClient, connect } from "../../../src/sdk/index.js";
-import type { PlannedNode } from "../../../src/server/local/cluster-plan.js";
-import { ClusterLauncher } from "../../support/cluster-launcher.js";
+import type { CacheClient } from "../../../src/sdk/index.js";
+import { BenchCluster } from "../../support/cluster.js";
+import type { NodeProgram } from "../../support/node-program.js";
 import { Subprocess } from "../../support/subprocess.js";
 import type { RegionApi } from "./client-program.js";
 
@@ -29,7 +29,8 @@ export type RegionClusterOptions = {
 
 const linksOffset = 120;
 const linksEach = 8;
-const readyMsMax = 120_000;
+const timeoutMs = 60_000;
+const rejectMsMax = 120_000;
 const pollMs = 100;
 
 /** A link between two regions. */
@@ -39,7 +40,7 @@ export class RegionCluster implements AsyncDisposable {
   /** An admin client without added latency. */
   readonly operator: CacheClient;
   readonly #options: RegionClusterOptions;
-  readonly #launcher: ClusterLauncher;
+  readonly #cluster: BenchCluster;
   readonly #links: readonly Link[];
   /** For clients of each region: the port to dial instead of a node's own. */
   readonly #dials: ReadonlyMap<string, readonly (readonly [number, number])[]>;
@@ -47,37 +48,29 @@ export class RegionCluster implements AsyncDisposable {
 
   private constructor(parts: {
     readonly options: RegionClusterOptions;
-    readonly operator: CacheClient;
-    readonly launcher: ClusterLauncher;
+    readonly cluster: BenchCluster;
     readonly links: readonly Link[];
     readonly dials: ReadonlyMap<string, readonly (readonly [number, number])[]>;
   }) {
     this.#options = parts.options;
-    this.operator = parts.operator;
-    this.#launcher = parts.launcher;
+    this.operator = parts.cluster.client;
+    this.#cluster = parts.cluster;
     this.#links = parts.links;
     this.#dials = parts.dials;
   }
 
-  /** Starts the nodes, and waits until every shard serves in a cluster of the newest version. */
+  /** Starts the nodes, and waits until they are healthy. */
   static async start(options: RegionClusterOptions): Promise<RegionCluster> {
     const { regions, basePort, shards } = options;
-    const launcher = new ClusterLauncher({ nodes: regions.length, basePort });
-    const { links, dials, peers } = await openLinks(launcher.planned, options);
-    await launcher.configure(({ id }, at) => ({
+    const { links, dials, peers } = await openLinks(options);
+    const cluster = await BenchCluster.start({
+      nodes: regions.length,
+      basePort,
       shards,
-      region: regions[at],
-      peers: peers.get(id),
-    }));
-    launcher.start();
-    const endpoints = launcher.addresses;
-    const operator = await connect({ endpoints, region: regions[0], timeoutMs: readyMsMax / 2 });
-    const cluster = new RegionCluster({ options, operator, launcher, links, dials });
-    await cluster.until("a whole cluster of version 2", async () => {
-      const { version } = await operator.admin.cluster();
-      return version >= 2 && (await cluster.#isHealthy());
+      fieldsOf: (at) => ({ region: regions[at], peers: peers[at], redisProxy: undefined }),
+      clientOptions: { region: regions[0], timeoutMs },
     });
-    return cluster;
+    return new RegionCluster({ options, cluster, links, dials });
   }
 
   /** The region of a node. */
@@ -90,36 +83,26 @@ export class RegionCluster implements AsyncDisposable {
     const { admin } = this.operator;
     await admin.setCluster({ home, survive });
     const others = new Set(this.#options.regions.filter((region) => region !== home));
-    await this.until(`${home} to be the home`, async () => {
+    await this.#cluster.until(`has its home in ${home}`, async () => {
       const shards = await admin.shards();
-      const isPlaced = shards.every(({ record }) => {
+      return shards.every(({ record }) => {
         const { primary, inSync, followers = [] } = record;
         const regions = new Set([...inSync, ...followers].map(({ node }) => this.regionOf(node)));
         const isSafe = inSync.length > 1 && (survive === "zone" || this.#regionCount(inSync) > 1);
         const isHome = primary !== undefined && this.regionOf(primary.node) === home;
         return isHome && isSafe && [...others].every((region) => regions.has(region));
       });
-      return isPlaced && (await this.#isHealthy());
     });
+    await this.#cluster.untilHealthy();
   }
 
   #regionCount(members: readonly { readonly node: string }[]): number {
     return new Set(members.map(({ node }) => this.regionOf(node))).size;
   }
 
-  /** Polls until the condition holds. @throws {Error} on timeout */
-  async until(what: string, condition: () => Promise<boolean>): Promise<void> {
-    const deadline = performance.now() + readyMsMax;
-    while (!(await condition().catch(() => false))) {
-      if (performance.now() > deadline) throw new Error(`there never was ${what}`);
-      await delay(pollMs);
-    }
-  }
-
   /** Starts a client process in a region. */
   async client(region: string): Promise<RegionClient> {
-    const local = this.#launcher.programs.filter(({ id }) => this.regionOf(id) === region);
-    const endpoints = local.map(({ address }) => address);
+    const endpoints = this.#programsIn(region).map(({ address }) => address);
     const child = await Subprocess.start<RegionApi>("test/bench/regions/client-program.ts");
     const client = Object.assign(child, { region });
     await client.call("begin", {
@@ -141,10 +124,13 @@ export class RegionCluster implements AsyncDisposable {
 
   /** Waits until a partitioned region rejects writes without delay. */
   async untilRejecting(client: RegionClient): Promise<void> {
-    await this.until("a quick refusal", async () => {
+    // Waiting for the cluster's status would add its latency under the partition to the result.
+    for (const deadline = performance.now() + rejectMsMax; performance.now() < deadline; ) {
       const { times } = await client.call("tryWrites", { count: 3 });
-      return times.length === 3 && Math.max(...times) < 50;
-    });
+      if (times.length === 3 && Math.max(...times) < 50) return;
+      await delay(pollMs);
+    }
+    throw new Error("the partitioned region never rejected writes without delay");
   }
 
   /** Partitions a region from all others, or heals the partition. */
@@ -160,21 +146,17 @@ export class RegionCluster implements AsyncDisposable {
 
   /** Kills all processes of a region. */
   kill(region: string): void {
-    for (const program of this.#launcher.programs)
-      if (this.regionOf(program.id) === region) program.kill();
+    for (const program of this.#programsIn(region)) program.kill();
   }
 
-  async #isHealthy(): Promise<boolean> {
-    const { leader, nodes, shards } = await this.operator.admin.status();
-    const isComplete = nodes.length === this.#launcher.programs.length && leader !== null;
-    const isServed = shards.total > 0 && shards.serving === shards.total;
-    return isComplete && isServed && (await this.operator.admin.operations()).length === 0;
+  #programsIn(region: string): NodeProgram[] {
+    const ids = this.#options.regions.flatMap((one, at) => (one === region ? idAt(at) : []));
+    return ids.map((id) => this.#cluster.program(id));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) await client[Symbol.asyncDispose]();
-    await this.operator.close();
-    await this.#launcher[Symbol.asyncDispose]();
+    await this.#cluster[Symbol.asyncDispose]();
     for (const { proxy } of this.#links) proxy.close();
   }
 }
@@ -183,38 +165,38 @@ export class RegionCluster implements AsyncDisposable {
  * Opens a link for each pair of nodes in different regions, and between a region's clients and a
  * node.
  */
-async function openLinks(
-  planned: readonly PlannedNode[],
-  { regions, basePort }: RegionClusterOptions,
-) {
+async function openLinks({ regions, basePort }: RegionClusterOptions) {
   const links: Link[] = [];
   const dials = new Map<string, (readonly [number, number])[]>();
-  const peers = new Map<string, Record<string, string>>();
-  const portOf = ({ address }: PlannedNode): number => Number(address.split(":")[1]);
+  const peers: Record<string, string>[] = [];
   const open = async (row: number, at: number, from: string): Promise<number | undefined> => {
-    const [node, to = ""] = [planned[at], regions[at]];
-    if (node === undefined || from === to) return undefined;
+    const to = regions[at] ?? "";
+    if (from === to) return undefined;
     const port = basePort + linksOffset + row * linksEach + at;
-    const proxy = await LinkProxy.listen(port, portOf(node));
+    const proxy = await LinkProxy.listen(port, basePort + at);
     proxy.setShape({ kind: "delay", delayMs: oneWayMs(from, to) });
     links.push({ from, to, proxy });
     return port;
   };
-  for (const [row, from] of planned.entries()) {
+  for (const [row, from] of regions.entries()) {
     const remote: Record<string, string> = {};
-    for (const [at, to] of planned.entries()) {
-      const port = await open(row, at, regions[row] ?? "");
-      if (port !== undefined) remote[to.id] = `127.0.0.1:${port}`;
+    for (const at of regions.keys()) {
+      const port = await open(row, at, from);
+      if (port !== undefined) remote[idAt(at)] = `127.0.0.1:${port}`;
     }
-    peers.set(from.id, remote);
+    peers.push(remote);
   }
   for (const [row, region] of [...new Set(regions)].entries()) {
     const own: (readonly [number, number])[] = [];
-    for (const [at, to] of planned.entries()) {
-      const port = await open(planned.length + row, at, region);
-      if (port !== undefined) own.push([portOf(to), port]);
+    for (const at of regions.keys()) {
+      const port = await open(regions.length + row, at, region);
+      if (port !== undefined) own.push([basePort + at, port]);
     }
     dials.set(region, own);
   }
   return { links, dials, peers };
+}
+
+function idAt(at: number): string {
+  return `n${at + 1}`;
 }

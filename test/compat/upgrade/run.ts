@@ -9,12 +9,13 @@ import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
+import type { BenchCluster } from "../../support/cluster.js";
 import { repoRoot } from "../../tooling/scratch.js";
 import { exportsSince } from "../durable-items.js";
 import { acceptingRelease } from "../invalid-items.js";
 import { type Release, releases } from "../releases.js";
 import { writeInvalidItem } from "./invalid-write.js";
-import { MixedCluster } from "./mixed-cluster.js";
+import { startMixedCluster, untilConverged } from "./mixed-cluster.js";
 import { buildOf } from "./release-build.js";
 import { namespaces, VerifyingLoad } from "./verifying-load.js";
 
@@ -67,7 +68,7 @@ function findingsOf(loads: readonly VerifyingLoad[]): number {
 
 /** The context of a scenario: its step runner, and the cluster's initial build. */
 type Stage = {
-  readonly cluster: MixedCluster;
+  readonly cluster: BenchCluster;
   readonly loads: readonly VerifyingLoad[];
   readonly old: string;
   readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>;
@@ -80,7 +81,7 @@ async function run(release: Release, report: Report): Promise<void> {
   const old = buildOf(release.commit);
   // Once the clients of other clusters run, this import would take many times as long.
   const released: typeof sdk = await import(`${old}/dist/src/sdk/index.js`);
-  await using cluster = await MixedCluster.start({ build: old, shards });
+  await using cluster = await startMixedCluster({ build: old, shards });
   const step: Stage["step"] = (what, work) => report.step(`${name}: ${what}`, loads, work);
   try {
     await step("a cluster begins", async () => {
@@ -89,8 +90,8 @@ async function run(release: Release, report: Report): Promise<void> {
         const { index } = await cluster.client.admin.createNamespace(namespace, config);
         await cluster.client.admin.waitEffective(namespace, index);
       }
-      loads.push(await VerifyingLoad.start("released-client", released, cluster.endpoints));
-      loads.push(await VerifyingLoad.start("new-client", sdk, cluster.endpoints));
+      loads.push(await VerifyingLoad.start("released-client", released, cluster.addresses));
+      loads.push(await VerifyingLoad.start("new-client", sdk, cluster.addresses));
     });
     await rollBack({ cluster, loads, old, step });
     await upgrade({ cluster, loads, old, step });
@@ -103,9 +104,9 @@ async function run(release: Release, report: Report): Promise<void> {
   }
 }
 
-async function exportWith(build: string, { endpoints }: MixedCluster): Promise<void> {
+async function exportWith(build: string, { addresses }: BenchCluster): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-upgrade-export-"));
-  const args = ["export", "rdb", join(folder, "items.rdb"), "--endpoints", endpoints.join()];
+  const args = ["export", "rdb", join(folder, "items.rdb"), "--endpoints", addresses.join()];
   try {
     await promisify(execFile)(process.execPath, [join(build, "dist/cli/cachectl.js"), ...args]);
   } finally {
@@ -124,7 +125,7 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
       return version === supportedVersions.newest;
     }),
   );
-  await step("all nodes have the same state", () => cluster.untilConverged());
+  await step("all nodes have the same state", () => untilConverged(cluster));
   await step("the upgraded replicas are equal", () => checkReplicas(cluster));
   await step("a shard moves and another one is split", async () => {
     const [first] = await admin.shards([0]);
@@ -153,7 +154,7 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
   await step("all replicas are equal", () => checkReplicas(cluster));
 }
 
-async function checkReplicas(cluster: MixedCluster): Promise<void> {
+async function checkReplicas(cluster: BenchCluster): Promise<void> {
   await cluster.untilHealthy();
   const results = await cluster.client.admin.replicas.verify(longTimeout);
   const unequal = results.filter(({ state }) => state !== "equal");
@@ -169,17 +170,17 @@ async function rollBack({ cluster, old, step }: Stage): Promise<void> {
       cluster.replace(node, repoRoot, hold),
     );
   }
-  await step("all nodes have the same state", () => cluster.untilConverged());
+  await step("all nodes have the same state", () => untilConverged(cluster));
   for (const node of nodes) {
     await step(`${node} runs the release again`, () => cluster.replace(node, old));
   }
-  await step("all nodes have the same state again", () => cluster.untilConverged());
+  await step("all nodes have the same state again", () => untilConverged(cluster));
 }
 
 /** Without clients: under their load the old primary decodes the item itself, and crashes. */
 async function runWithInvalidItem(report: Report): Promise<void> {
   const build = buildOf(acceptingRelease);
-  await using cluster = await MixedCluster.start({ build, shards, hasRedis: true });
+  await using cluster = await startMixedCluster({ build, shards, hasRedis: true });
   await report.step("a replica drops an invalid item of an old primary", [], async () => {
     await cluster.untilHealthy();
     await cluster.replace("n1", repoRoot);
