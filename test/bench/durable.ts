@@ -8,7 +8,7 @@ import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { table } from "../../cli/output/table.js";
 import { createQueueDatabase, queueDatabase } from "../queues/all-programs.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion, processCpuUs } from "../support/machine.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
@@ -47,7 +47,7 @@ async function cpuPerOperation(
 /** The modes alternate, and each figure is the median of its rounds. */
 async function cpu({ basePort, quick }: BenchOptions): Promise<Metrics> {
   const nodes = ["n1", "n2", "n3"];
-  await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: nodes.length, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
   const pids = nodes.map((node) => cluster.program(node).pid ?? 0);
   await using redis = await RedisProcess.start({ port: basePort + 150 });
@@ -109,7 +109,7 @@ async function secondsToRecover(port: number, jobs: number, start: () => unknown
 
 async function recovery({ basePort, quick }: BenchOptions): Promise<Metrics> {
   const jobs = quick ? 200_000 : 1_000_000;
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort, memory: "1536mb" });
+  await using cluster = await ProcessCluster.start({ nodes: 1, basePort, memory: "1536mb" });
   await createQueueDatabase(cluster.client, { durable: "true", max_bytes: "600mb" });
   const flags = ["--appendonly", "yes", "--appendfsync", "everysec"];
   await using redis = await RedisProcess.start({ port: basePort + 150, flags });
@@ -130,7 +130,7 @@ async function recovery({ basePort, quick }: BenchOptions): Promise<Metrics> {
 
 async function disk({ basePort, quick }: BenchOptions): Promise<Metrics> {
   const jobs = 100_000;
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 1, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
   const client = new Redis(connectionTo(basePort + 50));
   await writeJobs(client, 0, jobs);

@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { table } from "../../cli/output/table.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion, processCpuUs } from "../support/machine.js";
 import { median, rounded } from "../support/samples.js";
@@ -32,7 +32,7 @@ const emptyServer = `require("node:http").createServer((request, response) => {
 async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const [rounds, requests] = quick ? [3, 3000] : [7, 50_000];
   log("starting one node, and an empty server");
-  await using cluster = await BenchCluster.start({ nodes: 1, shards: 8, basePort, leaseMs });
+  await using cluster = await ProcessCluster.start({ nodes: 1, shards: 8, basePort, leaseMs });
   const empty = spawn(process.execPath, ["-e", emptyServer, `${basePort + emptyOffset}`]);
   process.once("exit", () => empty.kill());
   await once(empty.stdout, "data");

@@ -15,7 +15,7 @@ import type { ClusterMap, NamespaceClient } from "../../src/sdk/index.js";
 import { Router } from "../../src/sdk/map/router.js";
 import { NearCache, nearTickMs } from "../../src/sdk/near/near-cache.js";
 import { nearConnections } from "../../src/sdk/near/near-connection.js";
-import { BenchCluster, withRetries } from "../support/cluster.js";
+import { ProcessCluster, withRetries } from "../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
@@ -55,7 +55,7 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   const size = spec.quick ? quick : full;
   log("starting 3 nodes");
   const options = { nodes: 3, basePort: spec.basePort, memory: "768mb", shards: shardCount };
-  await using cluster = await BenchCluster.start(options);
+  await using cluster = await ProcessCluster.start(options);
   const { admin } = cluster.client;
   const { index } = await admin.createNamespace(namespace, { max_bytes: "512mb" });
   await admin.waitEffective(namespace, index);
@@ -141,7 +141,7 @@ class NearCacheGroup implements AsyncDisposable {
   #done: (at: number) => void = () => undefined;
 
   /** Connects them and waits until each is subscribed to every shard. */
-  static async connect({ client }: BenchCluster): Promise<NearCacheGroup> {
+  static async connect({ client }: ProcessCluster): Promise<NearCacheGroup> {
     const group = new NearCacheGroup();
     const router = group.#router;
     router.updateMap(client.map, 0);

@@ -5,7 +5,7 @@
 import { table } from "../../cli/output/table.js";
 import { releases } from "../compat/releases.js";
 import { shippedBuildOf } from "../compat/upgrade/release-build.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 import { jobDatabase, type Load, type Subject } from "./mix/loads.js";
@@ -20,7 +20,7 @@ const nodeIds = ["n1", "n2", "n3"];
 const full = { turnMs: 150, warmUpMsMax: 3000, turns: 11, latencySeconds: 0 };
 const quick = { turnMs: 50, warmUpMsMax: 100, turns: 1, latencySeconds: 0 };
 
-async function createQueue(cluster: BenchCluster, basePort: number): Promise<Subject> {
+async function createQueue(cluster: ProcessCluster, basePort: number): Promise<Subject> {
   const { admin } = cluster.client;
   const { index } = await admin.createNamespace("jobs", {
     redis_db: `${jobDatabase}`,
@@ -61,8 +61,12 @@ async function bench({ basePort, quick: isQuick }: BenchOptions): Promise<BenchR
   const release = process.env["BASELINE"] ?? shippedBuildOf(releases.at(-1)?.commit ?? "");
   const options = { nodes: nodeIds.length, shards: 1, leaseMs: 10_000, memory: "1gb" };
   const baselinePort = basePort + 10;
-  await using own = await BenchCluster.start({ ...options, basePort });
-  await using baseline = await BenchCluster.start({ ...options, basePort: baselinePort, release });
+  await using own = await ProcessCluster.start({ ...options, basePort });
+  await using baseline = await ProcessCluster.start({
+    ...options,
+    basePort: baselinePort,
+    release,
+  });
   const subjects = [await createQueue(own, basePort), await createQueue(baseline, baselinePort)];
   const rows = [];
   for (const bytes of sizes) {

@@ -4,7 +4,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type BurstReport, LoaderFleet } from "../demo/loaders/fleet.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 
@@ -41,7 +41,7 @@ async function measureRecovery(fleet: LoaderFleet): Promise<number> {
 
 async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
   log("starting 3 nodes and 4 applications");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort });
   const config = { origin_concurrency: `${budget}`, origin_timeout: "5s", max_bytes: "32mb" };
   await cluster.client.admin.createNamespace(namespace, config);
   await using fleet = await LoaderFleet.start({

@@ -9,7 +9,7 @@ import { LiveCluster } from "../../jepsen-like/world/live/live-cluster.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 
@@ -209,7 +209,7 @@ async function measure(
 /** Uses no proxies: they run in this process, so heartbeats would wait for the load generator. */
 async function cpu(options: BenchOptions): Promise<Metrics> {
   const { basePort } = options;
-  await using cluster = await BenchCluster.start({ ...topology, memory: "512mb", basePort });
+  await using cluster = await ProcessCluster.start({ ...topology, memory: "512mb", basePort });
   const { client } = cluster;
   const { pid, keys } = await chooseTarget(client);
   const items = client.namespace("default");
@@ -242,7 +242,7 @@ async function bandwidth(options: BenchOptions): Promise<Metrics> {
 }
 
 async function pause({ basePort, quick }: BenchOptions): Promise<Metrics> {
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort, memory: "32mb" });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort, memory: "32mb" });
   const items = cluster.client.namespace("default");
   const count = async (call: (key: string) => Promise<unknown>): Promise<number> => {
     let found = 0;

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
 import { slotOfText } from "../../src/model/slot.js";
-import { BenchCluster, withRetries } from "../support/cluster.js";
+import { ProcessCluster, withRetries } from "../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
@@ -121,7 +121,7 @@ async function measureMove({ get, set, move }: Subject, back: boolean): Promise<
 
 /** Moves n1's primaries that have no replica on n3 to n3 and back. Their backups do not move. */
 async function holdfastSubject(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   megabytes: number,
 ): Promise<{ subject: Subject; shards: number }> {
   const { admin } = cluster.client;
@@ -180,7 +180,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   const megabytes = options.megabytes || defaultMegabytes[size];
   const version = redisVersion();
   const memory = `${256 + 8 * megabytes}mb`;
-  await using own = await BenchCluster.start({
+  await using own = await ProcessCluster.start({
     nodes: 3,
     basePort: options.basePort,
     memory,

@@ -6,7 +6,7 @@ import { readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
@@ -41,7 +41,7 @@ async function write(
 
 /** Seconds for a node to shut down, and to bring all its replicas in sync after restarting. */
 async function timeRestart(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   whileDown: () => Promise<void> | void,
 ): Promise<number> {
   const program = cluster.program(node);
@@ -91,7 +91,7 @@ async function redisRestart(port: number, count: number): Promise<number> {
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 
 /** Measures a rolling restart from an application's point of view. */
-async function measureRollingRestart(cluster: BenchCluster, count: number) {
+async function measureRollingRestart(cluster: ProcessCluster, count: number) {
   const data = cluster.client.namespace("default");
   let times: number[] = [];
   let [errors, hits, reads] = [0, 0, 0];
@@ -130,7 +130,11 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   const itemsPerNode = Math.round((count * 2) / 3);
   const peer = redisVersion();
   const memory = options.quick ? "512mb" : "2gb";
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort, memory });
+  await using cluster = await ProcessCluster.start({
+    nodes: 3,
+    basePort: options.basePort,
+    memory,
+  });
   const { admin } = cluster.client;
   await admin.setNamespace("default", { max_bytes: options.quick ? "512mb" : "2gb" });
   const data = cluster.client.namespace("default");

@@ -5,7 +5,7 @@
 import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
 import { table } from "../../cli/output/table.js";
 import { coresFor, sizeCluster, tagInvalidationUs, type Workload } from "../../cli/sizing.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion, processCpuUs, residentBytes } from "../support/machine.js";
 import { rounded } from "../support/samples.js";
@@ -54,7 +54,7 @@ async function measureCase(
   const { nodes, memoryBytes, containerBytes } = home;
   log(`${keys} values of ${valueBytes} bytes on ${nodes} nodes of ${memoryBytes / mib} MB`);
   const memory = `${memoryBytes}`;
-  await using cluster = await BenchCluster.start({ nodes, basePort, memory, leaseMs: 10_000 });
+  await using cluster = await ProcessCluster.start({ nodes, basePort, memory, leaseMs: 10_000 });
   const { admin } = cluster.client;
   const pids = Array.from({ length: nodes }, (_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
   await admin.setCluster({ copies: `${workload.copies}` }, longTimeout);
@@ -99,7 +99,7 @@ async function measureTags(
 ): Promise<Row[]> {
   const { nodes, shards } = layout;
   const options = { nodes, shards, basePort, memory: "256mb", leaseMs: 4000 };
-  await using cluster = await BenchCluster.start(options);
+  await using cluster = await ProcessCluster.start(options);
   const pids = Array.from({ length: nodes }, (_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
   const items = cluster.client.namespace("default");
   let tags = 0;

@@ -6,7 +6,7 @@
 import "../../src/server/engine-flags.js";
 import { table } from "../../cli/output/table.js";
 import type { NamespaceClient } from "../../src/sdk/index.js";
-import { BenchCluster, withRetries } from "../support/cluster.js";
+import { ProcessCluster, withRetries } from "../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
@@ -44,7 +44,7 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   const size = spec.quick ? quick : full;
   log("starting 3 nodes");
   const options = { nodes: 3, basePort: spec.basePort, memory: "64mb", shards };
-  await using cluster = await BenchCluster.start(options);
+  await using cluster = await ProcessCluster.start(options);
   const items = cluster.client.namespace("default");
   const keys = Array.from({ length: size.items }, (_, at) => `item:${at}`);
   const value = Buffer.alloc(100, "v");
@@ -135,7 +135,7 @@ async function measure(items: NamespaceClient<Uint8Array>, name: string): Promis
   return summarize(times);
 }
 
-async function memoryOf(cluster: BenchCluster): Promise<number> {
+async function memoryOf(cluster: ProcessCluster): Promise<number> {
   const { nodes } = await cluster.client.admin.status();
   return Math.round(Math.max(...nodes.map(({ pid }) => residentBytes(pid ?? 0))) / mib);
 }

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { Redis } from "ioredis";
 import { until } from "../eventually.js";
 import { Balancer } from "../queues/balancer.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { log } from "../support/command-line.js";
 import { nodes, type Row, restartNode } from "./restarts.js";
 
@@ -87,7 +87,7 @@ class Writer {
 }
 
 export async function checkAppends(basePort: number): Promise<Row[]> {
-  await using cluster = await BenchCluster.start({
+  await using cluster = await ProcessCluster.start({
     nodes: nodes.length,
     basePort,
     shards: 6,

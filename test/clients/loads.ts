@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { type NamespaceClient, text } from "../../src/sdk/index.js";
 import { Balancer } from "../queues/balancer.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { log } from "../support/command-line.js";
 import { buildExamples, concurrency, type ExampleApp, startExamples } from "./example-apps.js";
 import { nodes, type Row, restartNode } from "./restarts.js";
@@ -135,7 +135,7 @@ async function callDuring(fault: Promise<void>, how: string, app: ExampleApp): P
   return row;
 }
 
-async function checkRestarts(cluster: BenchCluster, apps: ExampleApp[]): Promise<Row[]> {
+async function checkRestarts(cluster: ProcessCluster, apps: ExampleApp[]): Promise<Row[]> {
   const rows: Row[] = [];
   for (const how of ["terminate", "kill"] as const) {
     // Each node in turn, so that every connection and the Raft leader are affected.
@@ -153,7 +153,7 @@ async function checkRestarts(cluster: BenchCluster, apps: ExampleApp[]): Promise
 
 export async function checkLoads(basePort: number): Promise<Row[]> {
   buildExamples();
-  await using cluster = await BenchCluster.start({
+  await using cluster = await ProcessCluster.start({
     nodes: nodes.length,
     basePort,
     shards: 6,

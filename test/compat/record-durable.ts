@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "../../src/sdk/index.js";
 import { LinkWorker } from "../../src/workers/link/link-worker.js";
-import type { BenchCluster } from "../support/cluster.js";
+import type { ProcessCluster } from "../support/cluster.js";
 import { removeOnExit } from "../support/command-line.js";
 import { repoRoot } from "../tooling/scratch.js";
 import { exportsSince, fillQueue, linkedConfig, queueConfig } from "./durable-items.js";
@@ -17,7 +17,7 @@ const [folder = ".", clusterVersion] = process.argv.slice(2);
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-durable-"));
 removeOnExit(scratch);
 
-async function start(): Promise<BenchCluster> {
+async function start(): Promise<ProcessCluster> {
   const cluster = await startMixedCluster({ build: repoRoot, shards: 4, hasRedis: true });
   await cluster.until("has its version", ({ version }) => version === Number(clusterVersion));
   await cluster.untilHealthy();

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as sdk from "../../src/sdk/index.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
-import type { BenchCluster } from "../support/cluster.js";
+import type { ProcessCluster } from "../support/cluster.js";
 import { fill } from "./checkpoint-items.js";
 import { pack, type RecordedState } from "./stores.js";
 import { startMixedCluster, untilConverged } from "./upgrade/mixed-cluster.js";
@@ -25,7 +25,7 @@ const namespaces: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   passing: {},
 };
 
-async function exercise(cluster: BenchCluster, build: string): Promise<void> {
+async function exercise(cluster: ProcessCluster, build: string): Promise<void> {
   const { client } = cluster;
   const { admin } = client;
   for (const [name, config] of Object.entries(namespaces)) {
@@ -59,7 +59,7 @@ async function writeKeys(client: CacheClient): Promise<void> {
 }
 
 /** Everything that operators see, as reported by the release's own client. */
-async function clusterSnapshot(cluster: BenchCluster, build: string): Promise<RecordedState> {
+async function clusterSnapshot(cluster: ProcessCluster, build: string): Promise<RecordedState> {
   const { connect }: typeof sdk = await import(`${build}/dist/src/sdk/index.js`);
   const { admin } = await connect({ endpoints: cluster.addresses });
   const { index, stateHash } = await untilConverged(cluster);

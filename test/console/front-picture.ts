@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { text } from "../../src/sdk/index.js";
 import { slotMs } from "../../src/service/traffic/traffic-history.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { repoRoot } from "../support/machine.js";
 import { openBrowser } from "./browser.js";
 
@@ -18,7 +18,7 @@ const callers = 8;
 /** Seconds of load before the kill, so that the charts have something to show. */
 const warmUpSeconds = 100;
 
-await using cluster = await BenchCluster.start({ nodes: 3, basePort });
+await using cluster = await ProcessCluster.start({ nodes: 3, basePort });
 const items = cluster.client.namespace("default", { codec: text });
 await using browser = await openBrowser();
 let isStopped = false;

@@ -4,7 +4,7 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { log, readFlags, runMain } from "../support/command-line.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { type BurstReport, LoaderFleet } from "./loaders/fleet.js";
@@ -16,7 +16,7 @@ type Run = { readonly name: string; readonly color: string; readonly report: Bur
 
 async function onHoldfast(basePort: number): Promise<Run[]> {
   log("starting 3 nodes");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort });
   const { admin } = cluster.client;
   const address = cluster.addresses.join(",");
   const runs: Run[] = [];

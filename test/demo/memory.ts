@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { memoryText } from "../../cli/output/memory-text.js";
 import { Random } from "../../src/base/random.js";
 import { text } from "../../src/sdk/index.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { log, readFlags, runMain } from "../support/command-line.js";
 import { processCpuUs } from "../support/machine.js";
 import { zipf } from "../support/traces/draws.js";
@@ -19,7 +19,7 @@ const [archived, readCount, windowMs, stepMsMax] = flags.quick
 const basePort = flags["base-port"];
 
 runMain("demo:memory", async () => {
-  await using cluster = await BenchCluster.start({
+  await using cluster = await ProcessCluster.start({
     nodes: 3,
     basePort,
     shards: 12,

@@ -7,7 +7,7 @@ import "../../src/server/engine-flags.js";
 import { setTimeout as delay } from "node:timers/promises";
 import { slotOfText } from "../../src/model/slot.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { log, readFlags, runMain } from "../support/command-line.js";
 import { type Summary, summarize } from "../support/samples.js";
 import { ShardLoad } from "../support/shard-load.js";
@@ -140,7 +140,7 @@ async function replaceVoter(
 
 async function demo(basePort: number, isQuick: boolean) {
   log("starting 3 nodes");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort });
   const { client } = cluster;
   // Otherwise all five nodes would get votes, and none would be left to replace a voter.
   await client.admin.setCluster({ auto_voters: "off" });

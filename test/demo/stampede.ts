@@ -5,7 +5,7 @@
 import { Redis } from "ioredis";
 import { slotOf } from "../../src/model/slot.js";
 import type { CacheClient } from "../../src/sdk/index.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { log, readFlags, runMain } from "../support/command-line.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { summarize } from "../support/samples.js";
@@ -75,7 +75,7 @@ async function failoversOf({ admin }: CacheClient, shard: number | undefined): P
 
 async function runOnHoldfast(basePort: number, apart: boolean) {
   log("starting 3 nodes and 8 applications");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort });
   const { client } = cluster;
   await using fleet = await LoaderFleet.start(
     { kind: "holdfast", address: cluster.addresses.join(","), timeoutMs, apart },

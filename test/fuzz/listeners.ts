@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
 import { internalErrorMessage } from "../../src/driver/internal-errors.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { residentBytes } from "../support/machine.js";
 import { FuzzClients } from "./listeners/fuzz-clients.js";
 
@@ -30,7 +30,7 @@ const restMs = 75_000;
 const redisOffsets = [50, 150];
 
 /** Creates a user restricted to database 1 and returns its token. */
-async function newRestrictedUser({ client }: BenchCluster): Promise<string> {
+async function newRestrictedUser({ client }: ProcessCluster): Promise<string> {
   const { admin } = client;
   // The first namespace has all the memory.
   await admin.setNamespace("default", { max_bytes: "16mb" });
@@ -53,7 +53,7 @@ async function bytesAtRest(pid: number): Promise<number> {
 async function main(): Promise<void> {
   const endsAt = performance.now() + Number(values.minutes) * 60_000;
   const basePort = Number(values["base-port"]);
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort, secure: true });
+  await using cluster = await ProcessCluster.start({ nodes: 1, basePort, secure: true });
   const items = cluster.client.namespace("default");
   await items.set("k", Buffer.from("v"));
   const [folder, pid] = [cluster.folderOf("n1"), cluster.program("n1").pid ?? 0];

@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Queue, Worker } from "bullmq";
 import { until } from "../eventually.js";
-import type { BenchCluster } from "../support/cluster.js";
+import type { ProcessCluster } from "../support/cluster.js";
 import type { RedisAddress } from "./program.js";
 
 export type CrashTrialResult = {
@@ -23,7 +23,7 @@ const jobsPerRound = 300;
 const timeoutMs = 45_000;
 
 export async function runCrashTrial(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   { nodes, rounds, address }: { nodes: readonly string[]; rounds: number; address: RedisAddress },
 ): Promise<CrashTrialResult> {
   const connection = { ...address, maxRetriesPerRequest: null, retryStrategy: () => 100 };

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { PortBlock } from "../support/port-block.js";
 import { createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { runCrashTrial } from "./crash-trial.js";
@@ -13,7 +13,7 @@ import { runCrashTrial } from "./crash-trial.js";
 it("loses no BullMQ job when the only node is killed", async () => {
   await using ports = await PortBlock.reserve();
   const basePort = ports.base;
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 1, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
   const address = { host: "127.0.0.1", port: basePort + 50, db: queueDatabase };
   const trial = await runCrashTrial(cluster, { nodes: ["n1"], rounds: 2, address });
@@ -22,7 +22,7 @@ it("loses no BullMQ job when the only node is killed", async () => {
 
 it("reports a queue blocked by an unreadable journal until an operator accepts the loss", async () => {
   await using ports = await PortBlock.reserve();
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort: ports.base });
+  await using cluster = await ProcessCluster.start({ nodes: 1, basePort: ports.base });
   await createQueueDatabase(cluster.client, { durable: "true" });
   const write = () => cluster.client.namespace("jobs").set("job", new Uint8Array(1));
   await eventually(write);

@@ -1,14 +1,14 @@
 // npm run acceptance -- crashes: BullMQ loses no acknowledged job when all nodes are killed, 20
 // times.
 
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, runBench } from "../support/command-line.js";
 import { createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { runCrashTrial } from "./crash-trial.js";
 
 async function check({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const nodes = ["n1", "n2", "n3"];
-  await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: nodes.length, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
   const address = { host: "127.0.0.1", port: basePort + 50, db: queueDatabase };
   const rounds = quick ? 3 : 20;

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { namespaceId } from "../../src/model/ids.js";
 import { namespaceSlotOf } from "../../src/model/one-slot.js";
 import { until } from "../eventually.js";
-import { BenchCluster } from "../support/cluster.js";
+import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { Balancer } from "./balancer.js";
@@ -36,7 +36,7 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   const programs = allPrograms.filter((program) => only?.has(flagOf(program)) ?? true);
   const missing = programs.flatMap((program) => program.missing?.() ?? []);
   if (missing.length > 0) throw new Error(`install ${missing.join(", ")}, or choose with --only`);
-  await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort, shards: 4 });
+  await using cluster = await ProcessCluster.start({ nodes: nodes.length, basePort, shards: 4 });
   await createQueueDatabase(cluster.client);
   const portOf = (node: string): number => basePort + 50 + nodes.indexOf(node);
   const primary = await primaryOf(cluster);
@@ -79,7 +79,7 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
 }
 
 /** The primary of the queues' shard. */
-async function primaryOf({ client }: BenchCluster): Promise<string> {
+async function primaryOf({ client }: ProcessCluster): Promise<string> {
   // The id of a namespace is the version of its first config.
   const slot = namespaceSlotOf(namespaceId((await client.admin.namespace("jobs")).configVersion));
   const records = (await client.admin.shards()).map(({ record }) => record);

@@ -20,7 +20,7 @@ import type { NodeProgram } from "./node-program.js";
 import { PortBlock } from "./port-block.js";
 
 /** The cluster to start. */
-export type BenchClusterOptions = {
+export type ProcessClusterOptions = {
   readonly nodes: number;
   /** Ports are laid out as by `holdfast dev`. Default: a block that the cluster reserves. */
   readonly basePort?: number;
@@ -54,7 +54,7 @@ const stopMsMax = 60_000;
 const pollMs = 25;
 
 /** A running cluster and a client of it. */
-export class BenchCluster implements AsyncDisposable {
+export class ProcessCluster implements AsyncDisposable {
   readonly addresses: readonly string[];
   readonly #launcher: ClusterLauncher;
   readonly #ports: PortBlock | undefined;
@@ -68,7 +68,7 @@ export class BenchCluster implements AsyncDisposable {
   }
 
   /** Starts a cluster and waits until it is healthy. */
-  static async start(options: BenchClusterOptions): Promise<BenchCluster> {
+  static async start(options: ProcessClusterOptions): Promise<ProcessCluster> {
     const { nodes, leaseMs, zones = [], memory = "256mb", shards, secure } = options;
     let ports: PortBlock | undefined;
     let { basePort } = options;
@@ -102,7 +102,7 @@ export class BenchCluster implements AsyncDisposable {
     const security = secure && adminOf(data);
     const endpoints = launcher.addresses;
     const client = await connectTo({ endpoints, ...security, ...options.clientOptions });
-    const cluster = new BenchCluster(launcher, client, ports);
+    const cluster = new ProcessCluster(launcher, client, ports);
     try {
       await cluster.untilHealthy();
     } catch (error) {

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { text } from "../../src/sdk/index.js";
-import type { BenchCluster } from "./cluster.js";
+import type { ProcessCluster } from "./cluster.js";
 import { ShardWriter } from "./shard-writer.js";
 
 /** The operation, error and loss counts of a load. */
@@ -29,7 +29,7 @@ export class ShardLoad {
 
   /** Starts the load, and resolves once every shard has acknowledged a write. */
   static async start(
-    cluster: BenchCluster,
+    cluster: ProcessCluster,
     options: {
       /** Default: all. */
       readonly shards?: readonly number[] | undefined;

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
 import { releases } from "../../compat/releases.js";
 import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion, processCpuUs, repoRoot } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
@@ -50,7 +50,7 @@ async function startHoldfast(name: string, port: number): Promise<Side> {
     (process.env["BASELINE"] ?? shippedBuildOf(releases.at(-1)?.commit ?? ""));
   // A long lease, so that a busy machine causes no failover.
   const options = { nodes: 3, basePort: port, leaseMs: 5000, release: baseline || repoRoot };
-  const cluster = await BenchCluster.start(options);
+  const cluster = await ProcessCluster.start(options);
   await cluster.client.close();
   const servers = ["n1", "n2", "n3"].map((id) => cluster.program(id).pid ?? 0);
   const sdk = baseline ? join(baseline, "dist/src/sdk/index.js") : undefined;

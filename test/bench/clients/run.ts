@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
 import { limits } from "../../../src/model/limits.js";
 import { text } from "../../../src/sdk/index.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion, residentBytes } from "../../support/machine.js";
 import { rounded } from "../../support/samples.js";
@@ -39,7 +39,7 @@ async function bench(spec: BenchOptions): Promise<BenchResult> {
   if (spec.only?.has("writes")) return benchWriteLatency(spec);
   const { measureMs, invalidations } = spec.quick ? quick : full;
   log("starting 3 nodes");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort: spec.basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort: spec.basePort });
   const pids = (await cluster.untilHealthy()).nodes.map(({ pid }) => pid ?? 0);
   const items = cluster.client.namespace("default", { codec: text });
   const keys = keyPerPrimary(cluster.client.map);

@@ -6,7 +6,7 @@ import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { table } from "../../../cli/output/table.js";
 import { text } from "../../../src/sdk/index.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { median, quantile, rounded } from "../../support/samples.js";
@@ -31,7 +31,7 @@ export async function benchWriteLatency(spec: BenchOptions): Promise<BenchResult
   }
   const measureMs = spec.quick ? 2000 : 8000;
   log("starting 3 nodes");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort: spec.basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort: spec.basePort });
   const nodes = (await cluster.untilHealthy()).nodes.map(({ pid }) => pid ?? 0);
   const items = cluster.client.namespace("default", { codec: text });
   const keys = keyPerPrimary(cluster.client.map);

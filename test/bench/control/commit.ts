@@ -6,7 +6,7 @@ import { Client, credentials, status } from "@grpc/grpc-js";
 import type { cache } from "../../../src/gen/messages.js";
 import { adminServiceDefinition } from "../../../src/gen/services.js";
 import type { UnaryMethod } from "../../../src/sdk/call/unary-call.js";
-import type { BenchCluster } from "../../support/cluster.js";
+import type { ProcessCluster } from "../../support/cluster.js";
 import { log, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded, type Summary, summarize } from "../../support/samples.js";
 import { EtcdPeer, etcdVersion } from "./etcd-peer.js";
@@ -53,7 +53,7 @@ const changeMsMax = 10_000;
 
 /** Measures all methods alternately, after a warm-up of each. */
 export async function measureCommits(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   options: { readonly runs: number; readonly changes: number; readonly etcdPort: number },
   budget: TimeBudget,
 ): Promise<CommitResult> {
@@ -169,7 +169,7 @@ class LeaderClient {
     this.#basisIndex = basisIndex;
   }
 
-  static async of(cluster: BenchCluster): Promise<LeaderClient> {
+  static async of(cluster: ProcessCluster): Promise<LeaderClient> {
     const { leader, appliedIndex } = await cluster.untilHealthy();
     return new LeaderClient(cluster.program(leader ?? "").address, appliedIndex);
   }

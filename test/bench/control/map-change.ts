@@ -6,7 +6,7 @@ import { Client, type ClientReadableStream, credentials } from "@grpc/grpc-js";
 import type { cache } from "../../../src/gen/messages.js";
 import { topologyServiceDefinition } from "../../../src/gen/services.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
-import type { BenchCluster } from "../../support/cluster.js";
+import type { ProcessCluster } from "../../support/cluster.js";
 import { log, type TimeBudget } from "../../support/command-line.js";
 import { rounded, type Summary, summarize } from "../../support/samples.js";
 
@@ -58,7 +58,7 @@ class Observer {
 
 /** Hands shards over, and measures when each observer sees the change. */
 export async function measureMapChanges(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   changesMax: number,
   budget: TimeBudget,
 ): Promise<MapChangeResult> {
@@ -146,7 +146,7 @@ class Watchers implements AsyncDisposable {
   }
 
   /** Resolves once every observer has the current map. */
-  static async open(cluster: BenchCluster): Promise<Watchers> {
+  static async open(cluster: ProcessCluster): Promise<Watchers> {
     const { addresses } = cluster;
     const open = await Promise.all(
       Array.from({ length: clientCount }, (_, at) => {

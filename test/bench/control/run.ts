@@ -2,7 +2,7 @@
 // shard map change to reach every node and client. Select parts with `--only commit,map`.
 
 import { table } from "../../../cli/output/table.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
@@ -24,7 +24,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   const { runs, changes, handOvers } = options.quick ? quick : full;
   const isSelected = (part: string) => options.only === undefined || options.only.has(part);
   log("starting 3 nodes");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort: options.basePort });
   const etcdPort = options.basePort + etcdPortOffset;
   const mapChange = isSelected("map")
     ? await measureMapChanges(cluster, handOvers, budget)

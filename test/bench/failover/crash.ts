@@ -1,7 +1,7 @@
 // Measures the time from SIGKILL of a node until each of its shards accepts writes again. Variants
 // kill or spare the Raft leader, and use the default or a shorter lease.
 
-import type { BenchCluster } from "../../support/cluster.js";
+import type { ProcessCluster } from "../../support/cluster.js";
 import { log, type TimeBudget } from "../../support/command-line.js";
 import { rounded, type Summary, summarize } from "../../support/samples.js";
 import { emptyVerdict, errorCount, mergeVerdicts, ShardLoad } from "../../support/shard-load.js";
@@ -32,7 +32,7 @@ const roundMs = 8000;
 
 /** Kills a node repeatedly. The cluster is healthy before and after. */
 export async function measureCrashes(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   options: CrashOptions,
   budget: TimeBudget,
 ): Promise<CrashResult> {
@@ -71,7 +71,7 @@ export async function measureCrashes(
 
 /** Kills the nodes at once; milliseconds until each shard of the load is written again. */
 export async function crash(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   victims: readonly string[],
   load: ShardLoad,
 ): Promise<number[]> {
@@ -83,7 +83,7 @@ export async function crash(
 }
 
 /** Restarts stopped nodes and waits until the cluster is healthy. */
-export async function restart(cluster: BenchCluster, ids: readonly string[]): Promise<void> {
+export async function restart(cluster: ProcessCluster, ids: readonly string[]): Promise<void> {
   for (const id of ids) {
     await cluster.program(id).ended();
     cluster.program(id).start();
@@ -92,7 +92,10 @@ export async function restart(cluster: BenchCluster, ids: readonly string[]): Pr
 }
 
 /** A node of the requested kind that has its share of primaries. */
-async function chooseVictim(cluster: BenchCluster, kind: CrashOptions["victim"]): Promise<string> {
+async function chooseVictim(
+  cluster: ProcessCluster,
+  kind: CrashOptions["victim"],
+): Promise<string> {
   const { nodes, leader, shards } = await cluster.untilHealthy();
   const candidates = nodes
     .filter((node) => (node.id === leader) === (kind === "leader"))

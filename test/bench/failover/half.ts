@@ -2,7 +2,7 @@
 // leader is killed. Alternate rounds kill a single node for comparison. Each round uses a new
 // cluster, since replicas rebuilt after a crash are no longer spread over the zones.
 
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, log, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";
 import { ShardLoad } from "../../support/shard-load.js";
@@ -76,10 +76,10 @@ async function measureCase(options: BenchOptions, one: Case): Promise<void> {
  * Leader election is random, so start clusters until the leader is in the surviving zone and every
  * node has shards.
  */
-async function startWithLeaderInZoneA(spec: BenchOptions): Promise<BenchCluster> {
+async function startWithLeaderInZoneA(spec: BenchOptions): Promise<ProcessCluster> {
   const options = { nodes: zones.length, basePort: spec.basePort, zones };
   for (let attempt = 1; ; attempt++) {
-    const cluster = await BenchCluster.start(options);
+    const cluster = await ProcessCluster.start(options);
     const { leader, nodes } = await cluster.untilHealthy();
     const isLeaderInZoneA = nodes.some((node) => node.id === leader && node.zone === zones[0]);
     // A node that started late on a busy machine has no primaries.

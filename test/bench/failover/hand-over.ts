@@ -2,7 +2,7 @@
 // handed over one by one. Reports pauses, client errors and lost writes.
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { BenchCluster } from "../../support/cluster.js";
+import type { ProcessCluster } from "../../support/cluster.js";
 import { log, type TimeBudget } from "../../support/command-line.js";
 import { rounded, type Summary, summarize } from "../../support/samples.js";
 import { errorCount, type LoadVerdict, ShardLoad } from "../../support/shard-load.js";
@@ -49,7 +49,7 @@ const handOverMsMax = 10_000;
 
 /** Restarts each node in turn with SIGTERM, including the leader. */
 export async function measureSigterm(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   roundsMax: number,
   budget: TimeBudget,
 ): Promise<HandOverResult> {
@@ -87,7 +87,7 @@ export async function measureSigterm(
   return resultOf(pauses, await load.stop(), rounds);
 }
 
-async function startLoad(cluster: BenchCluster): Promise<ShardLoad> {
+async function startLoad(cluster: ProcessCluster): Promise<ShardLoad> {
   const { shards } = await cluster.client.admin.status();
   const all = Array.from({ length: shards.total }, (_, shard) => shard);
   const written = all.filter((shard) => shard % writtenEvery === 0);
@@ -102,7 +102,7 @@ function hasReplicas({ primaries, backups }: { primaries: number; backups: numbe
 
 /** Hands shards over one by one, as an operator would. */
 export async function measureShardFailover(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
   roundsMax: number,
   budget: TimeBudget,
 ): Promise<HandOverResult> {

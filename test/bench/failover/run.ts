@@ -4,7 +4,7 @@
 // Imported first, so that the client runs with a node's engine flags.
 import "../../../src/server/engine-flags.js";
 import { table } from "../../../cli/output/table.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
@@ -53,7 +53,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   }
   if (wants("lease300")) {
     log("starting 3 nodes with a lease of 300 ms");
-    await using cluster = await BenchCluster.start({
+    await using cluster = await ProcessCluster.start({
       nodes: 3,
       basePort: options.basePort,
       leaseMs: 300,
@@ -87,7 +87,7 @@ async function withDefaults(
 ): Promise<void> {
   const { rounds, wants, results } = plan;
   log("starting 3 nodes");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort: options.basePort });
   if (wants("crash")) {
     const targets = { targetP50Ms: 1200, targetP99Ms: 1800 };
     const series = { name: "crash", victim: "follower", rounds: rounds.crash, ...targets } as const;

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { table } from "../../../cli/output/table.js";
 import { cacheServiceDefinition } from "../../../src/gen/services.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { summarize } from "../../support/samples.js";
@@ -22,7 +22,7 @@ const quickRun = { warmUpCalls: 100, turns: 2, callsPerTurn: 50 };
 
 async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   // With one shard, the key's primary is the only one.
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort, shards: 1 });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort, shards: 1 });
   const peer = etcdVersion();
   await using etcd = peer === undefined ? undefined : await EtcdPeer.start(basePort + 150);
   const primary = await primaryOf(cluster);
@@ -44,13 +44,13 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   };
 }
 
-async function primaryOf(cluster: BenchCluster): Promise<string> {
+async function primaryOf(cluster: ProcessCluster): Promise<string> {
   const [shard, ...others] = await cluster.client.admin.shards();
   if (others.length > 0) throw new Error("the shard was split");
   return cluster.program(shard?.record.primary?.node ?? "").address;
 }
 
-async function holdfastTargets(cluster: BenchCluster, primary: string): Promise<Target[]> {
+async function holdfastTargets(cluster: ProcessCluster, primary: string): Promise<Target[]> {
   await cluster.client.namespace("default").set(key, Buffer.from(value), { ttl: "1h" });
   const { path: method, requestSerialize } = cacheServiceDefinition.get;
   const request = requestSerialize({ namespace: "default", key: Buffer.from(key) }).toString(

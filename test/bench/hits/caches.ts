@@ -1,7 +1,7 @@
 // The caches that the hits benchmark compares: a Holdfast cluster, and Redis with the same memory.
 
 import type { Redis } from "ioredis";
-import { type BenchCluster, withRetries } from "../../support/cluster.js";
+import { type ProcessCluster, withRetries } from "../../support/cluster.js";
 import { RedisProcess } from "../../support/redis-server.js";
 import type { Request } from "./workloads.js";
 
@@ -18,7 +18,7 @@ const poolBytes = 21 * 2 ** 20;
 const retryMs = 120_000;
 const filler = Buffer.alloc(16_384, "x");
 
-export async function holdfastCache({ client }: BenchCluster, count: number): Promise<Cache> {
+export async function holdfastCache({ client }: ProcessCluster, count: number): Promise<Cache> {
   const names = Array.from({ length: count }, (_, at) => `group${at}`);
   for (const name of names) await client.admin.createNamespace(name, { max_bytes: "auto" });
   const namespaceOf = ({ group }: Request) => client.namespace(`group${group % count}`);

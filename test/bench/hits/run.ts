@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { untilStatus } from "../../support/cluster-health.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
@@ -12,7 +12,7 @@ import { type Cache, holdfastCache, nodeMemory, RedisCache } from "./caches.js";
 import { groups, type Request, type Workload, workloads } from "./workloads.js";
 
 type Step = () => Promise<unknown>;
-type Disturbance = (cluster: BenchCluster, peers: readonly RedisCache[]) => Step[];
+type Disturbance = (cluster: ProcessCluster, peers: readonly RedisCache[]) => Step[];
 type Case = {
   readonly workload: keyof typeof workloads;
   readonly namespaces?: number;
@@ -28,21 +28,21 @@ const batchSize = 500;
 const batchesPerStep = 2;
 const stepPauseMs = 300;
 
-function stop(cluster: BenchCluster, id: string, signal: NodeJS.Signals): Step {
+function stop(cluster: ProcessCluster, id: string, signal: NodeJS.Signals): Step {
   return () => {
     cluster.program(id).signal(signal);
     return cluster.program(id).ended();
   };
 }
 
-function start(cluster: BenchCluster, id: string): Step {
+function start(cluster: ProcessCluster, id: string): Step {
   return () => {
     cluster.program(id).start();
     return untilServing(cluster, id);
   };
 }
 
-async function untilServing(cluster: BenchCluster, id: string): Promise<void> {
+async function untilServing(cluster: ProcessCluster, id: string): Promise<void> {
   await cluster.untilHealthy();
   const hasPrimaries = async () => (await cluster.primaryShardsOf(id)).length >= 4;
   await untilStatus(cluster.client, `has primaries on ${id}`, hasPrimaries);
@@ -107,7 +107,7 @@ async function measure(
   { basePort, program }: { readonly basePort: number; readonly program: string },
 ): Promise<Result> {
   const shape = { nodes: 3, basePort, memory: nodeMemory, leaseMs: 5000 };
-  await using cluster = await BenchCluster.start(shape);
+  await using cluster = await ProcessCluster.start(shape);
   await using lru = await RedisCache.start(program, "lru");
   await using lfu = await RedisCache.start(program, "lfu");
   const caches = [await holdfastCache(cluster, namespaces), lru, lfu];

@@ -3,7 +3,7 @@
 
 import { join } from "node:path";
 import { builtProgram } from "../../../jepsen-like/pool/worker-program.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { log } from "../../support/command-line.js";
 import { processCpuUs, repoRoot } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
@@ -24,13 +24,13 @@ export type FleetOutcome = Omit<HotOutcome, "detectedMs"> & {
 };
 
 export class HotFleet implements AsyncDisposable {
-  readonly cluster: BenchCluster;
+  readonly cluster: ProcessCluster;
   readonly redis: RedisCluster | undefined;
   readonly #children: readonly Subprocess<HotApi>[];
   #keys = 0;
 
   private constructor(
-    cluster: BenchCluster,
+    cluster: ProcessCluster,
     redis: RedisCluster | undefined,
     children: readonly Subprocess<HotApi>[],
   ) {
@@ -41,7 +41,7 @@ export class HotFleet implements AsyncDisposable {
 
   static async start(basePort: number): Promise<HotFleet> {
     log(`starting ${nodes} nodes and ${clients} applications`);
-    const cluster = await BenchCluster.start({ nodes, basePort });
+    const cluster = await ProcessCluster.start({ nodes, basePort });
     const isInstalled = redisVersion() !== undefined;
     if (!isInstalled) log("Redis is not installed: skipped (apt-get install redis-server)");
     const redis = isInstalled ? await RedisCluster.start(basePort + redisOffset) : undefined;

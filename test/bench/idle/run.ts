@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion, processCpuUs, repoRoot } from "../../support/machine.js";
 import { rounded } from "../../support/samples.js";
@@ -44,7 +44,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   const ms = options.quick ? quickMs : fullMs;
   log(`starting ${nodes} nodes`);
   const bare = await startBare(options.basePort + barePortOffset);
-  await using cluster = await BenchCluster.start({ nodes, basePort: options.basePort });
+  await using cluster = await ProcessCluster.start({ nodes, basePort: options.basePort });
   // A client keeps connections alive.
   await cluster.client.close();
   log(`${ms.rest / 1000} s of rest, then ${ms.look / 1000} s of measuring`);

@@ -10,13 +10,13 @@ import pg from "pg";
 import { stringify } from "yaml";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
 import { text } from "../../../src/sdk/index.js";
-import { BenchCluster, withRetries } from "../../support/cluster.js";
+import { ProcessCluster, withRetries } from "../../support/cluster.js";
 import { mainModuleOf } from "../../support/node-program.js";
 import { TestPostgres } from "../../workers/origin/own-postgres.js";
 
 export type Region = {
   readonly name: string;
-  readonly cluster: BenchCluster;
+  readonly cluster: ProcessCluster;
   /** The database that the region's loaders read. */
   readonly readPool: pg.Pool;
 };
@@ -28,13 +28,13 @@ export function oneWayMs(from: Region, to: Region): number {
   return (roundTripsMs[[from.name, to.name].sort().join(" ")] ?? 0) / 2;
 }
 
-export function itemsOf({ client }: BenchCluster, namespace: "pages" | "rows") {
+export function itemsOf({ client }: ProcessCluster, namespace: "pages" | "rows") {
   return client.namespace(namespace, { codec: text });
 }
 
 /** @param isLinked false for the baseline cluster */
 async function startCluster(basePort: number, nodes: number, isLinked: boolean) {
-  const cluster = await BenchCluster.start({ nodes, basePort, shards: 6 });
+  const cluster = await ProcessCluster.start({ nodes, basePort, shards: 6 });
   const { admin } = cluster.client;
   while ((await admin.cluster()).version < 4) await delay(50);
   const settings = { ttl_max: "1h" };
@@ -45,20 +45,20 @@ async function startCluster(basePort: number, nodes: number, isLinked: boolean) 
 
 export class LinkedBench implements AsyncDisposable {
   readonly regions: readonly Region[];
-  readonly unlinked: BenchCluster;
+  readonly unlinked: ProcessCluster;
   readonly primary: TestPostgres;
   readonly standby: TestPostgres;
   readonly #proxies: { from: Region; to: Region; proxy: LinkProxy; port: number }[] = [];
   readonly #workers = new Map<Region, ChildProcess>();
 
-  private constructor(clusters: BenchCluster[], primary: TestPostgres, standby: TestPostgres) {
+  private constructor(clusters: ProcessCluster[], primary: TestPostgres, standby: TestPostgres) {
     this.primary = primary;
     this.standby = standby;
-    this.unlinked = clusters[names.length] as BenchCluster;
+    this.unlinked = clusters[names.length] as ProcessCluster;
     this.regions = names.map((name, at) => {
       const readPool = new pg.Pool({ connectionString: (name === "ap" ? standby : primary).url });
       readPool.on("error", () => undefined);
-      return { name, cluster: clusters[at] as BenchCluster, readPool };
+      return { name, cluster: clusters[at] as ProcessCluster, readPool };
     });
   }
 

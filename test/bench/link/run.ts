@@ -2,7 +2,7 @@
 // cluster has three nodes, or one with --quick.
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { BenchCluster } from "../../support/cluster.js";
+import type { ProcessCluster } from "../../support/cluster.js";
 import { log, runBench } from "../../support/command-line.js";
 import { median, rounded, summarize } from "../../support/samples.js";
 import { itemsOf, LinkedBench, oneWayMs, type Region } from "./linked-bench.js";
@@ -10,9 +10,9 @@ import { backlogRate, regionLoss } from "./outages.js";
 
 const value = "x".repeat(200);
 const operations = {
-  set: (cluster: BenchCluster, key: string) => itemsOf(cluster, "pages").set(key, value),
-  get: (cluster: BenchCluster, key: string) => itemsOf(cluster, "pages").get(key),
-  miss: (cluster: BenchCluster, key: string) =>
+  set: (cluster: ProcessCluster, key: string) => itemsOf(cluster, "pages").set(key, value),
+  get: (cluster: ProcessCluster, key: string) => itemsOf(cluster, "pages").get(key),
+  miss: (cluster: ProcessCluster, key: string) =>
     itemsOf(cluster, "pages").getOrLoad(`missing ${key}`, () => value),
 };
 

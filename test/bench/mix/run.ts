@@ -6,7 +6,7 @@
 import { table } from "../../../cli/output/table.js";
 import { releases } from "../../compat/releases.js";
 import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
-import { BenchCluster, type BenchClusterOptions } from "../../support/cluster.js";
+import { ProcessCluster, type ProcessClusterOptions } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { redisPrograms } from "../../support/redis-server.js";
@@ -79,15 +79,17 @@ function subjectOf(
   return { name, port, primaries, pids, fixtures: new Set(), operations: 0 };
 }
 
-function holdfastOf(cluster: BenchCluster, basePort: number): Subject {
+function holdfastOf(cluster: ProcessCluster, basePort: number): Subject {
   const pids = cluster.addresses.map((_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
   return subjectOf("Holdfast", basePort + proxyOffset, pids);
 }
 
-function startLastRelease(options: BenchClusterOptions): Promise<BenchCluster> {
+function startLastRelease(
+  options: ProcessClusterOptions & { basePort: number },
+): Promise<ProcessCluster> {
   const release = shippedBuildOf(releases.at(-1)?.commit ?? "");
   const basePort = options.basePort + baseline.portOffset;
-  return BenchCluster.start({ ...options, basePort, release });
+  return ProcessCluster.start({ ...options, basePort, release });
 }
 
 class Mix {
@@ -137,12 +139,12 @@ class Mix {
   async #withServers(
     size: { readonly nodes: number; readonly shards?: number },
     names: readonly string[],
-    measure: (subjects: readonly Subject[], clusters: readonly BenchCluster[]) => Promise<void>,
+    measure: (subjects: readonly Subject[], clusters: readonly ProcessCluster[]) => Promise<void>,
   ): Promise<void> {
     if (!names.some((name) => this.#selected.has(name))) return;
     const { basePort, only } = this.#options;
     const options = { ...size, basePort, leaseMs, memory: "1gb" };
-    await using cluster = await BenchCluster.start(options);
+    await using cluster = await ProcessCluster.start(options);
     await using released = only?.has("baseline") ? await startLastRelease(options) : undefined;
     const subjects = [holdfastOf(cluster, basePort)];
     if (released) subjects.push(holdfastOf(released, basePort + baseline.portOffset));
@@ -174,7 +176,7 @@ class Mix {
     name: string,
     workload: SdkWorkload,
     all: readonly Subject[],
-    clusters: readonly BenchCluster[],
+    clusters: readonly ProcessCluster[],
   ): Promise<void> {
     return this.#measure(name, 1, all, (one) => {
       const cluster = clusters[all.indexOf(one)];
@@ -182,7 +184,7 @@ class Mix {
     });
   }
 
-  async #runJobs(subjects: readonly Subject[], clusters: readonly BenchCluster[]): Promise<void> {
+  async #runJobs(subjects: readonly Subject[], clusters: readonly ProcessCluster[]): Promise<void> {
     if (!this.#selected.has("bullmq-job")) return;
     const settings = {
       redis_db: `${jobDatabase}`,
@@ -280,7 +282,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
 
 async function benchIdle({ idle, basePort, quick: isQuick }: BenchOptions): Promise<BenchResult> {
   log(`starting one node, and ${idle} idle connections`);
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort, leaseMs });
+  await using cluster = await ProcessCluster.start({ nodes: 1, basePort, leaseMs });
   const subject = holdfastOf(cluster, basePort);
   await using load = await respLoad(subject, common.get, 1);
   const numbers = Array.from({ length: isQuick ? 15_000 : 100_000 }, (_, at) => at);

@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import type { NodeProgram } from "../../support/node-program.js";
@@ -113,7 +113,7 @@ async function untilServing({ http }: Addresses, keys: readonly string[]): Promi
 }
 
 async function measure(outage: Outage, { basePort }: BenchOptions): Promise<Result> {
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 3, basePort });
   const nodes = ["n1", "n2", "n3"].map((id) => cluster.program(id));
   const http = nodes.map(({ planned }) => `http://${planned.httpAddress}`);
   const addresses = { grpc: cluster.addresses, http };

@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { LinkProxy, type LinkShape } from "../../../jepsen-like/world/live/link-proxy.js";
 import type { CacheClient } from "../../../src/sdk/index.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import type { NodeProgram } from "../../support/node-program.js";
 import { Subprocess } from "../../support/subprocess.js";
 import type { RegionApi } from "./client-program.js";
@@ -40,7 +40,7 @@ export class RegionCluster implements AsyncDisposable {
   /** An admin client without added latency. */
   readonly operator: CacheClient;
   readonly #options: RegionClusterOptions;
-  readonly #cluster: BenchCluster;
+  readonly #cluster: ProcessCluster;
   readonly #links: readonly Link[];
   /** For clients of each region: the port to dial instead of a node's own. */
   readonly #dials: ReadonlyMap<string, readonly (readonly [number, number])[]>;
@@ -48,7 +48,7 @@ export class RegionCluster implements AsyncDisposable {
 
   private constructor(parts: {
     readonly options: RegionClusterOptions;
-    readonly cluster: BenchCluster;
+    readonly cluster: ProcessCluster;
     readonly links: readonly Link[];
     readonly dials: ReadonlyMap<string, readonly (readonly [number, number])[]>;
   }) {
@@ -63,7 +63,7 @@ export class RegionCluster implements AsyncDisposable {
   static async start(options: RegionClusterOptions): Promise<RegionCluster> {
     const { regions, basePort, shards } = options;
     const { links, dials, peers } = await openLinks(options);
-    const cluster = await BenchCluster.start({
+    const cluster = await ProcessCluster.start({
       nodes: regions.length,
       basePort,
       shards,

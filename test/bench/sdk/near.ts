@@ -1,6 +1,6 @@
 // The near cache part of the sdk benchmark: compares its hits with lru-cache's get.
 
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, log, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";
 import { Subprocess } from "../../support/subprocess.js";
@@ -21,7 +21,7 @@ export async function measureNear(
   budget: TimeBudget,
 ): Promise<NearRow[]> {
   log("near: hits beside lru-cache");
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort: options.basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 1, basePort: options.basePort });
   // A full run outlasts the default near cache TTL of a minute, after which values would be read
   // from the node again.
   const { admin } = cluster.client;

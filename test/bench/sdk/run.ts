@@ -6,7 +6,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
@@ -73,7 +73,7 @@ async function measureGets(
   budget: TimeBudget,
 ): Promise<Row[]> {
   log("gets: one node, one Redis, one echo");
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort: options.basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 1, basePort: options.basePort });
   await disableEviction(cluster);
   await using subjects = new ResourceStack();
   const echoAddress = `127.0.0.1:${options.basePort + echoOffset}`;
@@ -108,7 +108,7 @@ async function measureSets(
   budget: TimeBudget,
 ): Promise<Row[]> {
   log("sets: one primary and one backup each");
-  await using cluster = await BenchCluster.start({ nodes: 2, basePort: options.basePort });
+  await using cluster = await ProcessCluster.start({ nodes: 2, basePort: options.basePort });
   await cluster.assignPrimaries("n1", (await cluster.client.admin.shards()).length);
   await disableEviction(cluster);
   await using subjects = new ResourceStack();
@@ -137,13 +137,13 @@ async function measureSets(
   return await alternate(rows, options, budget);
 }
 
-const pidsOf = (cluster: BenchCluster, ids: readonly string[]): number[] =>
+const pidsOf = (cluster: ProcessCluster, ids: readonly string[]): number[] =>
   ids.map((id) => cluster.program(id).pid ?? 0);
 
 /**
  * By default Redis neither evicts nor maintains an eviction order. Configure the namespace alike.
  */
-async function disableEviction({ client: { admin } }: BenchCluster): Promise<void> {
+async function disableEviction({ client: { admin } }: ProcessCluster): Promise<void> {
   const { index } = await admin.setNamespace("default", { eviction: "none" });
   await admin.waitEffective("default", index);
 }

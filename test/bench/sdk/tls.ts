@@ -2,7 +2,7 @@
 // without. They are measured alternately, each with its own client process.
 
 import { table } from "../../../cli/output/table.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
@@ -45,7 +45,7 @@ export async function benchTls(
   await using all = new ResourceStack();
   const start = async (secure: boolean): Promise<Subject> => {
     const basePort = options.basePort + (secure ? secureOffset : 0);
-    const cluster = all.use(await BenchCluster.start({ nodes: 1, basePort, secure, leaseMs }));
+    const cluster = all.use(await ProcessCluster.start({ nodes: 1, basePort, secure, leaseMs }));
     const env = secure ? await cluster.environment() : {};
     const [address = ""] = cluster.addresses;
     const client = all.use(await startSubject("holdfast", address, env));

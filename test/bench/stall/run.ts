@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { table } from "../../../cli/output/table.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { RespClient } from "../mix/resp-client.js";
@@ -37,7 +37,7 @@ for (const { port, pid } of targets) {
 async function measure(prepare: Case, basePort: number, rounds: number): Promise<number[]> {
   // With a long lease, other work on the machine cannot cause a failover.
   const options = { nodes: nodes.length, basePort, memory: "2gb", leaseMs: 10_000 };
-  await using cluster = await BenchCluster.start(options);
+  await using cluster = await ProcessCluster.start(options);
   const resources: Disposable[] = [];
   const use: Setup["use"] = (resource) => {
     resources.push(resource);

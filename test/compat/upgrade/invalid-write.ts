@@ -1,10 +1,10 @@
 // An old primary accepts an item with invalid tags while its replica already runs this checkout.
 import { Redis } from "ioredis";
 import { slotOfText } from "../../../src/model/slot.js";
-import type { BenchCluster } from "../../support/cluster.js";
+import type { ProcessCluster } from "../../support/cluster.js";
 
 /** @throws {Error} unless the replica reports the item and acknowledges later writes */
-export async function writeInvalidItem(cluster: BenchCluster, replica: string): Promise<void> {
+export async function writeInvalidItem(cluster: ProcessCluster, replica: string): Promise<void> {
   const shards = (await cluster.client.admin.shards()).map(({ record }) => record);
   const shard = shards.find(({ primary, inSync }) => {
     return primary?.node !== replica && inSync.some(({ node }) => node === replica);

@@ -1,14 +1,14 @@
 // The cluster of the upgrade tests: three nodes with settings that every release accepts, so that
 // any node can be switched to another release.
 
-import { BenchCluster, type BenchClusterOptions } from "../../support/cluster.js";
+import { ProcessCluster, type ProcessClusterOptions } from "../../support/cluster.js";
 import { optimizeLate } from "../../support/node-options.js";
 import { repoRoot } from "../../tooling/scratch.js";
 
 /** A long lease, so that the result does not depend on the machine's speed. */
 const leaseMs = 3000;
 
-export type MixedClusterOptions = Pick<BenchClusterOptions, "shards" | "populate"> & {
+export type MixedClusterOptions = Pick<ProcessClusterOptions, "shards" | "populate"> & {
   /** The folder of the build that all nodes run at first. */
   readonly build: string;
   /** Whether to open Redis listeners, which the first release lacks. Default: false. */
@@ -16,9 +16,9 @@ export type MixedClusterOptions = Pick<BenchClusterOptions, "shards" | "populate
 };
 
 /** Starts the nodes, and waits until they are healthy. The client is that of this checkout. */
-export function startMixedCluster(options: MixedClusterOptions): Promise<BenchCluster> {
+export function startMixedCluster(options: MixedClusterOptions): Promise<ProcessCluster> {
   const { build, shards, populate, hasRedis } = options;
-  return BenchCluster.start({
+  return ProcessCluster.start({
     nodes: 3,
     leaseMs,
     shards,
@@ -35,7 +35,7 @@ export function startMixedCluster(options: MixedClusterOptions): Promise<BenchCl
  * @throws {Error} when the nodes' states differ
  */
 export async function untilConverged(
-  cluster: BenchCluster,
+  cluster: ProcessCluster,
 ): Promise<{ readonly index: number; readonly stateHash: string }> {
   const hashes = new Map<string, string>();
   let index = 0;

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
-import type { BenchCluster } from "../../support/cluster.js";
+import type { ProcessCluster } from "../../support/cluster.js";
 import { repoRoot } from "../../tooling/scratch.js";
 import { exportsSince } from "../durable-items.js";
 import { acceptingRelease } from "../invalid-items.js";
@@ -68,7 +68,7 @@ function findingsOf(loads: readonly VerifyingLoad[]): number {
 
 /** The context of a scenario: its step runner, and the cluster's initial build. */
 type Stage = {
-  readonly cluster: BenchCluster;
+  readonly cluster: ProcessCluster;
   readonly loads: readonly VerifyingLoad[];
   readonly old: string;
   readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>;
@@ -104,7 +104,7 @@ async function run(release: Release, report: Report): Promise<void> {
   }
 }
 
-async function exportWith(build: string, { addresses }: BenchCluster): Promise<void> {
+async function exportWith(build: string, { addresses }: ProcessCluster): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-upgrade-export-"));
   const args = ["export", "rdb", join(folder, "items.rdb"), "--endpoints", addresses.join()];
   try {
@@ -154,7 +154,7 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
   await step("all replicas are equal", () => checkReplicas(cluster));
 }
 
-async function checkReplicas(cluster: BenchCluster): Promise<void> {
+async function checkReplicas(cluster: ProcessCluster): Promise<void> {
   await cluster.untilHealthy();
   const results = await cluster.client.admin.replicas.verify(longTimeout);
   const unequal = results.filter(({ state }) => state !== "equal");

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Redis } from "ioredis";
 import { listImports } from "../../../src/workers/importer/index.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { log, readFlags, runMain } from "../../support/command-line.js";
 import { firstLineOf } from "../../support/machine.js";
 import { RedisProcess } from "../../support/redis-server.js";
@@ -53,10 +53,10 @@ function start(program: string, args: readonly string[]): ChildProcess {
 class Migration {
   readonly shop = new Shop(flags.rows);
   readonly stages: Stage[] = [];
-  readonly #cluster: BenchCluster;
+  readonly #cluster: ProcessCluster;
   readonly #instances: Instance[] = [];
 
-  constructor(cluster: BenchCluster) {
+  constructor(cluster: ProcessCluster) {
     this.#cluster = cluster;
   }
 
@@ -123,7 +123,7 @@ class Migration {
   }
 }
 
-async function runStages(cluster: BenchCluster, source: Redis) {
+async function runStages(cluster: ProcessCluster, source: Redis) {
   const move = new Migration(cluster);
   const onSource = () => ({ port: sourcePort });
   const onCluster = (at: number): Address => {
@@ -170,7 +170,7 @@ async function main(): Promise<void> {
   }
   await using redis = await RedisProcess.start({ port: sourcePort, program: flags.server });
   const leaseMs = flags.lease || undefined;
-  await using cluster = await BenchCluster.start({
+  await using cluster = await ProcessCluster.start({
     nodes: flags.nodes,
     shards: 12,
     basePort,

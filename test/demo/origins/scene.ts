@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { log, removeOnExit } from "../../support/command-line.js";
 import { TestPostgres } from "../../workers/origin/own-postgres.js";
 import { WorkerProgram } from "./worker-program.js";
@@ -27,7 +27,7 @@ const caughtUpMsMax = 10 * 60_000;
 
 export class Scene implements AsyncDisposable {
   readonly postgres: TestPostgres;
-  readonly cluster: BenchCluster;
+  readonly cluster: ProcessCluster;
   readonly rows: pg.Pool;
   /** Each has a near cache. The cluster's own client has none. */
   readonly clients: readonly CacheClient[];
@@ -35,7 +35,7 @@ export class Scene implements AsyncDisposable {
 
   private constructor(
     postgres: TestPostgres,
-    cluster: BenchCluster,
+    cluster: ProcessCluster,
     clients: readonly CacheClient[],
     config: string,
   ) {
@@ -64,7 +64,7 @@ export class Scene implements AsyncDisposable {
       CREATE PUBLICATION holdfast FOR TABLE users, accounts`);
     const fill = "INSERT INTO users SELECT i, i % 100, 'first' FROM generate_series(1, $1) i";
     await postgres.sql(fill, [rows]);
-    const cluster = await BenchCluster.start({ nodes: 3, basePort, leaseMs });
+    const cluster = await ProcessCluster.start({ nodes: 3, basePort, leaseMs });
     const { admin } = cluster.client;
     await admin.createNamespace(usersName, { max_bytes: "32mb" });
     const through = { origin: "read_through", write_policy: "write_through" };

@@ -17,7 +17,7 @@ import {
   type QueryBoard,
   queriesNamespace,
 } from "../../../src/sdk/query-contract.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { ProcessCluster } from "../../support/cluster.js";
 import { log, removeOnExit } from "../../support/command-line.js";
 import { postgresBinDir, TestPostgres } from "../../workers/origin/own-postgres.js";
 import { WorkerProgram } from "../origins/worker-program.js";
@@ -50,7 +50,7 @@ const setup = `
 
 export class Shop implements AsyncDisposable {
   readonly postgres: TestPostgres;
-  readonly cluster: BenchCluster;
+  readonly cluster: ProcessCluster;
   db: Kysely<ShopTables>;
   /** The same without a cache. */
   readonly direct: Kysely<ShopTables>;
@@ -62,7 +62,7 @@ export class Shop implements AsyncDisposable {
 
   private constructor(parts: {
     readonly postgres: TestPostgres;
-    readonly cluster: BenchCluster;
+    readonly cluster: ProcessCluster;
     readonly client: CacheClient;
     readonly worker: WorkerProgram;
     readonly id: string;
@@ -100,7 +100,7 @@ export class Shop implements AsyncDisposable {
     log("starting PostgreSQL, 3 nodes and a worker");
     const postgres = await TestPostgres.start();
     await postgres.sql(`${moreTables}; ${setup}`);
-    const cluster = await BenchCluster.start({ nodes: 3, basePort, leaseMs });
+    const cluster = await ProcessCluster.start({ nodes: 3, basePort, leaseMs });
     const endpoints = [...cluster.addresses];
     const near = { maxBytes: "64mb", namespaces: [queriesNamespace] };
     const client = await connect({ endpoints, near, shared: false });
