@@ -55,7 +55,7 @@ export function budgetSites(basis: BudgetState): readonly Site[] {
   );
   return sites.map((site) => ({
     ...site,
-    copies: Math.min(site.replicaCount, Math.max(1, nodes.length)),
+    replicaCount: Math.min(site.replicaCount, Math.max(1, nodes.length)),
   }));
 }
 
