@@ -63,8 +63,6 @@ export class IncomingFrames {
       frames.expandAck(from, answer, (ack) => this.#dispatch(from, ack, now));
     if (number) this.#dispatchNumbered(from, number, messages, now);
     else for (const message of messages) this.#dispatch(from, message, now);
-    // Send acknowledgements before the end of the turn, since clients are waiting for them.
-    frames.send();
   }
 
   /** Processes a numbered frame, whose appends share one acknowledgement. */

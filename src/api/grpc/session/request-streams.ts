@@ -24,7 +24,7 @@ export class RequestStreams {
       client,
       context: this.#context,
       backend: this.#backend,
-      defer: (work) => process.nextTick(work),
+      defer: (work) => void setImmediate(work),
       share: this.#share,
       onClosed: () => this.#streams.delete(requests),
     });
