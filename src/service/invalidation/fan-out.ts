@@ -115,20 +115,20 @@ export class FanOut {
       if (rest !== undefined) this.#route(request, rest, options, onResponse);
       else if (--pending === 0) done(results);
     };
+    const local: Shard[] = [];
     const byNode = new Map<NodeId, Shard[]>();
     for (const shard of shards) {
-      const isUnavailable = this.#node.availability.isUnavailable(shard);
-      const to = (isUnavailable ? undefined : shard.primary?.node) ?? this.#node.self;
-      appendTo(byNode, to, shard);
-    }
-    let local: Shard[] = [];
-    for (const [to, parts] of byNode) {
+      const to = this.#node.availability.isUnavailable(shard) ? undefined : shard.primary?.node;
       // An unreachable region is not awaited: the cache refuses these parts at once.
-      if (to === this.#node.self || this.#node.isCutOffFrom(to)) local = local.concat(parts);
-      else this.#send(to, { request, maySkip, isBarrier, parts }, options, onResponse, recipients);
+      const isLocal = to === undefined || to === this.#node.self || this.#node.isCutOffFrom(to);
+      if (isLocal) local.push(shard);
+      else appendTo(byNode, to, shard);
     }
+    // Local parts run first, so that their records share a frame with the calls to the backups.
     this.#open(request, this.#node.clock.now());
     this.#run({ request, maySkip, isBarrier, parts: local }, options, onResponse);
+    for (const [to, parts] of byNode)
+      this.#send(to, { request, maySkip, isBarrier, parts }, options, onResponse, recipients);
   }
 
   /** A shard that skips its part never sees the request, but must reject derived fills too. */

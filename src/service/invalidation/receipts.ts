@@ -127,14 +127,17 @@ export class Receipts {
   }
 
   #nextId(): string {
-    return `${this.#node.self}.${this.#node.bootId.slice(0, 8)}.${++this.#count}`;
+    return this.#idOf(++this.#count);
+  }
+
+  #idOf(number: number): string {
+    return `${this.#node.self}.${this.#node.bootId.slice(0, 8)}.${number}`;
   }
 
   #store(id: string, receipt: Pick<Receipt, "trace">): void {
     this.#receipts.set(id, receipt);
-    if (this.#receipts.size <= receiptsMax) return;
-    const [oldest] = this.#receipts.keys();
-    if (oldest !== undefined) this.#receipts.delete(oldest);
+    // Finding the first key would pass over all the deleted ones.
+    this.#receipts.delete(this.#idOf(this.#count - receiptsMax));
   }
 
   /**
