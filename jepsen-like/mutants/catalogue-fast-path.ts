@@ -27,6 +27,20 @@ export const plainMutants: readonly Mutant[] = [
     test: "test/service/fast-path-loads.test.ts",
   },
   {
+    name: "plain-delete-before-the-in-sync-set",
+    rule: "§5 a delete is acked when every in-sync member has it, on the fast path too",
+    at: "plain-delete-awaits-replicas",
+    change: dropped,
+    test: "test/service/fast-path.test.ts",
+  },
+  {
+    name: "plain-delete-before-a-paced-set",
+    rule: "§C1 a sender's writes of one key keep their order, on the fast path too",
+    at: "plain-delete-follows-paced-set",
+    change: dropped,
+    test: "test/service/fast-path.test.ts",
+  },
+  {
     name: "batch-without-last-lease-check",
     rule: "§4 check the lease last ⚑, once for a batch",
     at: "batch-ends-under-its-lease",

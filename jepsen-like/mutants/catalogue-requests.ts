@@ -8,7 +8,7 @@ export const requestMutants: readonly Mutant[] = [
     name: "delete-applied-twice",
     rule: "§16 a Redis DEL takes effect at most once",
     at: "redis-delete-is-a-step",
-    change: dropped,
+    change: alwaysFalse,
     scenarios: ["redis-clients:lost-replies"],
     seedsMax: 6,
   },

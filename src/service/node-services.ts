@@ -117,7 +117,7 @@ export function createNodeServices<Worker extends WorkerView>(
     cacheFor: (listener: string): ClientCache =>
       new MeteredCache(cache, meter.forListener(listener), clock),
     fastPathFor: (listener: string): FastPath =>
-      new FastPath(dataNode, meter.forListener(listener)),
+      new FastPath(dataNode, meter.forListener(listener), shards.pacer),
     invalidationsFor: (listener: string) =>
       meteredInvalidations(invalidations, meter.forListener(listener), clock),
   };

@@ -21,7 +21,8 @@ export function fastPathClient() {
       now + forMs < node.leaseEnd ? shards : undefined,
   };
   const meter = new RequestMeter(() => true);
-  const fastPath = new FastPath(node as never, meter.forListener("redis"));
+  const pacer = { isPacing: false };
+  const fastPath = new FastPath(node as never, meter.forListener("redis"), pacer);
   const { item, result } = fastPath;
   const routeFor = (namespace: string, value = "") => {
     item.setKeyRange(viewOf(utf8(`k${value}`)), 0, 1);
@@ -33,11 +34,16 @@ export function fastPathClient() {
     driver,
     fastPath,
     meter,
+    pacer,
     get: (namespace = "loose", at = 0) =>
       fastPath.read(routeFor(namespace), at, false) &&
       (result.isHit ? fromUtf8(result.value) : "miss"),
     set: (value: string, namespace = "loose", mayWait = false) =>
       fastPath.write(routeFor(namespace, value), 0, mayWait) !== undefined,
+    remove: (namespace = "loose") => {
+      const request = { kind: "delete", namespace, key: utf8("k") } as const;
+      return fastPath.delete(routeFor(namespace), 0, request) && fastPath.existed;
+    },
     configure: (config: Partial<NamespaceConfig>) => {
       const namespaces = [...state.namespaces].map(
         ([name, one]) => [name, { ...one, config: { ...one.config, ...config } }] as const,

@@ -1,6 +1,6 @@
-// A differential test of load leases and fills: one primary tries the fast path first, as a
-// listener does, and its twin uses only the general path. Results, records and statistics
-// must be equal.
+// A differential test of load leases, fills and deletes: one primary tries the fast path first, as
+// a listener does, and its twin uses only the general path. Results, records and statistics must be
+// equal.
 import { expect, it } from "vitest";
 import { viewOf } from "../../src/base/byte-ranges.js";
 import { concatBytes, fromUtf8, utf8 } from "../../src/base/bytes.js";
@@ -11,9 +11,14 @@ import { Origins } from "../../src/core/control/origin/origins.js";
 import { bytesOfRecord } from "../../src/core/replication/stream-record.js";
 import type { ShardResult } from "../../src/driver/shard/shard-call.js";
 import { supportedVersions } from "../../src/model/cluster-version.js";
-import type { DataRequest, FillRequest, LoadRequest } from "../../src/model/data-request.js";
+import type {
+  DataRequest,
+  DeleteRequest,
+  FillRequest,
+  LoadRequest,
+} from "../../src/model/data-request.js";
 import { PlainItem } from "../../src/model/fast-path-item.js";
-import { type Sequence, shardId } from "../../src/model/ids.js";
+import { clientId, type Sequence, shardId } from "../../src/model/ids.js";
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
 import { ReadResult } from "../../src/model/shard-store.js";
 import { fillRequest, setRequest } from "../core/cache/requests.js";
@@ -55,6 +60,7 @@ function twin(config: Partial<NamespaceConfig>, origins = new Origins(new Random
       if (!result?.ok) return result?.error.code;
       const { reply } = result;
       if (reply.kind === "fill") return `${reply.status} ${reply.version}`;
+      if (reply.kind === "delete") return `${reply.existed} ${reply.fence.sequence}`;
       if (reply.kind !== "get") return reply.kind;
       return reply.lease?.stamp ?? `${reply.status} ${fromUtf8(reply.value)}`;
     },
@@ -70,6 +76,11 @@ function twin(config: Partial<NamespaceConfig>, origins = new Origins(new Random
       const isStored = driver.fastPath.fill(item, lease as Sequence, instant(now));
       return isStored ? `STORED ${item.sequence}` : undefined;
     },
+    delete(request: DeleteRequest, now: number): unknown {
+      const item = itemOf(request.key, utf8(""));
+      const existed = driver.fastPath.delete(item, request, instant(now));
+      return existed === undefined ? undefined : `${existed} ${item.sequence}`;
+    },
     takeRecords: () => records.splice(0),
   };
 }
@@ -79,7 +90,11 @@ function loadOf(key: string, acceptStale = false): LoadRequest {
   return { kind: "load", namespace, key: utf8(key), ...terms };
 }
 
-function anyRequest(random: Random, leases: ReadonlyMap<string, number>): DataRequest {
+function anyRequest(
+  random: Random,
+  leases: ReadonlyMap<string, number>,
+  step: number,
+): DataRequest {
   const key = `k${random.between(0, 5)}`;
   const tags = random.pick([[], [], ["a"], ["a", "b"]]);
   const ttl = random.pick(["default", "none", 60, 5000] as const);
@@ -92,6 +107,10 @@ function anyRequest(random: Random, leases: ReadonlyMap<string, number>): DataRe
     return fillRequest(key, leases.get(key) ?? 1, { namespace, tags, ttl, loaded });
   }
   if (choice < 0.8) return setRequest(key, "written", { namespace, tags, ttl });
+  // Some deletes reuse an earlier identity, as a retry does.
+  const requestSeq = 1 + Math.floor(step / 10);
+  const identity = { clientId: clientId("c"), requestSeq, ackedUpTo: Math.max(0, requestSeq - 3) };
+  if (choice < 0.87) return { kind: "delete", namespace, key: utf8(key), identity };
   if (choice < 0.92) return { kind: "delete", namespace, key: utf8(key), soft };
   return { kind: "invalidate", namespace, slots: allSlots, tags, soft, wait: "IN_SYNC" };
 }
@@ -102,17 +121,19 @@ it.each<Partial<NamespaceConfig>>([
   { eviction: "none" },
   { eviction: "volatile-lru" },
   { writeConcern: "coherent" },
-])("grants and redeems leases as the general path does, with %j", (config) => {
+])("loads and deletes as the general path does, with %j", (config) => {
   const random = new Random(1);
   const [fast, general] = [twin(config), twin(config)];
   const leases = new Map<string, number>();
-  const served = { load: 0, fill: 0 };
+  const served = { load: 0, fill: 0, delete: 0 };
   for (let step = 0, now = 1; step < 4000; step++, now += random.between(0, 5)) {
-    const request = anyRequest(random, leases);
+    const request = anyRequest(random, leases, step);
     const expected = general.general(request, now);
     let result: unknown;
     if (request.kind === "load") result = fast.load(request, now);
     if (request.kind === "fill") result = fast.fill(request, now);
+    if (request.kind === "delete") result = fast.delete(request, now);
+    if (result !== undefined && request.kind === "delete") served.delete++;
     if (typeof result === "number") served.load++;
     if (result !== undefined && request.kind === "fill") served.fill++;
     expect(result ?? fast.general(request, now), `step ${step}`).toEqual(expected);
@@ -121,7 +142,7 @@ it.each<Partial<NamespaceConfig>>([
       leases.set(fromUtf8(request.key), expected);
   }
   expect(fast.driver.store.stats(true)).toEqual(general.driver.store.stats(true));
-  expect(Math.min(served.load, served.fill)).toBeGreaterThan(100);
+  expect(Math.min(...Object.values(served))).toBeGreaterThan(100);
 });
 
 it("leaves a lease that needs an origin's permit to the general path", () => {

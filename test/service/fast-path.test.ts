@@ -1,4 +1,4 @@
-// The fast path for gets and simple sets: what it serves, what it declines, and its lease checks.
+// The fast path for gets, sets and deletes: what it serves and declines, and its lease checks.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { epoch } from "../../src/model/ids.js";
@@ -78,6 +78,21 @@ it("neither acknowledges nor exposes an insync set before it is replicated", () 
   driver.settleReplies();
   expect(responses).toMatchObject([{ error: { message: "not enough in-sync replicas" } }]);
   expect(set("b", "strict", true)).toBe(false);
+});
+
+it("neither acknowledges nor exposes a delete before it is replicated", () => {
+  const { fastPath, get, set, remove } = fastPathClient();
+  fastPath.begin();
+  expect([set("a"), fastPath.item.insync]).toEqual([true, false]);
+  expect([remove(), fastPath.item.insync, get(), remove()]).toEqual([true, true, undefined, false]);
+});
+
+it("leaves a delete to the general path while an earlier set may be waiting", () => {
+  const { fastPath, pacer, get, set, remove } = fastPathClient();
+  fastPath.begin();
+  set("a");
+  pacer.isPacing = true;
+  expect([remove(), get()]).toEqual([undefined, "a"]);
 });
 
 it.each([

@@ -120,6 +120,11 @@ function operationOf(request: DataRequest, epoch: number): SessionOperation | un
     const isPlain = readMode === "linearizable" && !near && seen === undefined;
     return isPlain ? { get: { namespace, key, epoch } } : undefined;
   }
+  if (request.kind === "delete") {
+    const { kind, namespace, key, identity, ...rare } = request;
+    const isPlain = Object.values(rare).every((value) => !value);
+    return isPlain ? { delete: { namespace, key, epoch, ...identity } } : undefined;
+  }
   if (request.kind !== "set" || request.condition.kind !== "none") return undefined;
   const { namespace, key, value, ttl, ttlJitterPct, graceMs, loadStamp, identity } = request;
   if (graceMs !== undefined || loadStamp !== undefined) return undefined;
@@ -131,10 +136,15 @@ function operationOf(request: DataRequest, epoch: number): SessionOperation | un
 }
 
 /** A short result has no fence, since it is from the epoch that its request named. */
-function replyOf({ get, set }: SessionResult, { driver }: RunningNode, shard: Shard): DataReply {
-  const version = (get ?? set)?.version ?? 0;
+function replyOf(result: SessionResult, { driver }: RunningNode, shard: Shard): DataReply {
+  const { get, set, delete: deleted } = result;
+  const version = (get ?? set)?.version ?? deleted?.fence?.sequence ?? 0;
   const { mapVersion } = driver.map();
   const fence = { shard: shard.id, epoch: shard.epoch, mapVersion, sequence: version };
+  if (deleted) {
+    const { existed, achieved } = deleted;
+    return { kind: "delete", existed: existed === true, achieved: achieved ?? 0, fence };
+  }
   if (!get) return { kind: "set", status: "STORED", version, achieved: set?.achieved ?? 0, fence };
   return {
     kind: "get",

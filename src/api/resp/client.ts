@@ -14,6 +14,7 @@ import {
 } from "../../redis/commands/command.js";
 import type { Watched } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
+import type { FastPath } from "../../service/fast-path.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { ConnectionQueue } from "../../service/request-context.js";
 import type { ConnectedClients } from "../admission/connected-clients.js";
@@ -56,6 +57,7 @@ export type WatchedKey = Watched & {
 /** The services shared by all clients of a node. */
 export type Services = {
   readonly data: Data;
+  readonly fastPath: FastPath;
   readonly completion: Completion;
   readonly databases: Databases;
   readonly keyspace: Keyspace;

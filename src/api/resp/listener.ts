@@ -374,6 +374,7 @@ export class RedisListener {
     return {
       ...parts,
       data,
+      fastPath: plain,
       completion,
       keyspace,
       cluster,

@@ -13,6 +13,7 @@ import { stringWriteEvents } from "../../redis/key-events.js";
 import { type Args, bigintOf, wrongType } from "../../redis/types/args.js";
 import { kindOf } from "../../redis/types/collections.js";
 import { boundedTtl } from "../../redis/types/items.js";
+import { deleteLocally } from "./batch/local-deletes.js";
 import type { Client } from "./client.js";
 import { type DataClient, errorOf } from "./command-dispatch.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
@@ -39,17 +40,21 @@ export function runNative(
     if (isWrite && meta.emitsEvents()) return undefined;
     if (client.copiesKeys && meta.config.link === "writes") return undefined;
   }
-  // ⚑ redis-delete-is-a-step
-  if (command.operation === "delete" && !isNativeDelete(command, meta)) return undefined;
   const request = nativeRequest(command.name, args, client);
   if (request === undefined) return undefined;
-  const { data, completion } = client.services;
+  const { data, fastPath, completion } = client.services;
   const key = args[1] ?? emptyBytes;
   const isForReplicas = request.kind === "get" && request.readMode !== "linearizable";
   const moved = data.checkRedirect(client, key, isForReplicas);
   if (moved !== undefined) return moved;
   const routing = { readYourWrites, onApplied, sender: client };
-  return andThen(data.execute(request, routing), (response) => {
+  // ⚑ redis-delete-is-a-step
+  const isLocalOnly = request.kind === "delete" && !isNativeDelete(command, meta);
+  const executed = isLocalOnly
+    ? deleteLocally(fastPath, request, onApplied)
+    : data.execute(request, routing);
+  if (executed === undefined) return undefined;
+  return andThen(executed, (response) => {
     const reply = nativeReply(response);
     if (reply === undefined) return data.run(client, command, args, { onApplied });
     // After a SET whose condition fails, WAIT covers the value that it found.
@@ -66,8 +71,8 @@ export function runNative(
 }
 
 /**
- * A native delete without a request id may remove a cached item twice, so it is used only where
- * steps are unavailable.
+ * A native delete without a request id may remove a cached item twice, so it is forwarded only
+ * where steps are unavailable.
  */
 export function isNativeDelete({ operation }: ItemCommand, meta: NamespaceMeta): boolean {
   if (operation !== "delete") return false;

@@ -1,4 +1,4 @@
-// Delays the responses to an SDK client's `insync` writes until the shard's replicas have
+// Delays the responses to an SDK client's deletes and `insync` sets until the shard's replicas have
 // acknowledged them. They are rows of parallel arrays, to avoid allocation. Writes that one
 // acknowledgement completes get their responses in one frame. Hot path: `npm run bench -- sdk`.
 
@@ -10,43 +10,53 @@ import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { MeteredRequests } from "../../../service/traffic/request-meter.js";
 import type { ConnectedClient } from "../../admission/connected-clients.js";
 
-export type HeldSetsDeps = {
+/** `absent` is the result of a delete that found no item. */
+export type WriteResult = "stored" | "deleted" | "absent";
+
+export type HeldWritesDeps = {
   readonly client?: ConnectedClient | undefined;
   readonly now: () => Instant;
-  /** @param achieved the number of replicas that have the write */
-  readonly onStored: (tag: number, version: Sequence, achieved: number) => void;
+  readonly onAcknowledged: (
+    tag: number,
+    result: WriteResult,
+    sequence: Sequence,
+    shard: ShardFastPath,
+  ) => void;
   readonly onFailed: (tag: number, error: CacheError, shard: ShardId) => void;
 };
 
 /** The sentinel tag of a row that has no waiter. */
 const noTag = -1;
 
-export class HeldSets implements Waiter {
-  /** The number of sets that the client is still waiting for. */
+export class HeldWrites implements Waiter {
+  /** The number of writes that the client is still waiting for. */
   pendingCount = 0;
-  readonly #deps: HeldSetsDeps;
+  readonly #deps: HeldWritesDeps;
   /**
    * Parallel arrays, indexed by ticket. A row remains until its write completes, even if cancelled.
    */
   readonly #tags: number[] = [];
+  readonly #results: WriteResult[] = [];
   readonly #startedAt: Instant[] = [];
   readonly #shards: (ShardFastPath | undefined)[] = [];
   readonly #meters: (MeteredRequests | undefined)[] = [];
   readonly #freeTickets: number[] = [];
 
-  constructor(deps: HeldSetsDeps) {
+  constructor(deps: HeldWritesDeps) {
     this.#deps = deps;
   }
 
   /** Returns the ticket to give to the shard. */
   add(
     tag: number,
+    result: WriteResult,
     shard: ShardFastPath,
     meter: MeteredRequests | undefined,
     startedAt: Instant,
   ): number {
     const ticket = this.#freeTickets.pop() ?? this.#tags.length;
     this.#tags[ticket] = tag;
+    this.#results[ticket] = result;
     this.#startedAt[ticket] = startedAt;
     this.#shards[ticket] = shard;
     this.#meters[ticket] = meter;
@@ -54,11 +64,11 @@ export class HeldSets implements Waiter {
     return ticket;
   }
 
-  release(version: Sequence, ticket: number): void {
+  release(sequence: Sequence, ticket: number): void {
     const shard = this.#shards[ticket];
     const tag = this.#complete(ticket, undefined);
     if (tag === noTag || shard === undefined) return;
-    this.#deps.onStored(tag, version, shard.replica.achieved(version));
+    this.#deps.onAcknowledged(tag, this.#results[ticket] as WriteResult, sequence, shard);
   }
 
   fail(error: CacheError, ticket: number): void {
@@ -67,7 +77,7 @@ export class HeldSets implements Waiter {
     if (tag !== noTag && shard !== undefined) this.#deps.onFailed(tag, error, shard.shard);
   }
 
-  /** Cancels a held set, freeing its tag. Returns false if no set has this tag. */
+  /** Cancels a held write, freeing its tag. Returns false if no write has this tag. */
   cancel(tag: number): boolean {
     const ticket = this.#tags.indexOf(tag);
     if (ticket < 0) return false;
@@ -82,14 +92,15 @@ export class HeldSets implements Waiter {
     this.pendingCount = 0;
   }
 
-  /** Records a set's metrics, removes it, and returns its tag. */
+  /** Records a write's metrics, removes it, and returns its tag. */
   #complete(ticket: number, error: CacheError | undefined): number {
     const { client, now } = this.#deps;
     const ms = now() - (this.#startedAt[ticket] ?? distantPast);
     const meter = this.#meters[ticket];
     meter?.add(ms, error?.code);
-    // Retaining the key would cost an allocation for every set.
-    if (client?.isSlow(ms)) client.logSlow(meter?.namespace || undefined, ["set"], ms);
+    // Retaining the key would cost an allocation for every write.
+    const name = this.#results[ticket] === "stored" ? "set" : "delete";
+    if (client?.isSlow(ms)) client.logSlow(meter?.namespace || undefined, [name], ms);
     const tag = this.#tags[ticket] ?? noTag;
     this.#tags[ticket] = noTag;
     // A stream may outlive the replica of a shard.

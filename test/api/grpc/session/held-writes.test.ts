@@ -1,6 +1,6 @@
 // Sets that await replication, tracked in both the stream's and the shard's table.
 import { expect, it } from "vitest";
-import { HeldSets } from "../../../../src/api/grpc/session/held-sets.js";
+import { HeldWrites } from "../../../../src/api/grpc/session/held-writes.js";
 import { instant } from "../../../../src/base/time.js";
 import { HeldReplies } from "../../../../src/driver/shard/held-replies.js";
 import { MeteredRequests } from "../../../../src/service/traffic/request-meter.js";
@@ -9,9 +9,9 @@ function setUp() {
   const results: unknown[] = [];
   const meter = new MeteredRequests("session", "set", "default");
   const replies = new HeldReplies();
-  const sets = new HeldSets({
+  const sets = new HeldWrites({
     now: () => instant(10),
-    onStored: (tag, version) => results.push([tag, version]),
+    onAcknowledged: (tag, _result, version) => results.push([tag, version]),
     onFailed: (tag, { code }) => results.push([tag, code]),
   });
   const row = { shard: 3, replica: { achieved: () => 2 } } as never;
@@ -20,7 +20,7 @@ function setUp() {
     requiredSequence: number,
     { since = 0, deadline = 100 } = {},
   ): void => {
-    const ticket = sets.add(tag, row, meter, instant(since));
+    const ticket = sets.add(tag, "stored", row, meter, instant(since));
     const requirement = { needsRegions: true, minInSync: 1 };
     replies.push({
       requiredSequence,
