@@ -22,8 +22,7 @@ export type ResponseOptions = {
 
 /** The number of body characters to buffer, so that the headers can describe the whole body. */
 const chunkLength = 256 * 1024;
-/** A reply with more parts of this many elements is encoded in time slices. */
-const partsAtOnce = 8;
+/** A reply of several parts is encoded in time slices. One large value is a part by itself. */
 const tokensPerPart = 1024;
 /** The keepalive interval, without which proxies would close an idle stream. */
 const keepaliveMs = 15_000;
@@ -83,7 +82,7 @@ export class CommandResponse extends EventEmitter implements Wire {
       this.#rawLength += bytes.length;
     }
     this.#tokens.push(bytes);
-    this.#encoding ??= runInSlices(this.#encode(), partsAtOnce)
+    this.#encoding ??= runInSlices(this.#encode(), 0)
       ?.catch(() => this.destroy())
       .then(() => {
         this.#encoding = undefined;
