@@ -294,6 +294,11 @@ export class Reader {
     return this.#bytes.subarray(offset, this.#offset);
   }
 
+  /** A view of the bytes that have not been read. */
+  unread(): Uint8Array {
+    return this.#bytes.subarray(this.#offset);
+  }
+
   get remaining(): number {
     return this.#bytes.length - this.#offset;
   }

@@ -562,6 +562,8 @@ export function kindSince<S extends AnyShape>(version: number, shape: S): S {
 export type Union<T> = Struct<T> & {
   /** The cluster version that introduced a kind. */
   since(kind: string): number;
+  /** The byte with which a value of this kind begins. */
+  codeOf(kind: string): number;
 };
 
 /**
@@ -585,6 +587,7 @@ export function union<const V extends Variants>(variants: V, first = 0): Union<U
   };
   return {
     since: (kind) => since(kinds.indexOf(kind)),
+    codeOf: (kind) => first + kinds.indexOf(kind),
     write(writer, value) {
       const at = kinds.indexOf(value.kind as string);
       writer.u8(first + at);

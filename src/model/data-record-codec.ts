@@ -16,6 +16,7 @@ import { namespaceId, sequence } from "./ids.js";
 
 /** The position of "set" among the kinds of record. */
 const setCode = 3;
+const groupCodes = [dataRecord.codeOf("group"), dataRecord.codeOf("paged-group")];
 
 export function encodeDataRecord(writer: Writer, record: DataRecord): void {
   if (record.kind !== "set") {
@@ -58,6 +59,14 @@ export function decodeDataRecord(reader: Reader): DataRecord {
     isLoaded,
     dedupe,
   };
+}
+
+/** Reads only a record's beginning. Returns the number of items that a group changes, or 0. */
+export function peekChanges(reader: Reader): number {
+  if (!groupCodes.includes(reader.u8())) return 0;
+  // Skip the namespace.
+  reader.varint();
+  return reader.varint();
 }
 
 function encodeDedupe(writer: Writer, dedupe: Dedupe): void {

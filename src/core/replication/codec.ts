@@ -26,7 +26,7 @@ import {
 } from "./message.js";
 import { PlainReader } from "./plain-record.js";
 import { RecordRun } from "./replication-log.js";
-import { decodeStreamRecord, encodeStreamRecord } from "./stream-record.js";
+import { decodeBorrowedRecord, encodeStreamRecord } from "./stream-record.js";
 
 /** The messages of one payload between two processes. */
 export type ReplicationFrame = {
@@ -257,7 +257,7 @@ function decodeRecords(
       records[at] = item;
       continue;
     }
-    const entry = decodeStreamRecord(reader);
+    const entry = decodeBorrowedRecord(reader);
     if (entry.dropped !== undefined) onDropped(shard, entry.dropped);
     records[at] = entry;
   }

@@ -36,6 +36,8 @@ export type StreamRecord = {
   readonly record: DataRecord;
   /** The whole record as bytes, if available; see stream-record.ts. */
   readonly encoded?: Uint8Array | undefined;
+  /** Whether its bytes are its own, although its message is borrowed. */
+  readonly isCopied?: true;
   /** How many invalid items were replaced by deletes when it was read. */
   readonly dropped?: number | undefined;
 };

@@ -3,7 +3,7 @@
 
 import { Reader, Writer } from "../../base/binary.js";
 import { countChanges, type DataRecord, groupSlice } from "../../model/data-record.js";
-import { decodeDataRecord, encodeDataRecord } from "../../model/data-record-codec.js";
+import { decodeDataRecord, encodeDataRecord, peekChanges } from "../../model/data-record-codec.js";
 import { PlainItem } from "../../model/fast-path-item.js";
 import { shardTime } from "../../model/ids.js";
 import { countInvalidItems, withoutInvalidItems } from "../../model/invalid-items.js";
@@ -15,6 +15,8 @@ import { plainSizeMax } from "./plain-record.js";
 const overheadBytes = 96;
 const pageBytes = 32;
 const editBytes = 8;
+/** Decoding a smaller group twice takes a few milliseconds at most. */
+const largeGroupBytesMin = 64 * 1024;
 
 /** Estimates a record's size, so that its writer need not grow and copy. */
 export function estimatedSize(entry: StreamRecord): number {
@@ -80,13 +82,31 @@ export function decodeStreamRecord(reader: Reader): StreamRecord {
 }
 
 /**
+ * Like {@link decodeStreamRecord}, for borrowed bytes. A large group is read from a copy, since
+ * {@link toRetainable} would otherwise have to decode it again.
+ */
+export function decodeBorrowedRecord(reader: Reader): StreamRecord {
+  if (reader.remaining < largeGroupBytesMin) return decodeStreamRecord(reader);
+  const rest = reader.unread();
+  const head = new Reader(rest);
+  // Skip the sequence and the time.
+  head.varint();
+  head.varint();
+  if (peekChanges(head) <= groupSlice.items) return decodeStreamRecord(reader);
+  const own = new Reader(rest.slice());
+  const entry = decodeStreamRecord(own);
+  reader.skipTo(reader.offset + own.offset);
+  return { isCopied: true, ...entry };
+}
+
+/**
  * A received record in a form that the store and the log may retain, if it is a large group.
  * @param isBorrowed whether its bytes are valid only during this call
  */
 export function toRetainable(entry: StreamRecord, isBorrowed: boolean): StreamRecord {
   const { record } = entry;
   if (record.kind !== "group" && record.kind !== "paged-group") return entry;
-  if (!isBorrowed) return { ...entry, record: { ...record, isOwned: true } };
+  if (!isBorrowed || entry.isCopied) return { ...entry, record: { ...record, isOwned: true } };
   if (record.isOwned === true || countChanges(record) <= groupSlice.items) return entry;
   return toRetainable(decodeStreamRecord(new Reader(new Uint8Array(bytesOfRecord(entry)))), false);
 }

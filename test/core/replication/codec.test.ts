@@ -7,7 +7,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { cloneMessage, decodeFrame, FrameEncoder } from "../../../src/core/replication/codec.js";
 import type { ReplicationMessage, StreamRecord } from "../../../src/core/replication/message.js";
-import { bytesOfRecord } from "../../../src/core/replication/stream-record.js";
+import { bytesOfRecord, toRetainable } from "../../../src/core/replication/stream-record.js";
 import { epoch, incarnation, sequence, shardId, shardTime } from "../../../src/model/ids.js";
 import { ItemRun } from "../../../src/model/item-run.js";
 import { testNamespace } from "./replica-node.js";
@@ -189,4 +189,29 @@ describe("a frame", () => {
       }
     }
   });
+});
+
+it("decodes a large group once, from bytes that outlive the frame", () => {
+  const recordOf = (count: number): StreamRecord => {
+    const changes = Array.from({ length: count }, (_, n) => {
+      return { kind: "delete", key: utf8(`${n}`.padStart(80, "k")) } as const;
+    });
+    const rest = { insync: true, dedupe: undefined, result: undefined };
+    const record = { kind: "group", namespace: testNamespace, changes, ...rest } as const;
+    return { sequence: at, time: shardTime(1), record };
+  };
+  const records = [recordOf(1), recordOf(2000), recordOf(2)];
+  const position = { previous: at, walked: 0, acked: at, time: shardTime(1) };
+  const messages = [{ kind: "append", ...head, ...position, records } as const];
+  const payload = encodeFrame({ ...frameHeader, messages });
+  const [append] = decodeFrame(payload).messages;
+  const decoded = append?.kind === "append" ? [...append.records] : [];
+  expect(decoded).toMatchObject(records);
+  const large = decoded[1] as StreamRecord;
+  const { record } = toRetainable(large, true);
+  payload.fill(0);
+  expect(record).toMatchObject({ ...records[1]?.record, isOwned: true });
+  expect("changes" in record && record.changes).toBe(
+    "changes" in large.record && large.record.changes,
+  );
 });
