@@ -1,5 +1,5 @@
-// Warns an operator who sets `trusted_outage`, the longest outage after which cached items still
-// count as fresh, to the one value that nodes cannot tell from the default of older namespaces.
+// Warns an operator who sets a namespace's `trusted_outage` to exactly one minute. Nodes take that
+// for the default of older releases, and then apply it only to a stopped cluster, not to a hang.
 
 import { initialNamespaceConfig } from "../../src/model/namespace-config.js";
 import { parseDuration } from "../../src/model/quantity.js";

@@ -1,6 +1,6 @@
-// Remembers, in bounded memory, when this client last overwrote or invalidated keys in the cluster
-// that it now uses. After a failover, such a key cannot hold a value that the client had replaced
-// in another cluster before then. No I/O.
+// For a client that has switched to another region's cluster, which may still hold values that the
+// client replaced before: remembers which keys it has overwritten or invalidated there since, so
+// that it can trust those again. Its memory is bounded. No I/O.
 
 /** The heap memory of an entry besides its characters. */
 const entryOverheadBytes = 96;

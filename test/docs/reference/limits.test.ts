@@ -33,6 +33,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Keys or tags per `Invalidate`", count(limits.invalidateTargetsMax)],
     ["Keys per `Scan` page", count(limits.scanKeysMax)],
     ["Operations in flight per stream", count(limits.sessionOperationsMax)],
+    ["Large writes in flight per stream, before it is paused", size(limits.sessionLargeBytesMax)],
     ["Characters of a client ID", count(limits.clientIdMax)],
     ["Timeout of a request without a deadline", time(limits.defaultDeadlineMs)],
     ["Wait for a primary, before `NO_PRIMARY`", time(limits.ownerWaitMs)],

@@ -1,6 +1,6 @@
-// Makes the Raft leader wait for nodes that may have shut down cleanly while no quorum could record
-// that, since they may return with their data (PROTOCOL §12). The evidence is that another node has
-// returned from a checkpoint, and that this leader has never seen them running.
+// Makes the Raft leader wait for absent nodes before it gives up their shards' data, if the whole
+// cluster may have been stopped while no quorum could record that (PROTOCOL §12). It assumes so if
+// one node has returned from a checkpoint, and it has never seen the absent nodes running.
 
 import type { ProposalTracker } from "./proposals.js";
 import { type LeaderView, wasRunning } from "./roster.js";

@@ -1,5 +1,6 @@
-// Tracks the comparison of one replica with its primary. Invariant: each key hash is in exactly one
-// range that is waiting, in flight or compared, so lost and repeated messages change no count.
+// Tracks the check that one replica has the same items as its primary, which compares checksums of
+// key ranges. Invariant: each key hash is in exactly one range that is waiting, in flight or
+// compared, so lost and repeated messages change no count.
 
 import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import { scanEnd } from "../../../model/shard-store.js";

@@ -1,5 +1,5 @@
-// Finds the row that holds the unique value which another one needs, and writes rows that swap such
-// values. Written one at a time, each would violate the unique constraint.
+// Flushes write-behind rows that exchange the values of a unique column, such as two positions in a
+// list. Written one at a time, each would violate the constraint, so it finds the conflicting row.
 
 import { sqlStateOf } from "../../postgres/server-errors.js";
 import type { PendingRow } from "./pending-rows.js";
