@@ -232,7 +232,8 @@ export class DuplicateNodeIds {
     const { listen = node.address, address } = node;
     const location = listen === address ? address : `${address}, listening on ${listen}`;
     onFatal(
-      `${refusal}; this process (${location}) exits: use another --id, or stop the other one`,
+      `${refusal}; this process (${location}) exits: ` +
+        "use another --id with a new --data, or stop the other one",
     );
   }
 

@@ -176,7 +176,7 @@ it("exits naming both addresses if another process owns the id, unless it has a 
   node.onAdmission(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
   expect(node.reasons).toEqual([
     "duplicate node id: n1 is already running at tn2:7401; this process (one:1, " +
-      "listening on 0.0.0.0:1) exits: use another --id, or stop the other one",
+      "listening on 0.0.0.0:1) exits: use another --id with a new --data, or stop the other one",
   ]);
   node.gainLease();
   node.onAdmission(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
