@@ -1,9 +1,11 @@
-// Real nodes that stop with too little disk space save what fits, and report the rest.
+// Real nodes that stop short of disk space or descriptors save what fits, and report the rest.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { createConnection } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../src/sdk/index.js";
 import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
@@ -54,7 +56,7 @@ async function machine(disk: "small" | "large" = "small") {
     const values = await eventually(() => cache.namespace(name).getMany(keys));
     return values.filter((value) => value !== undefined).length;
   };
-  return { run, fill, count };
+  return { run, fill, count, port: ports.base };
 }
 
 const sizes = "--shards 2 --memory 256mb";
@@ -77,6 +79,26 @@ describe.skipIf(!canMount)("with user namespaces for a small volume", () => {
       expect(await count("pages")).toBeGreaterThan(0);
     },
   );
+
+  it("keeps the sessions when connections exceed the open-file limit", async () => {
+    const { run, fill, count, port } = await machine("large");
+    const node = run(single.replace("none", `127.0.0.1:${port + 1}`));
+    await fill("sessions", "none", 1000);
+    execFileSync("prlimit", [`--pid=${node.child.pid}`, "--nofile=256"]);
+    // The node reads its limit every two seconds.
+    await delay(2500);
+    const sockets = Array.from({ length: 400 }, (_, at) =>
+      createConnection(port + (at % 2), "127.0.0.1").on("error", () => undefined),
+    );
+    onTestFinished(() => {
+      for (const socket of sockets) socket.destroy();
+    });
+    await eventually(() => expect(node.output()).toContain("out of file descriptors"));
+    node.child.kill("SIGTERM");
+    expect(await exitStatusOf(node)).toBe(0);
+    run(single);
+    expect(await count("sessions")).toBe(keys.length);
+  });
 
   it.each([single, `${single} --processes 2`])(
     "exits with 1 if sessions are lost: %s",

@@ -3,6 +3,7 @@
 
 import { lookup } from "node:dns/promises";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { sparingDescriptors } from "../../platform/descriptor-watch.js";
 import type { OnSocket, TlsListener } from "../../platform/tls-listener.js";
 import { preface } from "../../protocol/stream/packets.js";
 
@@ -30,7 +31,7 @@ export class SharedPort {
    */
   async listen(address: string, tls?: Pick<TlsListener, "wrap">): Promise<number> {
     const dispatch: OnSocket = (socket) => this.#dispatch(socket);
-    const accept = tls?.wrap(dispatch, ["h2"]) ?? dispatch;
+    const accept = sparingDescriptors(tls?.wrap(dispatch, ["h2"]) ?? dispatch);
     const colon = address.lastIndexOf(":");
     const hosts = await lookup(address.slice(0, colon).replace(/^\[|\]$/g, ""), { all: true });
     let port = Number(address.slice(colon + 1));

@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import type { ErrorReporter } from "../../driver/internal-errors.js";
 import type { Action, AllowedNamespaces, Permission } from "../../model/access.js";
 import type { CacheError } from "../../model/cache-error.js";
+import { sparingDescriptors } from "../../platform/descriptor-watch.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
 import { authenticateRequest } from "../admission/caller.js";
 import { type AccessGuard, openGuard } from "../admission/guard.js";
@@ -131,7 +132,7 @@ export class HttpServer {
     const colon = address.lastIndexOf(":");
     const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
     const port = Number(address.slice(colon + 1));
-    if (wrapTls !== undefined) this.#secure(wrapTls);
+    this.#admitConnections(wrapTls);
     return new Promise((resolve, reject) => {
       this.#server.once("error", reject);
       this.#server.listen(port, host, () => {
@@ -149,8 +150,8 @@ export class HttpServer {
     await closed;
   }
 
-  /** Node.js's own listener gets each connection only once it is secure. */
-  #secure(wrapTls: (onSocket: OnSocket) => OnSocket): void {
+  /** Node.js's own listener gets each connection only once it is admitted and secure. */
+  #admitConnections(wrapTls?: (onSocket: OnSocket) => OnSocket): void {
     const listeners = this.#server.listeners("connection");
     this.#server.removeAllListeners("connection");
     const receive = (socket: Socket): void => {
@@ -158,7 +159,7 @@ export class HttpServer {
       if (!this.#server.listening) socket.destroy();
       else for (const listener of listeners) listener.call(this.#server, socket);
     };
-    this.#server.on("connection", wrapTls(receive));
+    this.#server.on("connection", sparingDescriptors(wrapTls?.(receive) ?? receive));
   }
 }
 

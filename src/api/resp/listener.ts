@@ -9,7 +9,7 @@ import { denialReason } from "../../model/access.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { findUser } from "../../model/user.js";
-import { openFilesMax } from "../../platform/descriptor-watch.js";
+import { openFilesMax, sparingDescriptors } from "../../platform/descriptor-watch.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
@@ -158,7 +158,7 @@ export class RedisListener {
       pauseOnConnect: secure === undefined,
       ...keepAlive,
     };
-    const server = createServer(options, secure ?? accept);
+    const server = createServer(options, sparingDescriptors(secure ?? accept));
     return new Promise((resolve, reject) => {
       server.once("error", reject);
       server.listen({ host, port: Number(address.slice(colon + 1)), backlog: 1024 }, () => {
