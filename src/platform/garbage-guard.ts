@@ -34,6 +34,7 @@ const growthBytes = {
 const baselineBytes = 224 * mib;
 /** Ordinary traffic forces a full collection only this close to the container's limit. */
 const reserveBytes = 96 * mib;
+const smallHeapBytes = 128 * mib;
 
 export class GarbageGuard {
   readonly #memoryBytes: number;
@@ -116,6 +117,14 @@ export const threadMemory = {
     collectInThread("full");
   },
 };
+
+/**
+ * Collects a small heap before a long step that would otherwise fill it, and so include a full
+ * collection. A larger heap has more room, and its collection would itself be a long pause.
+ */
+export function collectSmallHeap(): void {
+  if (getHeapStatistics().used_heap_size < smallHeapBytes) threadMemory.collect();
+}
 
 /**
  * Returns a function that a worker thread calls between jobs. Near the container's limit, the

@@ -10,7 +10,7 @@ import {
   workerData,
 } from "node:worker_threads";
 import type { StepRun, StepRunner } from "../ports/step-runner.js";
-import { threadCollector } from "./garbage-guard.js";
+import { collectSmallHeap, threadCollector } from "./garbage-guard.js";
 
 const idleMs = 60_000;
 /**
@@ -72,6 +72,7 @@ export type StepThreadsOptions = {
 };
 
 export class StepThreads implements StepRunner {
+  readonly prepareHeap = collectSmallHeap;
   readonly #options: StepThreadsOptions;
   readonly #threads: StepThread[] = [];
 

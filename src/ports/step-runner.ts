@@ -12,4 +12,6 @@ export type StepRun = {
 export type StepRunner = {
   /** Starts a run. Each one that is neither done nor cancelled occupies a thread. */
   start(run: StepRun): { cancel(): void };
+  /** Called in a turn of its own before a commit that allocates tens of megabytes. */
+  prepareHeap?(): void;
 };

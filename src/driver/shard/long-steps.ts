@@ -99,6 +99,8 @@ const waitFraction = 0.7;
 const restartsMax = 3;
 const checkMs = 50;
 const smallOutcomeBytes = 64 * 1024;
+/** A commit allocates about 700 bytes of heap per change. */
+const hugeCommitChanges = 32_768;
 /** The replication log's overhead per change, excluding key and value. */
 const changeBytes = 96;
 /** The maximum number of blocked writes resumed per turn. */
@@ -314,6 +316,10 @@ export class LongSteps {
       );
       const written = bytes.length - outcome.result.length;
       yield* this.#options.logMemory.prepare(written + changes * changeBytes);
+      if (changes >= hugeCommitChanges) {
+        yield;
+        this.#options.stepRunner.prepareHeap?.();
+      }
     }
     if (isLarge) yield;
     return commit;
