@@ -21,6 +21,8 @@ it("applies a new log level, lists changes that need a restart, and ignores a ba
   const client = new CacheClient({ endpoints: [address] });
   try {
     await eventually(() => client.admin.reloadNode(address));
+    // The command finds the node by name, which needs its registration.
+    await eventually(async () => expect((await client.admin.status()).nodes).toHaveLength(1));
     expect(node.output()).toBe("");
 
     configure({ logLevel: "info", memory: "32mb" });

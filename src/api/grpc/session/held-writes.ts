@@ -2,6 +2,7 @@
 // acknowledged them. They are rows of parallel arrays, to avoid allocation. Writes that one
 // acknowledgement completes get their responses in one frame. Hot path: `npm run bench -- sdk`.
 
+import { pooledCopy } from "../../../base/byte-pool.js";
 import { distantPast, type Instant } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { Waiter } from "../../../driver/shard/held-replies.js";
@@ -37,6 +38,8 @@ export class HeldWrites implements Waiter {
    */
   readonly #tags: number[] = [];
   readonly #results: WriteResult[] = [];
+  /** For the slow log. Copying the key of every set would cost too much. */
+  readonly #deletedKeys: (Uint8Array | undefined)[] = [];
   readonly #startedAt: Instant[] = [];
   readonly #shards: (ShardFastPath | undefined)[] = [];
   readonly #meters: (MeteredRequests | undefined)[] = [];
@@ -57,11 +60,17 @@ export class HeldWrites implements Waiter {
     const ticket = this.#freeTickets.pop() ?? this.#tags.length;
     this.#tags[ticket] = tag;
     this.#results[ticket] = result;
+    this.#deletedKeys[ticket] = undefined;
     this.#startedAt[ticket] = startedAt;
     this.#shards[ticket] = shard;
     this.#meters[ticket] = meter;
     this.pendingCount++;
     return ticket;
+  }
+
+  /** Names the delete with this ticket in the slow log. */
+  setKey(ticket: number, key: Uint8Array): void {
+    this.#deletedKeys[ticket] = pooledCopy(key, 0, key.length);
   }
 
   release(sequence: Sequence, ticket: number): void {
@@ -98,9 +107,10 @@ export class HeldWrites implements Waiter {
     const ms = now() - (this.#startedAt[ticket] ?? distantPast);
     const meter = this.#meters[ticket];
     meter?.add(ms, error?.code);
-    // Retaining the key would cost an allocation for every write.
-    const name = this.#results[ticket] === "stored" ? "set" : "delete";
-    if (client?.isSlow(ms)) client.logSlow(meter?.namespace || undefined, [name], ms);
+    const key = this.#deletedKeys[ticket];
+    this.#deletedKeys[ticket] = undefined;
+    if (client?.isSlow(ms))
+      client.logSlow(meter?.namespace || undefined, key ? ["delete", key] : ["set"], ms);
     const tag = this.#tags[ticket] ?? noTag;
     this.#tags[ticket] = noTag;
     // A stream may outlive the replica of a shard.
