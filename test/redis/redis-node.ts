@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis, type RedisOptions } from "ioredis";
 import { supportedVersions } from "../../src/model/cluster-version.js";
+import { AddressInUseError } from "../../src/platform/free-ports.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
@@ -33,6 +34,20 @@ export async function startRedisNode(
   onFatal = (reason: string): void => {
     throw new Error(reason);
   },
+): Promise<RedisNode> {
+  for (let attemptsLeft = 3; ; attemptsLeft--) {
+    try {
+      return await startOnFreePorts(extraFlags, onFatal);
+    } catch (error) {
+      // Another test's outgoing connection can take a port before the node binds it.
+      if (!(error instanceof AddressInUseError) || attemptsLeft === 0) throw error;
+    }
+  }
+}
+
+async function startOnFreePorts(
+  extraFlags: Readonly<Record<string, string>>,
+  onFatal: (reason: string) => void,
 ): Promise<RedisNode> {
   const data = mkdtempSync(join(tmpdir(), "holdfast-redis-"));
   const [listen, http, cluster, proxy] = [
