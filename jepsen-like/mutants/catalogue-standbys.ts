@@ -226,6 +226,13 @@ export const standbyMutants: readonly Mutant[] = [
     }),
   ),
   {
+    name: "standby-keeps-diverged-outcomes",
+    rule: "§6.10 a standby discards the outcomes of its diverged writes",
+    at: "standby-drops-its-own-outcomes",
+    change: dropped,
+    test: "jepsen-like/goldens/goldens.test.ts",
+  },
+  {
     name: "any-process-keeps-notes",
     rule: "§6.10 only the keeper's own process responds",
     at: "only-the-keeper-responds",

@@ -6,12 +6,14 @@ import { emptyBytes } from "../../../base/bytes.js";
 import type { Instant } from "../../../base/time.js";
 import { isLockInUse, mayBeCoordination } from "../../../model/coordination/coordinate.js";
 import type { DataRecord } from "../../../model/data-record.js";
+import { isDeleteOutcome } from "../../../model/delete-outcome.js";
 import type { NamespaceId, Sequence } from "../../../model/ids.js";
 import { isUnevictable, type NamespaceConfig } from "../../../model/namespace-config.js";
 import { nextSequence, noSequence } from "../../../model/sequence.js";
 import type { PromotedItems } from "../../../model/shard-map.js";
 import { type KeyQuery, scanEnd } from "../../../model/shard-store.js";
 import { hasHashTag } from "../../../model/slot.js";
+import { recordOfCut } from "../../../model/stored-outcomes.js";
 import { lastCommon } from "../lineage.js";
 import type { ReplicaData } from "../replica-data.js";
 import { type Coverage, isOverflow, type Note, type NotePage, notesOf, recordOf } from "./notes.js";
@@ -132,7 +134,18 @@ export class Takeover {
     // A deposed primary has records that its successor never had.
     // ⚑ standby-drops-its-own-changes
     for (const entry of data.log.after(common)) for (const note of notesOf(entry)) this.#add(note);
+    // ⚑ standby-drops-its-own-outcomes
+    for (const { record } of data.log.after(common)) this.#dropOutcome(record);
     return true;
+  }
+
+  /** A retry must not be told that a write has succeeded whose item the promotion drops. */
+  #dropOutcome(record: DataRecord): void {
+    const dedupe = "dedupe" in record ? record.dedupe : undefined;
+    // The promotion's own delete makes the replayed outcome of a delete true.
+    if (!dedupe?.requestSeq || isDeleteOutcome(dedupe.outcome)) return;
+    const { clientId, requestSeq: upTo } = dedupe;
+    this.records.push(recordOfCut({ clientId, upTo, raisesFloor: true, clientBytes: 0 }));
   }
 
   #add(note: Note): void {
