@@ -7,7 +7,8 @@ import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 
 it("promotes a backup that was paused before its primary crashed", async () => {
-  await using cluster = await RealCluster.start();
+  // A lease after its pause the backup is replaced, which must not happen first on a busy machine.
+  await using cluster = await RealCluster.start({ flags: ["--lease-ms", "8000"] });
   const { client } = cluster;
   const { leader } = await cluster.untilHealthy();
   const shards = async () => (await client.admin.shards()).map(({ record }) => record);
