@@ -1,5 +1,7 @@
 // The fast path for gets, sets and deletes: what it serves and declines, and its lease checks.
 import { expect, it } from "vitest";
+import { deleteLocally } from "../../src/api/resp/batch/local-deletes.js";
+import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
 import { epoch } from "../../src/model/ids.js";
 import { backup, self, shard, state } from "../driver/shard/single-primary.js";
@@ -85,6 +87,22 @@ it("neither acknowledges nor exposes a delete before it is replicated", () => {
   fastPath.begin();
   expect([set("a"), fastPath.item.insync]).toEqual([true, false]);
   expect([remove(), fastPath.item.insync, get(), remove()]).toEqual([true, true, undefined, false]);
+});
+
+it.each([
+  ["its backup has left the in-sync set", { kind: "delete", existed: true }],
+  ["its primary is deposed", { code: "INDETERMINATE" }],
+])("holds the reply to a Redis DEL until %s", async (event, expected) => {
+  const { fastPath, driver, set } = fastPathClient();
+  fastPath.begin();
+  set("a");
+  const reply = deleteLocally(fastPath, { kind: "delete", namespace: "loose", key: utf8("k") });
+  driver.settleReplies();
+  expect(await Promise.race([reply, "held"])).toBe("held");
+  if ("code" in expected) driver.stop();
+  else driver.configure(shard(6, [self]), state, instant(20));
+  driver.settleReplies();
+  expect(await reply, event).toMatchObject(expected);
 });
 
 it("leaves a delete to the general path while an earlier set may be waiting", () => {
