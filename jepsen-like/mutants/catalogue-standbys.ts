@@ -213,8 +213,14 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
     [
       "standby-serves-without-notes",
       "promotion-without-notes-drops-all",
-      nothing,
+      dropped,
       "without its notes, a promoted standby drops everything",
+    ],
+    [
+      "standby-without-notes-keeps-outcomes",
+      "promotion-without-notes-drops-outcomes",
+      dropped,
+      "without its notes, a promoted standby discards all outcomes",
     ],
   ],
 };

@@ -25,6 +25,8 @@ export type StoredOutcomes = {
   cutsThrough(sequence: Sequence, sparedBytes?: number): OutcomeCut[];
   /** The cuts that discard the older half of each client's outcomes. */
   halvingCuts(): OutcomeCut[];
+  /** The cuts that discard every outcome, including those that free no memory. */
+  allCuts(): OutcomeCut[];
 };
 
 /**

@@ -136,7 +136,11 @@ export class DedupeTable implements StoredOutcomes {
 
   halvingCuts(): OutcomeCut[] {
     // Round up even for two rows, since the first may be that of an earlier cut.
-    return this.#cuts((rows) => Math.floor(rows.size / 2) + 1);
+    return this.#cuts((rows) => (rows.bytes === 0 ? 0 : Math.floor(rows.size / 2) + 1));
+  }
+
+  allCuts(): OutcomeCut[] {
+    return this.#cuts((rows) => rows.size);
   }
 
   /** @param countOf how many of a session's oldest rows to discard */
@@ -144,7 +148,7 @@ export class DedupeTable implements StoredOutcomes {
     const cuts: OutcomeCut[] = [];
     for (const { client, floor, rows } of this.#sessions.values()) {
       const clientBytes = rows.bytes;
-      const upTo = clientBytes === 0 ? 0 : rows.highestOfFirst(countOf(rows));
+      const upTo = rows.highestOfFirst(countOf(rows));
       const raisesFloor = upTo > floor;
       if (upTo > 0) cuts.push({ clientId: client as ClientId, upTo, raisesFloor, clientBytes });
     }

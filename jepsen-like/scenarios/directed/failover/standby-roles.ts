@@ -4,7 +4,15 @@
 import { namespaceSlotOf } from "../../../../src/model/one-slot.js";
 import { congestedTimeoutMs } from "../../../../src/model/settings.js";
 import type { Directed } from "../directed.js";
-import { aboutShard, isInSync, rolesOfShard, statusText } from "../fixture/parts.js";
+import {
+  aboutShard,
+  call,
+  identityOf,
+  isInSync,
+  rolesOfShard,
+  setRequest,
+  statusText,
+} from "../fixture/parts.js";
 import { StandbyStage, standbyKnobs } from "./standby-stage.js";
 
 const lateKeeper: Directed = {
@@ -216,7 +224,8 @@ const restarted: Directed = {
   knobs: standbyKnobs(),
   script(stage) {
     const on = new StandbyStage(stage);
-    on.set("deleted");
+    const write = setRequest(on.key("deleted"), "old", { identity: identityOf("script", 1) });
+    on.run(write);
     on.stall();
     on.delete("deleted");
     const proposals = on.holdPromotion();
@@ -230,6 +239,8 @@ const restarted: Directed = {
     on.awaitSuccessor();
     stage.assume(on.record.beginning === "kept", "the checkpoint is used");
     on.requireDropped("deleted");
+    const retry = statusText(call(stage, on.backup, write));
+    stage.demand(retry === "REQUEST_EXPIRED", "I60", `the retry of a dropped write ends ${retry}`);
   },
 };
 

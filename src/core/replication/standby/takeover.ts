@@ -179,13 +179,19 @@ export function dropMissedItems(
   return { kept, dropped: Math.max(0, before - kept) };
 }
 
-/** Without its notes, any item may be stale. */
+/** Without its notes, any item may be stale, and any outcome that of a diverged write. */
 function takeoverRecords(
   { store }: ReplicaData,
   takeover: Takeover | undefined,
 ): readonly DataRecord[] {
   // ⚑ promoted-standby-logs-the-notes
   if (takeover?.stage === "ready") return takeover.records;
+  const records: DataRecord[] = [];
   // ⚑ promotion-without-notes-drops-all
-  return store.namespaces().map(({ id }) => ({ kind: "invalidate-namespace", namespace: id }));
+  for (const { id } of store.namespaces()) {
+    records.push({ kind: "invalidate-namespace", namespace: id });
+  }
+  // ⚑ promotion-without-notes-drops-outcomes
+  for (const cut of store.outcomes.allCuts()) records.push(recordOfCut(cut));
+  return records;
 }
