@@ -39,10 +39,10 @@ export type ServingEvent = {
 /** Times are milliseconds of the run, as in its history. */
 export type RunEvent = FaultEvent | EpochEvent | ServingEvent;
 
-/** When the shard of a slot started empty: all its keys were lost. */
+/** When the shard of a slot started empty, or promoted its standby: any key may have been lost. */
 export function coldStartsIn(events: readonly RunEvent[], slot: number): number[] {
   return events.flatMap((event) => {
-    const isCold = event.kind === "epoch" && event.how === "cold-start";
+    const isCold = event.kind === "epoch" && ["cold-start", "promotion"].includes(event.how);
     return isCold && event.slots[0] <= slot && slot <= event.slots[1] ? [event.at] : [];
   });
 }

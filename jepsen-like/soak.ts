@@ -34,12 +34,13 @@ type Totals = {
   readonly changes: Record<string, number>;
   readonly failures: { readonly by: string; readonly message: string }[];
   operations: number;
+  promotions: number;
 };
 
 const log = (line: string): void => void process.stdout.write(`${line}\n`);
 
 async function runSegments(cluster: LiveCluster, filler: Filler): Promise<Totals> {
-  const totals: Totals = { faults: {}, changes: {}, failures: [], operations: 0 };
+  const totals: Totals = { faults: {}, changes: {}, failures: [], operations: 0, promotions: 0 };
   const endsAt = performance.now() + flags.minutes * 60_000;
   for (let { seed } = flags; ; seed++) {
     const leftMs = endsAt - performance.now();
@@ -55,6 +56,7 @@ async function runSegments(cluster: LiveCluster, filler: Filler): Promise<Totals
     addCounts(totals.faults, report.faults);
     addCounts(totals.changes, report.changes);
     totals.operations += sumOf(report.operations);
+    totals.promotions += report.coverage["standbyPromotion"] ?? 0;
     totals.failures.push(...report.failures.map(({ invariant: by, message }) => ({ by, message })));
     if (totals.failures.length > 0 || performance.now() >= endsAt) return totals;
     for (const name of [...workloadNamespaces.map((one) => one.name), ...operatorNamespaces]) {
@@ -89,6 +91,7 @@ function conclude(totals: Totals, resources: ResourceSeries): boolean {
   const title = `soak of ${flags.minutes} minutes, seed ${flags.seed}`;
   writeText(flags.report, runPage({ title, ...readRun(history), failures, outcome, resources }));
   for (const line of [...faultLines(faults), ...failures.map(({ message }) => message)]) log(line);
+  log(`standbys promoted: ${totals.promotions}`);
   log(`changes: ${countsText(changes)}\nreport: ${flags.report}\n${verdictText(outcome)}`);
   return hasPassed(outcome);
 }

@@ -36,7 +36,7 @@ export const linkNemeses = {
 } as const satisfies Record<string, Nemesis<RegisterContext>>;
 
 /** A link that refuses at once, or one that holds everything and delivers it later. */
-function someCut({ random }: NemesisContext): LinkShape {
+export function someCut({ random }: NemesisContext): LinkShape {
   return random.chance(0.5) ? { kind: "cut" } : { kind: "blackhole" };
 }
 

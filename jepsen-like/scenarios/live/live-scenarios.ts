@@ -6,6 +6,7 @@ import { workloadNamespaces } from "../workload.js";
 import { changeNemeses } from "./change-nemeses.js";
 import { controlNemeses } from "./control-nemeses.js";
 import { diskNemeses } from "./disk-nemeses.js";
+import { grayNemeses } from "./gray-nemeses.js";
 import { linkNemeses } from "./link-nemeses.js";
 import { HarnessFailure } from "./live-report.js";
 import { loadNemeses } from "./load-nemeses.js";
@@ -18,6 +19,7 @@ export const nemeses = {
   ...processNemeses,
   ...maintenanceNemeses,
   ...linkNemeses,
+  ...grayNemeses,
   ...diskNemeses,
   ...controlNemeses,
   ...changeNemeses,

@@ -61,7 +61,8 @@ export async function runOn(
   const coverage = { ...coverageOf(run), ...(await metricsOf(cluster)) };
   runCheck(() => {
     if (!scenario.nemeses.every((name) => name in maintenanceNemeses)) return;
-    demand(run.watch.count("cold-start") === 0, "I57", () => "graceful stops emptied a shard");
+    const losses = run.watch.count("cold-start") + run.watch.count("promotion");
+    demand(losses === 0, "I57", () => "graceful stops lost a shard's items");
   });
   runCheck(() => checkHistory(run.history, workloadNamespaces, factsOf(run)));
   runCheck(() => {
@@ -124,6 +125,7 @@ function coverageOf({ watch, counts, history }: LiveRun): Record<string, number>
   return {
     failover: watch.count("failover"),
     coldStart: watch.count("cold-start"),
+    standbyPromotion: watch.count("promotion"),
     handOver: watch.count("hand-over"),
     handOverAborted: watch.count("hand-over-aborted"),
     fence: watch.count("fence"),

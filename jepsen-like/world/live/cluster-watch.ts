@@ -28,7 +28,15 @@ export type WatchedLoss = {
   readonly lostCount: number | undefined;
 };
 
-const epochKinds = ["failover", "hand-over", "hand-over-aborted", "cold-start", "split", "merge"];
+const epochKinds = [
+  "failover",
+  "hand-over",
+  "hand-over-aborted",
+  "cold-start",
+  "promotion",
+  "split",
+  "merge",
+];
 const pollMs = 1000;
 /** The rows' times are whole milliseconds of the wall clock. */
 const roundingMs = 2;
@@ -76,9 +84,9 @@ export class ClusterWatch {
     return [...this.#losses.values()];
   }
 
-  /** When the shard of a slot started empty: at these times of the run at the latest. */
+  /** When the shard of a slot started empty or promoted its standby, at the latest. */
   coldStartsOf(slot: number): number[] {
-    const rows = this.rows.filter(({ kind }) => kind === "cold-start");
+    const rows = this.rows.filter(({ kind }) => kind === "cold-start" || kind === "promotion");
     return coldStartsIn(this.#epochEventsOf(rows), slot).map((at) => at - roundingMs);
   }
 
