@@ -55,6 +55,23 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
       dropped,
       "a standby drops the keys of its diverged records",
     ],
+    [
+      "standby-keeps-diverged-outcomes",
+      "standby-drops-its-own-outcomes",
+      dropped,
+      "a standby discards the outcomes of its diverged writes",
+    ],
+  ],
+  "standby-refuses-retries": [
+    ["notes-omit-requests", "requests-are-noted", dropped, "each client's last request is noted"],
+  ],
+  "standby-lacks-in-sync-touch": [
+    [
+      "touch-is-not-in-sync",
+      "touches-store-in-sync",
+      replaced("return true", "return false"),
+      "a renewed value counts as stored",
+    ],
   ],
   "standby-misses-early-notes": [
     ["primary-hides-gap", "notes-admit-their-gaps", valued("this.acked"), "a batch names its base"],
@@ -231,13 +248,6 @@ export const standbyMutants: readonly Mutant[] = [
       return { name, rule: `§6.10 ${rule}`, at, change, scenarios: [scenario], seedsMax: 2 };
     }),
   ),
-  {
-    name: "standby-keeps-diverged-outcomes",
-    rule: "§6.10 a standby discards the outcomes of its diverged writes",
-    at: "standby-drops-its-own-outcomes",
-    change: dropped,
-    test: "jepsen-like/goldens/goldens.test.ts",
-  },
   {
     name: "any-process-keeps-notes",
     rule: "§6.10 only the keeper's own process responds",

@@ -37,7 +37,13 @@ function fetchFrom(self: Member, appliedIndex: number): NotePage | undefined {
 
 describe("keeper", () => {
   it("responds before it has applied the entry that names it", () => {
-    expect(fetchFrom(keeper, 19)).toEqual({ coverage: undefined, offset: 0, total: 0, notes: [] });
+    expect(fetchFrom(keeper, 19)).toEqual({
+      coverage: undefined,
+      offset: 0,
+      total: 0,
+      notes: [],
+      requests: [],
+    });
   });
 
   it("does not claim that nothing changed if it is another process of the node", () => {

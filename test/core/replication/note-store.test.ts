@@ -12,6 +12,7 @@ import {
   recordOf,
 } from "../../../src/core/replication/standby/notes.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
+import { limits } from "../../../src/model/limits.js";
 
 const name = (shard: number, since = 5) => ({ shard: shard as never, since });
 
@@ -23,7 +24,8 @@ function batchOf(sequence: number, record: DataRecord): NoteBatch {
     time: 1,
     lineage: [],
   };
-  return { coverage, notes: notesOf({ sequence, time: 1, record } as never) } as never;
+  const notes = notesOf({ sequence, time: 1, record } as never);
+  return { coverage, notes, requests: [] } as never;
 }
 
 function deletion(namespace: number, key: number): DataRecord {
@@ -41,6 +43,21 @@ function fetchAll(store: NoteStore, shard: number, pageBytes: number): Note[] {
 
 describe("note store", () => {
   const change = fc.record({ shard: fc.nat(2), namespace: fc.nat(2), key: fc.nat(30) });
+
+  it("keeps the highest request of the latest clients, in whatever order batches arrive", () => {
+    const store = new NoteStore(1000);
+    const add = (client: number, requestSeq: number) => {
+      const requests = [{ clientId: `c${client}`, requestSeq, sequence: requestSeq }];
+      store.add(name(0), { ...batchOf(1, deletion(1, 1)), requests } as never);
+    };
+    for (let client = 0; client < limits.dedupeClientsMax; client++) add(client, 5);
+    add(0, 3);
+    add(limits.dedupeClientsMax, 1);
+    const requests = store.fetch(name(0), 0, 1000)?.requests ?? [];
+    expect(requests).toHaveLength(limits.dedupeClientsMax);
+    expect(requests).toContainEqual({ clientId: "c0", requestSeq: 5, sequence: 5 });
+    expect(requests.map(({ clientId }) => clientId)).not.toContain("c1");
+  });
 
   it("covers every change within its memory limit, in pages of any size", () => {
     const inputs = [fc.array(change, { size: "large" }), fc.nat(4000), fc.nat(500)] as const;

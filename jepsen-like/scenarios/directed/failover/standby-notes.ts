@@ -3,11 +3,20 @@
 
 import { utf8 } from "../../../../src/base/bytes.js";
 import { coordinationStep } from "../../../../src/model/coordination/coordinate.js";
+import type { SetRequest } from "../../../../src/model/data-request.js";
 import { gapTag } from "../../../../src/model/links.js";
 import { noSequence } from "../../../../src/model/sequence.js";
 import { redisRequest } from "../../../world/sim/redis-requests.js";
 import type { Directed } from "../directed.js";
-import { awaitSuccessor, isInSync, send, setRequest } from "../fixture/parts.js";
+import {
+  awaitSuccessor,
+  call,
+  identityOf,
+  isInSync,
+  send,
+  setRequest,
+  statusText,
+} from "../fixture/parts.js";
 import { nearClient, warm } from "../invalidation/near-caches.js";
 import { StandbyStage, standbyKnobs } from "./standby-stage.js";
 
@@ -107,7 +116,9 @@ const deposed: Directed = {
     const others = stage.others(on.primary);
     on.set("same");
     stage.cut([on.primary], others);
-    on.set("diverged", "lost", loose);
+    const identity = identityOf("script", 1);
+    const write = setRequest(on.key("diverged"), "lost", { ...loose, identity });
+    on.run(write);
     on.awaitSuccessor();
     on.delete("any");
     stage.kill(on.backup);
@@ -115,6 +126,30 @@ const deposed: Directed = {
     awaitSuccessor(stage, on.shard, on.backup);
     on.requireKept("same");
     on.requireDropped("diverged", "loose");
+    on.requireRefused(write);
+  },
+};
+
+const retries: Directed = {
+  name: "standby-refuses-retries",
+  rule: "§6.10 a promoted standby refuses the retries of writes that it has missed, and no others",
+  knobs: standbyKnobs(),
+  script(stage) {
+    const on = new StandbyStage(stage);
+    const writeOf = (name: string, client: string, requestSeq: number): SetRequest =>
+      setRequest(on.key(name), "old", { identity: identityOf(client, requestSeq) });
+    const [known, missed] = [writeOf("same", "early", 1), writeOf("deleted", "late", 1)];
+    on.run(known);
+    on.stall();
+    on.run(missed);
+    on.delete("deleted");
+    on.crash();
+    on.requireRefused(missed);
+    on.requireDropped("deleted");
+    for (const write of [known, writeOf("next", "late", 2)]) {
+      const status = statusText(call(stage, on.backup, write));
+      stage.demand(status === "STORED", "I60", `a write that was not missed ends ${status}`);
+    }
   },
 };
 
@@ -169,6 +204,7 @@ const overflow: Directed = {
   },
 };
 
+/** @param write changes the key `value`, which is "new" both before and afterwards */
 function inSyncValue(name: string, write: (on: StandbyStage) => void): Directed {
   return {
     name,
@@ -176,6 +212,7 @@ function inSyncValue(name: string, write: (on: StandbyStage) => void): Directed 
     knobs: standbyKnobs(),
     script(stage) {
       const on = new StandbyStage(stage);
+      on.set("value", "new");
       on.stall();
       write(on);
       on.churn();
@@ -293,12 +330,26 @@ export const standbyNoteScenarios: readonly Directed[] = [
   expiry,
   caughtUp,
   deposed,
+  retries,
   gap("standby-misses-early-notes", true),
   gap("standby-misses-later-notes", false),
   overflow,
   inSyncValue("standby-lacks-in-sync-set", (on) => on.set("value", "new")),
   inSyncValue("standby-lacks-in-sync-step", (on) => {
-    on.run(redisRequest("strict", [`APPEND ${on.key("value")} new`]));
+    on.run(redisRequest("strict", [`SETRANGE ${on.key("value")} 0 new`]));
+  }),
+  inSyncValue("standby-lacks-in-sync-touch", (on) => {
+    const target = { namespace: "strict", key: utf8(on.key("value")) };
+    on.run({
+      kind: "touch",
+      ...target,
+      ttl: 900_000,
+      writeConcern: undefined,
+      identity: undefined,
+    });
+  }),
+  inSyncValue("standby-lacks-in-sync-expire", (on) => {
+    on.run(redisRequest("strict", [`EXPIRE ${on.key("value")} 900`]));
   }),
   sessions,
   longWait,

@@ -6,7 +6,6 @@ import { congestedTimeoutMs } from "../../../../src/model/settings.js";
 import type { Directed } from "../directed.js";
 import {
   aboutShard,
-  call,
   identityOf,
   isInSync,
   rolesOfShard,
@@ -239,8 +238,7 @@ const restarted: Directed = {
     on.awaitSuccessor();
     stage.assume(on.record.beginning === "kept", "the checkpoint is used");
     on.requireDropped("deleted");
-    const retry = statusText(call(stage, on.backup, write));
-    stage.demand(retry === "REQUEST_EXPIRED", "I60", `the retry of a dropped write ends ${retry}`);
+    on.requireRefused(write);
   },
 };
 

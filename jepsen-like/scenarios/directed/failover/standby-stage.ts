@@ -104,6 +104,16 @@ export class StandbyStage {
     this.#stage.demand(actual === undefined, "I59", `${namespace}/${name} is back as ${actual}`);
   }
 
+  /** Repeats a write whose effect the promotion has dropped. */
+  requireRefused(write: SetRequest): void {
+    const status = statusText(call(this.#stage, this.#stage.primary(this.shard), write));
+    this.#stage.demand(
+      status === "REQUEST_EXPIRED",
+      "I16",
+      `a dropped write's retry ends ${status}`,
+    );
+  }
+
   /** Returns the new namespace's id. */
   createNamespace(name: string, config: Record<string, string>): number {
     const stage = this.#stage;

@@ -3,7 +3,7 @@
 // decides when the keeper has taken too long. See notes.ts for the idea.
 
 import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
-import type { Sequence } from "../../../model/ids.js";
+import type { ClientId, Sequence } from "../../../model/ids.js";
 import { noSequence } from "../../../model/sequence.js";
 import { congestedTimeoutMs } from "../../../model/settings.js";
 import type { Standby } from "../../../model/shard-map.js";
@@ -11,7 +11,15 @@ import type { LagWatch } from "../lag-watch.js";
 import type { OutgoingNotes } from "../ready.js";
 import type { ReplicaData } from "../replica-data.js";
 import type { ResolvedSettings } from "../settings.js";
-import { type Note, noteBytes, notesOf, storesInSync } from "./notes.js";
+import {
+  addRequest,
+  type Note,
+  type NotedRequest,
+  noteBytes,
+  notesOf,
+  requestOf,
+  storesInSync,
+} from "./notes.js";
 
 /** Bounds the time for one batch, even if its records need no notes. */
 const batchRecordsMax = 2048;
@@ -51,19 +59,24 @@ export class NoteSender {
     const base = Math.max(this.acked, data.log.floor, data.splitAt) as Sequence;
     if (this.#unanswered?.batch.coverage.base === base) return this.#unanswered;
     const notes: Note[] = [];
+    const requests = new Map<ClientId, NotedRequest>();
     let [last, lastStoredInSync, records, bytes] = [base, noSequence, 0, 0];
     for (const entry of data.log.after(base)) {
       for (const note of notesOf(entry)) {
         notes.push(note);
         bytes += noteBytes(note.invalidation.length);
       }
+      const request = requestOf(entry);
+      // ⚑ requests-are-noted
+      if (request !== undefined) addRequest(requests, request);
       last = entry.sequence;
       if (storesInSync(entry.record, data.store)) lastStoredInSync = last;
       if (++records === batchRecordsMax || bytes >= chunkBytes) break;
     }
     const lineage = this.#hasLineage ? undefined : data.lineage;
     const coverage = { base, last, lastStoredInSync, time: data.clock.now(now), lineage };
-    const outgoing = { standby: this.standby, batch: { coverage, notes } };
+    const batch = { coverage, notes, requests: [...requests.values()] };
+    const outgoing = { standby: this.standby, batch };
     this.#unanswered = bytes >= chunkBytes ? outgoing : undefined;
     return outgoing;
   }

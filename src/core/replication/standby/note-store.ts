@@ -4,8 +4,17 @@
 
 import { byteText } from "../../../base/bytes.js";
 import { getOrCreate } from "../../../base/maps.js";
-import type { NamespaceId, Sequence, ShardId } from "../../../model/ids.js";
-import { type Coverage, type Note, type NoteBatch, type NotePage, noteBytes } from "./notes.js";
+import type { ClientId, NamespaceId, Sequence, ShardId } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import {
+  addRequest,
+  type Coverage,
+  type Note,
+  type NoteBatch,
+  type NotedRequest,
+  type NotePage,
+  noteBytes,
+} from "./notes.js";
 
 /** Identifies a standby: see `Standby.since`. */
 export type StandbyName = { readonly shard: ShardId; readonly since: number };
@@ -17,6 +26,8 @@ type ShardNotes = {
   readonly since: number;
   coverage: Coverage | undefined;
   readonly groups: Map<NamespaceId, NoteGroup>;
+  /** For as many clients as a replica remembers. */
+  readonly requests: Map<ClientId, NotedRequest>;
   /** Set once the standby has asked for them. They never change afterwards. */
   sealed: readonly SealedGroup[] | undefined;
 };
@@ -44,7 +55,7 @@ export class NoteStore {
   }
 
   /** Stores a batch. Returns the sequence to acknowledge; undefined if there is none. */
-  add(name: StandbyName, { coverage, notes }: NoteBatch): Sequence | undefined {
+  add(name: StandbyName, { coverage, notes, requests }: NoteBatch): Sequence | undefined {
     const shard = this.#open(name);
     if (shard === undefined) return undefined;
     // The primary may still hold its lease, and the standby would not learn of a later change.
@@ -61,6 +72,11 @@ export class NoteStore {
     for (const { namespace, sequence, invalidation } of notes) {
       const group = getOrCreate(shard.groups, namespace, emptyGroup);
       this.#put(group, byteText(invalidation), sequence);
+    }
+    for (const request of requests) addRequest(shard.requests, request);
+    for (const oldest of shard.requests.keys()) {
+      if (shard.requests.size <= limits.dedupeClientsMax) break;
+      shard.requests.delete(oldest);
     }
     while (this.#bytes > this.#bytesMax && this.#collapseLargest());
     return last;
@@ -84,7 +100,8 @@ export class NoteStore {
       }
       total += names.length;
     }
-    return { coverage: shard.coverage, offset, total, notes };
+    const requests = offset === 0 ? [...shard.requests.values()] : [];
+    return { coverage: shard.coverage, offset, total, notes, requests };
   }
 
   /** Frees the notes of standbys that have ended. */
@@ -100,7 +117,13 @@ export class NoteStore {
       return existing.since === since ? existing : undefined;
     }
     this.#free(shard);
-    const opened: ShardNotes = { since, coverage: undefined, groups: new Map(), sealed: undefined };
+    const opened: ShardNotes = {
+      since,
+      coverage: undefined,
+      groups: new Map(),
+      requests: new Map(),
+      sealed: undefined,
+    };
     this.#shards.set(shard, opened);
     return opened;
   }

@@ -5,7 +5,8 @@
 // backup leaves, it becomes the *standby*, and the primary tells a third node, the *keeper*, which
 // keys and tags change. These *notes* hold no values, and a synchronous write waits for the keeper
 // as it did for the backup. If the primary then fails, the standby fetches the notes, drops what
-// they name, and serves the rest.
+// they name, and serves the rest. The notes also name each client's last request, since the standby
+// lacks the outcomes by which it would recognize a retry.
 //
 // Invariant (I59): a promoted standby serves no item that an acknowledged synchronous record, or
 // any earlier record, has changed since.
@@ -13,9 +14,10 @@
 import { unreachable } from "../../../base/assert.js";
 import { Reader, Writer } from "../../../base/binary.js";
 import { bytes, counter, list, optional, struct, type ValueOf } from "../../../base/schema.js";
-import { type DataRecord, flattenRecord } from "../../../model/data-record.js";
+import { type DataRecord, dedupeClient, flattenRecord } from "../../../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../../model/data-record-codec.js";
-import type { NamespaceId, ShardTime } from "../../../model/ids.js";
+import { isDeleteOutcome } from "../../../model/delete-outcome.js";
+import type { ClientId, NamespaceId, Sequence, ShardTime } from "../../../model/ids.js";
 import { streamSequence } from "../../../model/sequence.js";
 import type { ShardStore } from "../../../model/shard-store.js";
 import { lineage } from "../lineage.js";
@@ -29,6 +31,14 @@ const note = struct({
   invalidation: bytes,
 });
 export type Note = ValueOf<typeof note>;
+
+/** A client's request, and the record that it produced. */
+const notedRequest = struct({
+  clientId: dedupeClient,
+  requestSeq: counter(),
+  sequence: streamSequence,
+});
+export type NotedRequest = ValueOf<typeof notedRequest>;
 
 /** The part of a primary's log that notes cover: the records after `base`, up to `last`. */
 const coverage = struct({
@@ -44,7 +54,7 @@ const coverage = struct({
 export type Coverage = ValueOf<typeof coverage>;
 
 /** What a primary sends to the keeper. */
-export const noteBatch = struct({ coverage, notes: list(note) });
+export const noteBatch = struct({ coverage, notes: list(note), requests: list(notedRequest) });
 export type NoteBatch = ValueOf<typeof noteBatch>;
 
 /** What the keeper sends to the standby. It has no coverage if no batch ever arrived. */
@@ -54,6 +64,8 @@ export const notePage = struct({
   offset: counter(),
   total: counter(),
   notes: list(note),
+  /** Only in the first page. */
+  requests: list(notedRequest),
 });
 export type NotePage = ValueOf<typeof notePage>;
 
@@ -78,13 +90,36 @@ export function notesOf({ sequence, record }: StreamRecord): Note[] {
   });
 }
 
-/** Whether a record stores a value whose writer has asked that it survive a failover. */
+/**
+ * The request of a record, if a promoted standby must refuse its retry. A delete need not fail,
+ * since the promotion deletes its key too.
+ */
+export function requestOf({ sequence, record }: StreamRecord): NotedRequest | undefined {
+  const dedupe = "dedupe" in record ? record.dedupe : undefined;
+  if (!dedupe?.requestSeq || isDeleteOutcome(dedupe.outcome)) return undefined;
+  return { clientId: dedupe.clientId, requestSeq: dedupe.requestSeq, sequence };
+}
+
+/** Keeps a client's highest request number and latest record, with the latest client last. */
+export function addRequest(requests: Map<ClientId, NotedRequest>, request: NotedRequest): void {
+  const { clientId } = request;
+  const earlier = requests.get(clientId) ?? request;
+  const requestSeq = Math.max(earlier.requestSeq, request.requestSeq);
+  const sequence = Math.max(earlier.sequence, request.sequence) as Sequence;
+  requests.delete(clientId);
+  requests.set(clientId, { clientId, requestSeq, sequence });
+}
+
+/** Whether a record stores or renews a value whose writer has asked that it survive a failover. */
 export function storesInSync(record: DataRecord, store: Pick<ShardStore, "configOf">): boolean {
   if (record.kind === "set") return record.insync;
-  if (record.kind !== "group" && record.kind !== "paged-group") return false;
+  const { kind } = record;
+  if (kind !== "touch" && kind !== "group" && kind !== "paged-group") return false;
   // A step that removes elements is synchronous under any write concern.
   if (store.configOf(record.namespace)?.config.writeConcern === "async") return false;
-  return record.insync && record.changes.some(({ kind }) => kind === "set");
+  // ⚑ touches-store-in-sync
+  if (kind === "touch") return true;
+  return record.insync && record.changes.some((change) => change.kind !== "delete");
 }
 
 export function isOverflow({ invalidation }: Note): boolean {

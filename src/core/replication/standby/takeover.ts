@@ -6,7 +6,6 @@ import { emptyBytes } from "../../../base/bytes.js";
 import type { Instant } from "../../../base/time.js";
 import { isLockInUse, mayBeCoordination } from "../../../model/coordination/coordinate.js";
 import type { DataRecord } from "../../../model/data-record.js";
-import { isDeleteOutcome } from "../../../model/delete-outcome.js";
 import type { NamespaceId, Sequence } from "../../../model/ids.js";
 import { isUnevictable, type NamespaceConfig } from "../../../model/namespace-config.js";
 import { nextSequence, noSequence } from "../../../model/sequence.js";
@@ -16,7 +15,16 @@ import { hasHashTag } from "../../../model/slot.js";
 import { recordOfCut } from "../../../model/stored-outcomes.js";
 import { lastCommon } from "../lineage.js";
 import type { ReplicaData } from "../replica-data.js";
-import { type Coverage, isOverflow, type Note, type NotePage, notesOf, recordOf } from "./notes.js";
+import {
+  type Coverage,
+  isOverflow,
+  type Note,
+  type NotedRequest,
+  type NotePage,
+  notesOf,
+  recordOf,
+  requestOf,
+} from "./notes.js";
 
 export type TakeoverStage = "fetching" | "scanning" | "ready" | "impossible";
 
@@ -68,7 +76,7 @@ export class Takeover {
   }
 
   /** Returns false for a page other than the next one. */
-  receive({ coverage, offset, total, notes }: NotePage, now: Instant): boolean {
+  receive({ coverage, offset, total, notes, requests }: NotePage, now: Instant): boolean {
     if (this.stage !== "fetching" || offset !== this.offset) return false;
     // Without a coverage, the primary has acknowledged nothing that this replica lacks.
     if (offset === 0 && coverage !== undefined && !this.#adopt(coverage, now)) {
@@ -77,6 +85,8 @@ export class Takeover {
     }
     // ⚑ applied-notes-are-ignored
     for (const note of notes) if (note.sequence > this.keptThrough) this.#add(note);
+    for (const request of requests)
+      if (request.sequence > this.keptThrough) this.#refuseRetry(request);
     this.offset += notes.length;
     if (this.offset >= total) this.stage = this.#unscanned.length > 0 ? "scanning" : "ready";
     return true;
@@ -135,16 +145,17 @@ export class Takeover {
     // ⚑ standby-drops-its-own-changes
     for (const entry of data.log.after(common)) for (const note of notesOf(entry)) this.#add(note);
     // ⚑ standby-drops-its-own-outcomes
-    for (const { record } of data.log.after(common)) this.#dropOutcome(record);
+    for (const entry of data.log.after(common)) this.#refuseRetry(requestOf(entry));
     return true;
   }
 
-  /** A retry must not be told that a write has succeeded whose item the promotion drops. */
-  #dropOutcome(record: DataRecord): void {
-    const dedupe = "dedupe" in record ? record.dedupe : undefined;
-    // The promotion's own delete makes the replayed outcome of a delete true.
-    if (!dedupe?.requestSeq || isDeleteOutcome(dedupe.outcome)) return;
-    const { clientId, requestSeq: upTo } = dedupe;
+  /**
+   * The retry of a diverged write would be acknowledged although its item is dropped. That of a
+   * missed write would apply again, and could bring back a value that has been deleted since.
+   */
+  #refuseRetry(request: NotedRequest | undefined): void {
+    if (request === undefined) return;
+    const { clientId, requestSeq: upTo } = request;
     this.records.push(recordOfCut({ clientId, upTo, raisesFloor: true, clientBytes: 0 }));
   }
 
