@@ -2,6 +2,7 @@
 // afterwards, that replica must have every acknowledged write.
 
 import { settingsForLease } from "../../../../src/model/settings.js";
+import { standbyPromotionOf } from "../../../../src/model/shard-map.js";
 import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import {
@@ -151,6 +152,9 @@ const sendOnly: Directed = {
     stage.eventually("a failover", served, 2 * stage.fullLeaseMs + 500);
     const actual = stage.get(key, { at: stage.others(primary) });
     stage.demand(actual === value, "I10", `${key} is ${actual} after a one-way partition`);
+    // A standby would have this value too, but loses locks and recent writes.
+    const isPromotion = standbyPromotionOf(stage.shard(shard)) !== undefined;
+    stage.demand(!isPromotion, "I60", "the healthy backup has left the in-sync set");
   },
 };
 
