@@ -17,6 +17,7 @@ const lifetimesMs = {
   link_without_origin: 5000,
   token_expiring: 3_600_000,
   checkpoint_deleted: 3_600_000,
+  disk_full: 12_000,
   worker_absent: checkedMs,
   worker_failing: checkedMs,
   write_behind_stalled: checkedMs,

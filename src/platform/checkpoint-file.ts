@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
 import type { CheckpointContents, Checkpoints, StepScheduler } from "../ports/checkpoints.js";
 import type { StoreError } from "../ports/log-store.js";
-import { freeBytesIn } from "./journal-directory.js";
+import { freeBytesIn } from "./free-space.js";
 import { OutOfSpaceError, requireWritten, SequentialWriter } from "./sequential-writer.js";
 import { syncPath } from "./sync-path.js";
 

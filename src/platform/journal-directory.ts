@@ -4,22 +4,20 @@
 
 import {
   close,
-  existsSync,
   fdatasync,
   mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
-  type StatsFs,
-  statfsSync,
   writeSync,
 } from "node:fs";
 import { open, readFile, rm } from "node:fs/promises";
 import { uptime } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import type { JournalFiles, SetAsideJournal } from "../ports/journal-files.js";
 import type { StoreError } from "../ports/log-store.js";
+import { freeBytesIn } from "./free-space.js";
 import { SetAsideFolder } from "./set-aside-folder.js";
 import { DurableMark, decodeMark } from "./sync-counter.js";
 import { syncPath } from "./sync-path.js";
@@ -214,20 +212,6 @@ function ignoreFailure(changeMark: () => void): void {
     changeMark();
   } catch {
     // The journal's own writes report a failing disk.
-  }
-}
-
-/** If the file system does not report free space, failed writes will reveal a full disk. */
-export function freeBytesIn(directory: string): number {
-  try {
-    const stats: StatsFs & { frsize?: number } = statfsSync(
-      existsSync(directory) ? directory : dirname(directory),
-    );
-    // Blocks are counted in `frsize`, which older Node.js versions omit. On Docker Desktop's bind
-    // mounts, `bsize` is 256 times as large.
-    return stats.bavail * (stats.frsize || stats.bsize);
-  } catch {
-    return Number.POSITIVE_INFINITY;
   }
 }
 

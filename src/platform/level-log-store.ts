@@ -20,7 +20,7 @@ import type {
   StoreError,
 } from "../ports/log-store.js";
 import { DataDirectoryError } from "./data-directory-error.js";
-import { freeBytesIn } from "./journal-directory.js";
+import { freeBytesIn } from "./free-space.js";
 import { checkLevelFiles, hasLevelFiles } from "./level-files.js";
 import { makeDirectory } from "./make-directory.js";
 import { randomIdentity } from "./random-identity.js";

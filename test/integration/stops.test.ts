@@ -80,6 +80,16 @@ describe.skipIf(!canMount)("with user namespaces for a small volume", () => {
     },
   );
 
+  it("warns of a nearly full disk without a durable namespace", async () => {
+    const [small, large] = [await machine("small"), await machine("large")];
+    const healthy = large.run(single);
+    const short = small.run(single);
+    await eventually(() =>
+      expect(short.output()).toMatch(/disk_full.*the disk of n1 has \d MiB free/),
+    );
+    expect(healthy.output()).not.toContain("disk_full");
+  });
+
   it("keeps the sessions when connections exceed the open-file limit", async () => {
     const { run, fill, count, port } = await machine("large");
     const node = run(single.replace("none", `127.0.0.1:${port + 1}`));

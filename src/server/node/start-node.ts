@@ -53,6 +53,7 @@ import { createGuard, openTls, securityWarning } from "../config/node-security.j
 import { StepEngine } from "../step-engine.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
+import { watchDiskRoom } from "./disk-room.js";
 import { ExclusionDetector } from "./exclusion-detector.js";
 import { joinAddressesOf, refreshAddresses } from "./join-cluster.js";
 import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
@@ -220,11 +221,13 @@ async function compose(
   node.start();
   retention.start(deletions);
   const unwatch = watchDescriptors(logger);
+  const unwatchDisk = watchDiskRoom(node, config.data);
   const stopAdaptingLeases = adaptLeases(node, backend.admin, systemClock);
   logStart(config, logger);
   reconcileFlags(node, config, tls?.material);
   const stop = async (): Promise<void> => {
     unwatch();
+    unwatchDisk();
     stopAdaptingLeases();
     stopRetries();
     // Close the listeners first, while the node can still forward their requests.

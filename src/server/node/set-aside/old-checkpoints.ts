@@ -4,7 +4,7 @@
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { freeBytesIn } from "../../../platform/journal-directory.js";
+import { freeBytesIn } from "../../../platform/free-space.js";
 import { renameDurably, syncPathBlocking } from "../../../platform/sync-path.js";
 import { type Inventory, readInventory } from "./inventory.js";
 
