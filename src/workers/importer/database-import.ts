@@ -150,13 +150,14 @@ export class DatabaseImport {
       ...this.#stats,
       ...this.#sampler.stats,
       ...this.#guard?.progress(),
+      checksLosses: true,
       ...(this.#fence.problem !== undefined && { fencingError: this.#fence.problem }),
       ...{ isComplete, scanned, pending, skipped: skipped.size, skippedKeys },
       oldClients: this.#stats.oldClients?.slice(0, examplesMax) ?? null,
       phase: this.#namespace.config.import,
       relayed: this.relay.relayed,
       deafness: trackingError ?? null,
-      trouble: recentError ?? this.#scriptProblem ?? null,
+      trouble: recentError ?? this.#source.refusal ?? this.#scriptProblem ?? null,
     };
   }
 

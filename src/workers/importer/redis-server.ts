@@ -40,6 +40,10 @@ export type KeyPage = { readonly cursor: bigint; readonly keys: readonly Uint8Ar
 const nodesMax = 1024n;
 const pageSize = 128;
 const redirectionsMax = 5;
+/** The error codes with which a server refuses writes because of its own state. */
+const refusalCodes = /^(?:READONLY|OOM|MISCONF|NOREPLICAS) /;
+/** Shorter than the wait before a health warning, so that a single refusal raises none. */
+const refusalMs = 12_000;
 
 export class RedisServer {
   readonly #address: string;
@@ -48,6 +52,7 @@ export class RedisServer {
   /** The primary of each slot; undefined for a standalone server. */
   #owners: string[] | undefined;
   #isClosed = false;
+  #refusal: { readonly error: string; readonly at: number } | undefined;
   /** The number of lost connections. Each may indicate a server restart. */
   disconnects = 0;
   /** Commands that the server does not support or allow. */
@@ -89,6 +94,12 @@ export class RedisServer {
     throw failure;
   }
 
+  /** Set while the server refuses writes, such as after its demotion to a replica. */
+  get refusal(): string | undefined {
+    const { error, at = Number.NEGATIVE_INFINITY } = this.#refusal ?? {};
+    return performance.now() - at < refusalMs ? `the server refuses writes: ${error}` : undefined;
+  }
+
   get isCluster(): boolean {
     return this.#owners !== undefined;
   }
@@ -122,6 +133,8 @@ export class RedisServer {
       const replies: readonly Uint8Array[] =
         (await sendAll(connection, commands, { isAtomic, isAsking })) ?? [];
       const errors = replies.flatMap((reply) => errorTextOf(reply) ?? []);
+      const error = errors.find((one) => refusalCodes.test(one));
+      if (error !== undefined) this.#refusal = { error, at: performance.now() };
       const [, kind, to] =
         errors.map((one) => /^(MOVED|ASK) \d+ (\S+)$/.exec(one)).find(Boolean) ?? [];
       if (to === undefined || !this.isCluster || redirections === redirectionsMax) return replies;

@@ -126,13 +126,9 @@ export class SourceGuard {
     return "the source has too many keys that Holdfast never had to tell them from deleted ones";
   }
 
-  progress(): Pick<
-    ImportStatus,
-    "checksLosses" | "lostSlots" | "sourceOnly" | "mayKeepDeletedKeys"
-  > {
+  progress(): Pick<ImportStatus, "lostSlots" | "sourceOnly" | "mayKeepDeletedKeys"> {
     const { stoppedSlots, sourceOnly } = this;
     return {
-      checksLosses: true,
       ...(stoppedSlots.length > 0 && { lostSlots: stoppedSlots }),
       ...(sourceOnly.size > 0 && { sourceOnly: sourceOnly.size }),
       ...(!sourceOnly.isExact && { mayKeepDeletedKeys: true }),

@@ -6,7 +6,6 @@ import { after } from "../../../src/base/time.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { Copier } from "../../../src/workers/importer/copier.js";
 import { DatabaseImport } from "../../../src/workers/importer/database-import.js";
-import { SourceGuard } from "../../../src/workers/importer/source-guard.js";
 import { eventually } from "../../eventually.js";
 import { hasRedis7 } from "../../support/redis-server.js";
 import { MigrationStage, names } from "./migration-stage.js";
@@ -51,7 +50,13 @@ describe.skipIf(!hasRedis7())("a loss after the cutover (needs redis-server 7 or
   it("is not copied by a rollback with an importer of an earlier release", async () => {
     await using stage = await cutOver();
     expect((await stage.run("import status")).err).not.toContain("earlier release");
-    using _ = vi.spyOn(SourceGuard.prototype, "progress").mockReturnValue({});
+    const { progress } = DatabaseImport.prototype;
+    using _ = vi.spyOn(DatabaseImport.prototype, "progress").mockImplementation(function (
+      this: DatabaseImport,
+    ) {
+      const { checksLosses: _checks, lostSlots: _lost, ...rest } = progress.call(this);
+      return rest;
+    });
     await eventually(async () =>
       expect((await stage.run("import status")).err).toContain("earlier release"),
     );

@@ -95,6 +95,23 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     expect(await run(cutOver, { confirms: false })).toMatchObject({ code: 0 });
   });
 
+  it.each([
+    ["READONLY", ["REPLICAOF", "127.0.0.1", "0"]],
+    ["OOM", ["CONFIG", "SET", "maxmemory", "1"]],
+    ["NOREPLICAS", ["CONFIG", "SET", "min-replicas-to-write", "1"]],
+  ] as const)("reports a source that refuses writes with %s", async (code, [name, ...args]) => {
+    await using source = await RedisProcess.start();
+    await using _importer = await follow(source.url);
+    expect((await run("import status")).err).not.toContain("earlier release");
+    await source.client().call(name, ...args);
+    await eventually(async () => {
+      await expect(cache.namespace("default").set("k", "v")).rejects.toThrow(code);
+      const { out } = await run("import status");
+      expect(out).toContain(`refuses writes: ${code}`);
+      expect(out).not.toContain("ready for");
+    });
+  });
+
   it.each([2, 3] as const)("pops and reads from a full source in RESP%d", async (protocol) => {
     await using source = await RedisProcess.start();
     await using _importer = await follow(source.url);
