@@ -308,6 +308,10 @@ describe.skipIf(isPostgresMissing)("rows in a batch", () => {
     await postgres.sql("REVOKE DELETE ON public.notes FROM clerk");
     await expect(flush()).rejects.toThrow("permission denied");
     await postgres.sql("GRANT DELETE ON public.notes TO clerk");
+    await postgres.sql("ALTER TABLE public.notes RENAME TO notes_old");
+    // The first failure makes the worker read the columns again.
+    for (const _attempt of [1, 2, 3]) await expect(flush()).rejects.toThrow("does not exist");
+    await postgres.sql("ALTER TABLE public.notes_old RENAME TO notes");
     expect(await flush()).toMatchObject({ outdated: [], refused: [] });
     expect(await postgres.sql("SELECT * FROM public.notes")).toEqual([{ id: "a", n: 1 }]);
   });

@@ -430,7 +430,10 @@ export class TableRows {
 
   async #queryColumns(): Promise<void> {
     const requestedAt = performance.now();
-    this.#columns = await columnsOf(this.#database, this.#options.mapped);
+    const columns = await columnsOf(this.#database, this.#options.mapped);
+    // A migration may rename the table for a while. That is no fault of the row being written.
+    if (columns.size === 0) throw new Error(`table ${this.#table} does not exist`);
+    this.#columns = columns;
     this.#columnsReadAt = requestedAt;
   }
 }
