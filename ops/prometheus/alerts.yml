@@ -26,8 +26,8 @@ groups:
           summary: "{{ $value }} durable namespaces wait for recovery"
           runbook: Start the nodes that `cachectl status` names. If they will not return, `cachectl namespace recover` ends the wait and may lose all durable items of those shards.
       - alert: HoldfastJournalFailing
-        expr: increase(holdfast_journal_errors_total[5m]) > 0
-        for: 1m
+        expr: increase(holdfast_journal_errors_total[1m]) > 0
+        for: 2m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot write its journal"
@@ -212,7 +212,10 @@ groups:
           summary: "Requests arrive faster than {{ $labels.instance }} or its links can serve them"
           runbook: "`cachectl status` shows where they queue. Check for hot keys, large values and bulk loads, then add nodes or bandwidth."
       - alert: HoldfastRequestsFail
-        expr: sum by (holdfast_cluster, namespace) (rate(holdfast_request_failures_total[5m])) / sum by (holdfast_cluster, namespace) (rate(holdfast_request_seconds_count[5m])) > 0.01
+        # The second condition keeps a short outage from alerting minutes after its end.
+        expr: |
+          sum by (holdfast_cluster, namespace) (rate(holdfast_request_failures_total[5m])) / sum by (holdfast_cluster, namespace) (rate(holdfast_request_seconds_count[5m])) > 0.01
+          and sum by (holdfast_cluster, namespace) (rate(holdfast_request_failures_total[2m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:

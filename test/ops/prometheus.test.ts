@@ -93,6 +93,28 @@ it.skipIf(isPrometheusMissing)("has an alert for each kind of health warning", (
   testRules([{ input_series: series, promql_expr_test: [firing] }]);
 });
 
+it.skipIf(isPrometheusMissing)("alerts on lasting errors, and not after a short outage", () => {
+  const errors = { lasting: "0+100x20", over: "0 0 100+0x18" };
+  const series = Object.entries(errors).flatMap(([name, values]) => {
+    const labels = `{holdfast_cluster="${name}",namespace="default"}`;
+    return [
+      { series: `holdfast_request_failures_total${labels}`, values },
+      { series: `holdfast_journal_errors_total${labels}`, values },
+      { series: `holdfast_request_seconds_count${labels}`, values: "0+100x20" },
+    ];
+  });
+  const fired = 'max_over_time(ALERTS{alertstate="firing",holdfast_cluster!=""}[20m])';
+  const firing = {
+    expr: `count by (alertname, holdfast_cluster) (${fired})`,
+    eval_time: "20m",
+    exp_samples: ["HoldfastRequestsFail", "HoldfastJournalFailing"].map((alert) => ({
+      labels: `{alertname="${alert}",holdfast_cluster="lasting"}`,
+      value: 1,
+    })),
+  };
+  testRules([{ input_series: series, promql_expr_test: [firing] }]);
+});
+
 /** Twenty minutes of one node's series. */
 const states = {
   healthy: { up: "1+0x20", holdfast_raft_leader: "1+0x20", holdfast_healthy: "1+0x20" },
