@@ -164,11 +164,13 @@ function replicaProblems({ shards, members, copies }: HealthInput): Problem[] {
 }
 
 const listedMax = 5;
+/** One outage of a database can raise several warnings, which must not hide another. */
+const warningsMax = 20;
 
 function warningNotices({ warnings = [] }: HealthInput): Problem[] {
-  const omitted = warnings.length - listedMax;
+  const omitted = warnings.length - warningsMax;
   const rest = omitted > 0 ? [`${omitted} more in \`cachectl status --output json\``] : [];
-  return [...warnings.slice(0, listedMax), ...rest].map(notice);
+  return [...warnings.slice(0, warningsMax), ...rest].map(notice);
 }
 
 function unresponsiveProblems({ silent }: HealthInput): Problem[] {

@@ -70,7 +70,8 @@ it("is unhealthy while a node is unresponsive", () => {
 });
 
 it("lists the first warnings, and stays healthy", () => {
-  const { isHealthy, problems } = health({ warnings: [..."abcdefg"] });
+  const warnings = Array.from({ length: 22 }, (_, at) => `warning ${at}`);
+  const { isHealthy, problems } = health({ warnings });
   expect(isHealthy).toBe(true);
-  expect(problems).toEqual([..."abcde", "2 more in `cachectl status --output json`"]);
+  expect(problems).toEqual([...warnings.slice(0, 20), "2 more in `cachectl status --output json`"]);
 });

@@ -30,12 +30,16 @@ const reportValidMs: Duration = 5000;
 const absentMs: Duration = 30_000;
 /** Longer than a request's timeout and its retry. */
 const failingMs: Duration = 15_000;
+/** A restarted worker reports no problem until it has tried its job. */
+const inheritedMs: Duration = 10_000;
 
 export class JobWatch {
   /** By connection. */
   readonly #reports = new Map<object, WorkerReport & { readonly at: Instant }>();
   readonly #inactive = new ConditionAges();
   readonly #failing = new ConditionAges();
+  /** The problems with which workers have disconnected, by job. */
+  readonly #inherited = new Map<string, { readonly job: JobReport; readonly at: Instant }>();
   #configured: { readonly of: State["namespaces"]; readonly jobs: readonly Job[] } | undefined;
 
   report(connection: object, report: WorkerReport, at: Instant): void {
@@ -43,7 +47,12 @@ export class JobWatch {
   }
 
   disconnect(connection: object): void {
+    const report = this.#reports.get(connection);
+    if (report === undefined) return;
     this.#reports.delete(connection);
+    for (const job of report.jobs) {
+      if (job.problem) this.#inherited.set(jobKey(job), { job, at: report.at });
+    }
   }
 
   /** The reported jobs that the cluster has yet to register, and has room for. */
@@ -67,9 +76,10 @@ export class JobWatch {
     );
     // One failing worker counts even beside healthy ones, since it gets its share of the work.
     const troubled = withinLimits(reported.filter((job) => job.problem));
-    const failing = new Map(troubled.map((job) => [jobKey(job), job]));
+    const inherited = withinLimits(this.#inheritedProblems(now));
+    const failing = new Map([...inherited, ...troubled].map((job) => [jobKey(job), job]));
     this.#inactive.update(inactive.map(jobKey), elapsedMs);
-    this.#failing.update(failing.keys(), elapsedMs);
+    this.#failing.update(troubled.map(jobKey), elapsedMs, inherited.map(jobKey));
 
     const overdue = inactive.filter((job) => this.#inactive.hasLasted(jobKey(job), absentMs));
     const lasting = [...failing].flatMap(([key, job]) =>
@@ -77,6 +87,12 @@ export class JobWatch {
     );
     const absent = overdue.filter((job) => !failing.has(jobKey(job)));
     return [...warningsOf(absent.map((job) => ({ problem: "", ...job }))), ...warningsOf(lasting)];
+  }
+
+  #inheritedProblems(now: Instant): JobReport[] {
+    for (const [key, { at }] of this.#inherited)
+      if (now - at >= inheritedMs) this.#inherited.delete(key);
+    return Array.from(this.#inherited.values(), ({ job }) => job);
   }
 
   #validReports(now: Instant): WorkerReport[] {

@@ -45,6 +45,14 @@ const states: Record<string, [(second: number) => readonly Report[], string | un
   failing: [() => [failing], "worker_failing"],
   "failing beside a healthy one": [() => [working, broken], "worker_failing"],
   "crashing repeatedly": [(second) => [second % 5 < 2 ? broken : "gone"], "worker_"],
+  "restarted before it has failed for long": [
+    (second) => [second % 10 === 9 ? "gone" : second % 10 < 3 ? working : failing],
+    "worker_failing",
+  ],
+  "restarted during a brief failure": [
+    (second) => [second % 30 < 8 ? failing : second % 30 < 12 ? "gone" : working],
+    undefined,
+  ],
   "restarting every 25 s": [(second) => [second % 25 === 24 ? working : "gone"], undefined],
   replaced: [() => ["silent", working], undefined],
   "with a standby": [() => [standby, working], undefined],
@@ -70,7 +78,7 @@ function watching(machine: Machine, kind: JobKind) {
 }
 
 describe.each(jobKinds)("the job %s", (kind) => {
-  it.each(Object.entries(states))("with a worker %s", (_state, [reportsAt, expected]) => {
+  it.each(Object.entries(states))("with a worker %s", (state, [reportsAt, expected]) => {
     const second = watching(expecting(kind), kind);
     expect(second([working])).toEqual([]);
     const seen = Array.from({ length: 90 }, (_, at) => second(reportsAt(at)));
@@ -80,6 +88,9 @@ describe.each(jobKinds)("the job %s", (kind) => {
       const cause = warnings[0]?.kind === "worker_failing" ? failing.problem : "`cachectl ";
       expect(warnings[0]?.text).toMatch(new RegExp(`${name}.*${cause}`));
     }
+    // The successor of a failing worker needs time to show that it works.
+    const isReplaced = /beside|crashing|restarted before/.test(state);
+    for (let at = 0; isReplaced && at < 9; at++) second([working]);
     expect(second([working])).toEqual([]);
   });
 });
