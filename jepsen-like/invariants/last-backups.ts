@@ -11,9 +11,9 @@ import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { type ObservedCluster, reaches } from "./cold-starts.js";
 import { demand } from "./violation.js";
 
-/** The last backup that left a shard's in-sync set in the current epoch. */
+/** The last backup that left a shard's in-sync set under the current primary. */
 type LastBackup = {
-  readonly epoch: number;
+  epoch: number;
   readonly since: number;
   readonly primary: Member;
   readonly backup: Member;
@@ -105,6 +105,12 @@ function remains(
   state: ControlState,
   before: ControlState,
 ): boolean {
+  const isAbort = state.history.some(
+    ({ kind, index, shards }) =>
+      kind === "hand-over-aborted" && index === shard.epoch && shards.includes(shard.id),
+  );
+  if (isAbort && shard.ordinal === (before.shards[shard.id]?.ordinal ?? 0) + 1)
+    last.epoch = shard.epoch;
   if (shard.epoch !== last.epoch || shard.inSync.length > 1) return false;
   last.keepers = last.keepers.filter((keeper) => isEligible(state.nodes, keeper));
   // A primary that returns from its fence begins a new epoch.

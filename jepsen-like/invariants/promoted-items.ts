@@ -34,7 +34,7 @@ export class PromotedItems {
   readonly #ledger: RecordLedger;
   readonly #mayOverflow: boolean;
   readonly #changes = new ItemChanges();
-  /** What each primary without a backup has acknowledged under a lease, by shard and epoch. */
+  /** What each primary without a backup has acknowledged under a lease, by shard and standby. */
   readonly #acked = new Map<string, number>();
   /** The shards as they were before their promotions, by shard and new epoch. */
   readonly #lost = new Map<string, Shard>();
@@ -90,7 +90,7 @@ export class PromotedItems {
       const acked = replica.replica.acked();
       if (acked < firstSequence(shard.ordinal) || !process.observe(() => replica.hasLease()))
         continue;
-      this.#acked.set(`${shard.id}@${shard.epoch}`, acked);
+      this.#acked.set(`${shard.id}@${shard.standby?.since}`, acked);
     }
   }
 
@@ -101,7 +101,7 @@ export class PromotedItems {
     this.#promotions.delete(id);
     const { replica, shard, lost, after = itemsOf(replica) } = promotion;
     this.#count++;
-    const acked = this.#acked.get(`${id}@${lost.epoch}`);
+    const acked = this.#acked.get(`${id}@${lost.standby?.since}`);
     if (acked === undefined) return;
     const primaryHad = this.#ledger.historyOf(lost, lost.epoch);
     const standbyHad = this.#ledger.historyOf(shard, shard.epoch);

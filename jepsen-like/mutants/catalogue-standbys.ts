@@ -173,7 +173,15 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
     ],
   ],
   "standby-ends-with-its-epoch": [
-    ["standby-outlives-epoch", "new-epoch-ends-standby", dropped, "a new epoch ends the standby"],
+    ["standby-outlives-epoch", "new-epoch-ends-standby", dropped, "a split ends the standby"],
+  ],
+  "standby-outlasts-an-aborted-handover": [
+    [
+      "abort-ends-standby",
+      "aborted-handover-keeps-standby",
+      valued("false"),
+      "an aborted handover keeps the standby",
+    ],
   ],
   "standby-spares-journals": [
     [

@@ -50,7 +50,7 @@ const deadKeeper: Directed = {
 
 const split: Directed = {
   name: "standby-ends-with-its-epoch",
-  rule: "§6.10 a new epoch ends the standby",
+  rule: "§6.10 a split ends the standby",
   knobs: standbyKnobs(),
   script(stage) {
     const on = new StandbyStage(stage);
@@ -63,6 +63,28 @@ const split: Directed = {
     );
     const hasEnded = halves.every(({ standby }) => standby === undefined);
     stage.demand(hasEnded, "I59", "the keeper has no notes for the new shard");
+  },
+};
+
+const abortedHandOver: Directed = {
+  name: "standby-outlasts-an-aborted-handover",
+  rule: "§6.10 the epoch of an aborted handover keeps the standby and its notes",
+  knobs: standbyKnobs(),
+  script(stage) {
+    const on = new StandbyStage(stage);
+    for (const name of ["same", "early", "late"]) on.set(name);
+    const { epoch } = on.record;
+    on.stall(() => {
+      on.beginDelete("early");
+      stage.handOver(on.shard, on.backup);
+    });
+    stage.until("the abort", () => on.record.epoch > epoch);
+    stage.assume(on.record.primary?.node === on.primary.id, "the handover is aborted");
+    stage.runFor(200);
+    on.delete("late");
+    on.crash();
+    on.requireKept("same");
+    for (const name of ["early", "late"]) on.requireDropped(name);
   },
 };
 
@@ -246,6 +268,7 @@ export const standbyRoleScenarios: readonly Directed[] = [
   lateKeeper,
   deadKeeper,
   split,
+  abortedHandOver,
   journaled,
   sealed,
   primaryReturns,

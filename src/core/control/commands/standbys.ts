@@ -48,9 +48,8 @@ function newStandby(draft: Draft, shard: Shard, earlier: Shard | undefined): Sta
 function remainingStandby(draft: Draft, shard: Shard, before: ControlState): Standby | undefined {
   const { standby, primary } = shard;
   if (standby === undefined || shard.inSync.length > 1) return undefined;
-  // The notes cover the records of one primary.
   // ⚑ new-epoch-ends-standby
-  if (shard.epoch > standby.since) return undefined;
+  if (!continuesLog(shard, before.shards[shard.id])) return undefined;
   if (!canStandBy(draft, shard, standby.member) || !mayHaveStandby(draft, shard)) return undefined;
   const keeper = currentRecord(draft.nodes, standby.keeper);
   if (keeper === undefined || keeper.state === "GONE") return undefined;
@@ -61,6 +60,18 @@ function remainingStandby(draft: Draft, shard: Shard, before: ControlState): Sta
   if (!isEligible(before.nodes, primary)) return undefined;
   // ⚑ fenced-keeper-ends-standby
   return canKeepNotes(keeper) ? standby : undefined;
+}
+
+/**
+ * The notes cover the records of one primary for one range of slots. An aborted handover begins an
+ * epoch that changes neither, and a stall of the backup is the usual reason for it.
+ */
+function continuesLog(shard: Shard, earlier: Shard | undefined): boolean {
+  if (shard.slots.lo !== earlier?.slots.lo || shard.slots.hi !== earlier.slots.hi) return false;
+  if (shard.epoch === earlier.epoch) return true;
+  const hasSameItems = shard.beginning === "kept" && shard.staleEpoch === earlier.staleEpoch;
+  // ⚑ aborted-handover-keeps-standby
+  return hasSameItems && sameMember(shard.primary, earlier.primary);
 }
 
 /** A process that is shutting down is about to lose its place in the shard anyway. */
