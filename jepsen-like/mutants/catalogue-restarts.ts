@@ -334,8 +334,8 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a node that was stopped without a quorum is awaited",
     at: "unrecorded-stop-is-awaited",
     change: alwaysFalse,
-    scenarios: ["restarts"],
-    seedsMax: 150,
+    scenarios: ["restart-awaits-only-stopped-nodes"],
+    seedsMax: 5,
   },
   {
     name: "crash-is-awaited",

@@ -2,6 +2,7 @@
 // once, with outdated files, and after the database has changed.
 
 import { settingsForLease } from "../../../../src/model/settings.js";
+import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import type { Stage } from "../fixture/stage.js";
 import { displace, moveTo, pickShard, untilGranted, untilReplaced } from "../leases/lease-steps.js";
@@ -230,6 +231,13 @@ const lostTail: Directed = {
   },
 };
 
+/** A backup first asks its primaries for their last sequences. */
+function closeUntilSealed(stage: Stage, node: SimNode): void {
+  const replicas = [...stage.running(node).driver.shardDrivers()];
+  node.close();
+  stage.until("the seal", () => replicas.every(({ replica }) => replica.role() === "none"));
+}
+
 /** A replica is checkpointed slowly, while a new primary starts that would rely on it. */
 const slowSeal: Directed = {
   name: "restart-sealed-for-good",
@@ -240,9 +248,10 @@ const slowSeal: Directed = {
     const [sealing, ...rest] = stage.others(primary);
     if (sealing === undefined) return;
     sealing.disk.partMsMax = 60;
-    sealing.close();
-    stage.runFor(20);
+    const sealed = stage.running(sealing).driver.shard(id)?.replica;
+    closeUntilSealed(stage, sealing);
     moveTo(stage, id, rest[0] ?? primary);
+    stage.demand(sealed?.role() === "none", "I10", "a sealed replica follows the new primary");
     const key = stage.keyIn(id);
     stage.perform({ key, action: { f: "set", value: stage.value() } });
     stage.until("its exit", () => sealing.running === undefined);
@@ -322,7 +331,7 @@ const stoppedWhileSealing: Directed = {
     if (node === undefined) return;
     node.disk.partMsMax = 0.01;
     const { driver, process } = stage.running(node);
-    node.close();
+    closeUntilSealed(stage, node);
     // As after a fatal error.
     process.run("signal", () => driver.stop());
     stage.until("its exit", () => node.running === undefined);
