@@ -3,6 +3,7 @@
 
 import { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
+import { firstSequence } from "../../model/sequence.js";
 import { slotOf } from "../../model/slot.js";
 import type { NearFields, NearItem } from "../../protocol/near/near-item.js";
 import type { NearNamespace } from "../../protocol/near/near-namespace.js";
@@ -142,7 +143,10 @@ export class NearReader<Value> {
 
   /** Invalidates a key that this client has changed, before the caller could read the old value. */
   onWrite(key: string | Uint8Array, sequence: number): void {
-    this.#cache.table.invalidateKey(this.#namespace, key, sequence);
+    const { table } = this.#cache;
+    table.invalidateKey(this.#namespace, key, sequence);
+    // The source server of an import took the write, so its version is not comparable.
+    if (sequence < firstSequence(1)) table.drop(this.#namespace, keyToString(key));
   }
 
   /** Applies this client's invalidation of tags, or of the whole namespace if there are none. */
