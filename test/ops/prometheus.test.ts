@@ -115,6 +115,22 @@ it.skipIf(isPrometheusMissing)("alerts on lasting errors, and not after a short 
   testRules([{ input_series: series, promql_expr_test: [firing] }]);
 });
 
+it.skipIf(isPrometheusMissing)("alerts on a shard that restarted empty, but not on a move", () => {
+  const series = ["loss", "cold-start", "move"].map((kind) => ({
+    series: `holdfast_cluster_events_total{holdfast_cluster="${kind}",kind="${kind}"}`,
+    values: "0 0 1+0x8",
+  }));
+  const firing = {
+    expr: 'count by (holdfast_cluster) (ALERTS{alertname="HoldfastWritesLost"})',
+    eval_time: "5m",
+    exp_samples: ["loss", "cold-start"].map((kind) => ({
+      labels: `{holdfast_cluster="${kind}"}`,
+      value: 1,
+    })),
+  };
+  testRules([{ input_series: series, promql_expr_test: [firing] }]);
+});
+
 /** Twenty minutes of one node's series. */
 const states = {
   healthy: { up: "1+0x20", holdfast_raft_leader: "1+0x20", holdfast_healthy: "1+0x20" },
