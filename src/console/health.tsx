@@ -16,7 +16,8 @@ export function Health({
 }) {
   const isServing = shards.length > 0 && shards.every(({ serves }) => serves);
   const isFlawless = problems.length === 0;
-  const title = isWell ? "Healthy" : isServing ? "Degraded" : "Shards unavailable";
+  const wellTitle = isFlawless ? "Healthy" : "Serving, with warnings";
+  const title = isWell ? wellTitle : isServing ? "Degraded" : "Shards unavailable";
   return (
     <div class={`health ${isFlawless ? "good" : isServing ? "fair" : "poor"}`} role="status">
       <h1>{title}</h1>
