@@ -1,7 +1,7 @@
 // Keeps a stream open from a worker process, such as `holdfast origin`, to every cache node. The
 // worker reports its status and capabilities on it, and receives tasks.
 
-import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
+import { type Client, type ClientDuplexStream, type ServiceError, status } from "@grpc/grpc-js";
 import type { cache } from "../gen/messages.js";
 import { originServiceDefinition } from "../gen/services.js";
 import type { CacheClient } from "./cache-client.js";
@@ -18,6 +18,8 @@ export type NodeLinksParts = {
   readonly perform?: (task: cache.v1.OriginTask) => Promise<cache.v1.TaskResult.$Properties>;
   /** Called when a task has ended after its node disconnected. */
   readonly onUndelivered?: (task: cache.v1.OriginTask) => void;
+  /** Called when the nodes begin to reject the worker's credentials. */
+  readonly onDenied?: (error: Error) => void;
 };
 
 /** Milliseconds between reports, and before a lost stream is opened again. */
@@ -25,6 +27,7 @@ const workingPace = { reportMs: 500, reconnectMs: 250 };
 const reportingPace = { reportMs: 2000, reconnectMs: 2000 };
 /** The timeout for a node to accept the worker, since a dead machine sends no rejection. */
 const acceptTimeoutMs = 5000;
+const denials: readonly status[] = [status.UNAUTHENTICATED, status.PERMISSION_DENIED];
 
 export class NodeLinks {
   readonly #deps: NodeLinksParts;
@@ -33,6 +36,7 @@ export class NodeLinks {
   readonly #stopListening: () => void;
   readonly #timer: NodeJS.Timeout;
   #isClosed = false;
+  #denial: string | undefined;
 
   constructor(deps: NodeLinksParts) {
     this.#deps = deps;
@@ -40,6 +44,11 @@ export class NodeLinks {
     this.#stopListening = deps.cache.on("topology", () => this.#connectAll());
     this.#timer = setInterval(() => this.report(), this.#pace.reportMs);
     this.#connectAll();
+  }
+
+  /** Why the nodes reject the worker's credentials; undefined if they do not. */
+  get denial(): string | undefined {
+    return this.#denial;
   }
 
   /** Reports to all nodes. */
@@ -84,10 +93,14 @@ export class NodeLinks {
       setTimeout(() => this.#connectAll(), this.#pace.reconnectMs).unref();
     };
     const timer = setTimeout(onEnd, acceptTimeoutMs).unref();
-    stream.on("error", onEnd);
+    stream.on("error", ({ code, details }: ServiceError) => {
+      if (!isEnded && denials.includes(code)) this.#deny(details);
+      onEnd();
+    });
     stream.on("end", onEnd);
     stream.on("data", (task: cache.v1.OriginTask) => {
       clearTimeout(timer);
+      this.#denial = undefined;
       // The first message only confirms that the node has accepted the worker.
       if (task.id === 0) return;
       void this.#deps.perform?.(task).then((result) => {
@@ -96,5 +109,11 @@ export class NodeLinks {
       });
     });
     stream.write({ worker: this.#deps.describe() });
+  }
+
+  #deny(details: string): void {
+    if (this.#denial !== undefined) return;
+    this.#denial = `the cache rejects this worker: ${details}`;
+    this.#deps.onDenied?.(new Error(this.#denial));
   }
 }

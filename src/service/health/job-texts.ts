@@ -18,7 +18,7 @@ export function absentWorkerText(group: JobGroup): string {
     case "origin":
       return (
         `no origin worker serves ${namespaces}, so nothing is loaded from the origin or written ` +
-        "to it: start `holdfast origin`, or if it was retired, run " +
+        "to it: start `holdfast origin`, read its log if it runs, or if it was retired, run " +
         `\`cachectl namespace set ${names.length === 1 ? names[0] : "NAME"} origin=none ` +
         "write_policy=cache`"
       );
@@ -58,8 +58,9 @@ export function failingWorkerText({ kind, names, user }: JobGroup, cause: string
       );
     case "cdc":
       return (
-        `CDC for ${namespaces} is failing or late (${cause}), so old rows may be served: check ` +
-        "the database and the network to it, and see `cachectl origin status`"
+        `CDC for ${namespaces} is failing or late (${cause}), so old rows may be served unless ` +
+        "another worker follows the database: check it and the network to it, and see " +
+        "`cachectl origin status`"
       );
     case "purge":
       return (

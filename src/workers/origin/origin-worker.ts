@@ -180,6 +180,7 @@ export class OriginWorker implements AsyncDisposable {
       describe: () => this.#describe(),
       perform: (task) => this.#tasks.perform(task),
       onUndelivered: (task) => void this.#tasks.invalidateWritten(task),
+      onDenied: (error) => this.#onTaskError(error),
     });
     // Every pending operation of the worker listens to this signal.
     setMaxListeners(0, this.#abort.signal);
@@ -233,6 +234,8 @@ export class OriginWorker implements AsyncDisposable {
     const { failures, ...taskCounts } = this.#tasks.counts;
     const imports = this.#importer?.statuses() ?? [];
     const [failure] = [
+      // The links ask for the first status while they are constructed.
+      this.#links?.denial,
       this.#cdcError,
       ...this.#tasks.loadsFor.map((name) => this.#tasks.problemOf(name)),
       // Beside CDC, the option may be left over from a finished migration.
