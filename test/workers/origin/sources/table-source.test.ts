@@ -34,7 +34,7 @@ it.each([
   "determines whether a write may have happened when %s at its commit",
   async (_what, code, isUnknown) => {
     const source = sourceOf({
-      rows: async () => [],
+      rows: async () => [{ name: "id" }],
       transaction: async (_work: unknown, errorOf: (error: unknown) => unknown) => {
         throw errorOf(Object.assign(new Error("no commit"), { code }));
       },
