@@ -16,6 +16,7 @@ import type {
 } from "../../model/data-request.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { firstSequence } from "../../model/sequence.js";
 import type { Shard } from "../../model/shard-map.js";
 import { sameMember } from "../../model/shard-map.js";
 import {
@@ -148,10 +149,10 @@ export class ShardReads {
   hasLost({ key, seen }: GetRequest): boolean {
     const { replica, store } = this.#driver;
     // ⚑ merged-knows-losses
-    return (
-      seen?.some((one) => replica.isLost(one) || store.wasLostBeforeMerge(slotOf(key), one)) ===
-      true
-    );
+    const isLost = (one: Sequence): boolean =>
+      replica.isLost(one) || store.wasLostBeforeMerge(slotOf(key), one);
+    // Lower versions are no records: an importer derives them from the source server's values.
+    return seen?.some((one) => one >= firstSequence(1) && isLost(one)) === true;
   }
 
   /** Primary only. Whether the shard's history lacks a write that the session has seen. */
