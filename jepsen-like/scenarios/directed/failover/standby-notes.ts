@@ -3,7 +3,7 @@
 
 import { utf8 } from "../../../../src/base/bytes.js";
 import { coordinationStep } from "../../../../src/model/coordination/coordinate.js";
-import type { SetRequest } from "../../../../src/model/data-request.js";
+import type { DataRequest, SetRequest } from "../../../../src/model/data-request.js";
 import { gapTag } from "../../../../src/model/links.js";
 import { noSequence } from "../../../../src/model/sequence.js";
 import { redisRequest } from "../../../world/sim/redis-requests.js";
@@ -139,12 +139,21 @@ const retries: Directed = {
     const writeOf = (name: string, client: string, requestSeq: number): SetRequest =>
       setRequest(on.key(name), "old", { identity: identityOf(client, requestSeq) });
     const [known, missed] = [writeOf("same", "early", 1), writeOf("deleted", "late", 1)];
+    // A write-through begins with a delete, whose second run would repeat the database's change.
+    const claim: DataRequest = {
+      kind: "delete",
+      namespace: "strict",
+      key: utf8(on.key("row")),
+      identity: identityOf("write-through", 1),
+      claim: { token: 7, ifVersion: undefined },
+    };
+    const allMissed = [missed, claim];
     on.run(known);
     on.stall();
-    on.run(missed);
+    for (const write of allMissed) on.run(write);
     on.delete("deleted");
     on.crash();
-    on.requireRefused(missed);
+    for (const write of allMissed) on.requireRefused(write);
     on.requireDropped("deleted");
     for (const write of [known, writeOf("next", "late", 2)]) {
       const status = statusText(call(stage, on.backup, write));
@@ -205,14 +214,18 @@ const overflow: Directed = {
 };
 
 /** @param write changes the key `value`, which is "new" both before and afterwards */
-function inSyncValue(name: string, write: (on: StandbyStage) => void): Directed {
+function inSyncValue(
+  name: string,
+  write: (on: StandbyStage) => void,
+  namespace = "strict",
+): Directed {
   return {
     name,
     rule: "§6.10 a pause of the primary loses no in-sync value",
     knobs: standbyKnobs(),
     script(stage) {
       const on = new StandbyStage(stage);
-      on.set("value", "new");
+      on.set("value", "new", { namespace });
       on.stall();
       write(on);
       on.churn();
@@ -222,7 +235,7 @@ function inSyncValue(name: string, write: (on: StandbyStage) => void): Directed 
       stage.resume(on.primary);
       on.awaitPrimary("ACTIVE");
       stage.runFor(stage.fullLeaseMs);
-      on.requireKept("value", "strict", "new");
+      on.requireKept("value", namespace, "new");
     },
   };
 }
@@ -338,16 +351,20 @@ export const standbyNoteScenarios: readonly Directed[] = [
   inSyncValue("standby-lacks-in-sync-step", (on) => {
     on.run(redisRequest("strict", [`SETRANGE ${on.key("value")} 0 new`]));
   }),
-  inSyncValue("standby-lacks-in-sync-touch", (on) => {
-    const target = { namespace: "strict", key: utf8(on.key("value")) };
-    on.run({
-      kind: "touch",
-      ...target,
-      ttl: 900_000,
-      writeConcern: undefined,
-      identity: undefined,
-    });
-  }),
+  inSyncValue(
+    "standby-lacks-in-sync-touch",
+    (on) => {
+      const target = { namespace: "loose", key: utf8(on.key("value")) };
+      on.run({
+        kind: "touch",
+        ...target,
+        ttl: 900_000,
+        writeConcern: "insync",
+        identity: undefined,
+      });
+    },
+    "loose",
+  ),
   inSyncValue("standby-lacks-in-sync-expire", (on) => {
     on.run(redisRequest("strict", [`EXPIRE ${on.key("value")} 900`]));
   }),

@@ -105,7 +105,7 @@ export class StandbyStage {
   }
 
   /** Repeats a write whose effect the promotion has dropped. */
-  requireRefused(write: SetRequest): void {
+  requireRefused(write: DataRequest): void {
     const status = statusText(call(this.#stage, this.#stage.primary(this.shard), write));
     this.#stage.demand(
       status === "REQUEST_EXPIRED",

@@ -16,7 +16,6 @@ import { Reader, Writer } from "../../../base/binary.js";
 import { bytes, counter, list, optional, struct, type ValueOf } from "../../../base/schema.js";
 import { type DataRecord, dedupeClient, flattenRecord } from "../../../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../../model/data-record-codec.js";
-import { isDeleteOutcome } from "../../../model/delete-outcome.js";
 import type { ClientId, NamespaceId, Sequence, ShardTime } from "../../../model/ids.js";
 import { streamSequence } from "../../../model/sequence.js";
 import type { ShardStore } from "../../../model/shard-store.js";
@@ -90,13 +89,10 @@ export function notesOf({ sequence, record }: StreamRecord): Note[] {
   });
 }
 
-/**
- * The request of a record, if a promoted standby must refuse its retry. A delete need not fail,
- * since the promotion deletes its key too.
- */
+/** The request that produced a record. A promoted standby that lacks it must refuse its retry. */
 export function requestOf({ sequence, record }: StreamRecord): NotedRequest | undefined {
   const dedupe = "dedupe" in record ? record.dedupe : undefined;
-  if (!dedupe?.requestSeq || isDeleteOutcome(dedupe.outcome)) return undefined;
+  if (!dedupe?.requestSeq) return undefined;
   return { clientId: dedupe.clientId, requestSeq: dedupe.requestSeq, sequence };
 }
 
@@ -110,15 +106,15 @@ export function addRequest(requests: Map<ClientId, NotedRequest>, request: Noted
   requests.set(clientId, { clientId, requestSeq, sequence });
 }
 
-/** Whether a record stores or renews a value whose writer has asked that it survive a failover. */
+/** Whether a record stores or renews a value whose writer may want it to survive a failover. */
 export function storesInSync(record: DataRecord, store: Pick<ShardStore, "configOf">): boolean {
   if (record.kind === "set") return record.insync;
-  const { kind } = record;
-  if (kind !== "touch" && kind !== "group" && kind !== "paged-group") return false;
+  // The record does not say which write concern its writer chose.
+  // ⚑ touches-store-in-sync
+  if (record.kind === "touch") return true;
+  if (record.kind !== "group" && record.kind !== "paged-group") return false;
   // A step that removes elements is synchronous under any write concern.
   if (store.configOf(record.namespace)?.config.writeConcern === "async") return false;
-  // ⚑ touches-store-in-sync
-  if (kind === "touch") return true;
   return record.insync && record.changes.some((change) => change.kind !== "delete");
 }
 

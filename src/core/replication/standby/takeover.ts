@@ -151,7 +151,7 @@ export class Takeover {
 
   /**
    * The retry of a diverged write would be acknowledged although its item is dropped. That of a
-   * missed write would apply again, and could bring back a value that has been deleted since.
+   * missed write would apply again, and undo what others have written or deleted since.
    */
   #refuseRetry(request: NotedRequest | undefined): void {
     if (request === undefined) return;
