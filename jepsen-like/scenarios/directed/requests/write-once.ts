@@ -12,6 +12,7 @@ import type { SimNode } from "../../../world/sim/sim-node.js";
 import { type SdkCall, SimSdk } from "../../../world/sim/sim-sdk.js";
 import { invalidRow, SimWriteWorkers } from "../../../world/sim/sim-write-workers.js";
 import type { Directed } from "../directed.js";
+import { StandbyStage, standbyKnobs } from "../failover/standby-stage.js";
 import { call, getRequest, identityOf, pickRoles, setRequest } from "../fixture/parts.js";
 import type { Stage } from "../fixture/stage.js";
 
@@ -158,6 +159,25 @@ const failovers: Directed = {
         stage.runFor(500);
         stage.eventually("good health", () => stage.isHealthy());
       }
+    });
+  },
+};
+
+const promotion: Directed = {
+  name: "write-through-promotion",
+  rule: "I16 a call commits at most once, even if a promoted standby has missed its claim",
+  knobs: { ...standbyKnobs(), shards: 5 },
+  script(stage) {
+    const table = new Table(stage);
+    const on = new StandbyStage(stage);
+    table.writeDuring(() => {
+      on.stall();
+      // The workers commit, but their results arrive too late for the primary.
+      table.workers.stall(stallMs / 2);
+      table.set(on.key("row"));
+      stage.runFor(stage.cluster.random.between(20, 500));
+      on.crash();
+      stage.runFor(stallMs);
     });
   },
 };
@@ -318,6 +338,7 @@ const repeatedLimit: Directed = {
 export const writeOnceScenarios: readonly Directed[] = [
   stalls,
   failovers,
+  promotion,
   slowResult,
   resentClaim,
   mismatch,
