@@ -7,7 +7,7 @@ import { originServiceDefinition } from "../gen/services.js";
 import type { CacheClient } from "./cache-client.js";
 
 type Stream = ClientDuplexStream<cache.v1.WorkerMessage.$Properties, cache.v1.OriginTask>;
-type Link = { readonly client: Client; readonly stream: Stream };
+type Link = { readonly client: Client; readonly stream: Stream; isAccepted: boolean };
 
 export type NodeLinksParts = {
   readonly cache: Pick<CacheClient, "map" | "on">;
@@ -81,7 +81,8 @@ export class NodeLinks {
     const { path, requestSerialize, responseDeserialize } =
       originServiceDefinition[this.#deps.perform ? "work" : "report"];
     const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-    this.#links.set(address, { client, stream });
+    const link = { client, stream, isAccepted: false };
+    this.#links.set(address, link);
     let isEnded = false;
     const onEnd = (): void => {
       if (isEnded) return;
@@ -94,12 +95,14 @@ export class NodeLinks {
     };
     const timer = setTimeout(onEnd, acceptTimeoutMs).unref();
     stream.on("error", ({ code, details }: ServiceError) => {
-      if (!isEnded && denials.includes(code)) this.#deny(details);
+      const isDenied = !isEnded && denials.includes(code);
       onEnd();
+      if (isDenied) this.#deny(details);
     });
     stream.on("end", onEnd);
     stream.on("data", (task: cache.v1.OriginTask) => {
       clearTimeout(timer);
+      link.isAccepted = true;
       this.#denial = undefined;
       // The first message only confirms that the node has accepted the worker.
       if (task.id === 0) return;
@@ -113,6 +116,8 @@ export class NodeLinks {
 
   #deny(details: string): void {
     if (this.#denial !== undefined) return;
+    // A node that lags behind may not know a new token.
+    if ([...this.#links.values()].some(({ isAccepted }) => isAccepted)) return;
     this.#denial = `the cache rejects this worker: ${details}`;
     this.#deps.onDenied?.(new Error(this.#denial));
   }
