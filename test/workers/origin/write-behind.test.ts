@@ -233,6 +233,20 @@ describe.skipIf(isPostgresMissing)("rows in a batch", () => {
     expect(result.map(({ id }) => id)).toEqual(["bob", "kim", "lee", "max"]);
   });
 
+  it("wait while their value column is missing", async () => {
+    await postgres.sql("CREATE TABLE public.scores (id text PRIMARY KEY, renamed jsonb)");
+    const pg = await loadPg();
+    await using database = new Database(pg, postgres.url, 1);
+    const mapped = { schema: "public", table: "scores", mappings: [] };
+    const parts = { database, fence: new Fence(database, () => "scores"), pg, mapped };
+    const source = new TableSource({ ...parts, key: new Template("{id}"), value: "score" });
+    const flush = () => source.flush("scores", batchOf(1, put("a", { n: 1 })), signal);
+    await expect(flush()).rejects.toThrow("no column score");
+    await postgres.sql("ALTER TABLE public.scores RENAME renamed TO score");
+    expect(await flush()).toMatchObject({ outdated: [], refused: [] });
+    expect(await postgres.sql("SELECT score FROM public.scores")).toEqual([{ score: { n: 1 } }]);
+  });
+
   it("do not wait for a row that another session has locked", async () => {
     await postgres.sql(`
       CREATE TABLE public.seats (id text PRIMARY KEY, n int);

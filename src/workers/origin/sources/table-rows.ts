@@ -119,7 +119,8 @@ export class TableRows {
       throw new RangeError(`the table has no column ${unknown}`);
     }
     const metadata = (await this.#columnsWith([column])).get(column);
-    if (metadata === undefined) throw new RangeError(`the table has no column ${column}`);
+    // Like a missing table, this is no fault of the row.
+    if (metadata === undefined) throw new Error(`the table has no column ${column}`);
     if (metadata.isComputed)
       throw new RangeError(`column ${column} is generated and cannot be written`);
     return new Map([
