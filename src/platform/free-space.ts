@@ -14,9 +14,14 @@ export function freeBytesIn(directory: string): number {
   }
 }
 
-/** Does not block the process if a network file system hangs. */
+/** The room for a new file. Does not block the process if a network file system hangs. */
 export function measureFreeBytes(directory: string): Promise<number> {
-  return statfs(directory).then(freeBytesOf, () => Number.POSITIVE_INFINITY);
+  return statfs(directory).then(roomOf, () => Number.POSITIVE_INFINITY);
+}
+
+export function roomOf(stats: StatsFs): number {
+  // File systems without a limit on inodes report none at all.
+  return stats.files > 0 && stats.ffree === 0 ? 0 : freeBytesOf(stats);
 }
 
 function freeBytesOf({ bavail, bsize, frsize }: StatsFs & { frsize?: number }): number {

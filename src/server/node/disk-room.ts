@@ -30,6 +30,6 @@ function warnIfShort(node: NodeDriver, freeBytes: number): void {
   const [free, needed] = [freeBytes, neededBytes].map((bytes) => Math.round(bytes / 2 ** 20));
   const text =
     `the disk of ${node.self} has ${free} MiB free, but its Raft log and checkpoint need ` +
-    `${needed} MiB, so a restart could lose items: free some space before you stop it`;
+    `${needed} MiB, so a restart could lose items: free some space or inodes before you stop it`;
   node.warnings.raise({ kind: "disk_full", text, subject: "disk" }, node.options.ports.clock.now());
 }
