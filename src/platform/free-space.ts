@@ -14,17 +14,15 @@ export function freeBytesIn(directory: string): number {
   }
 }
 
-/** The room for a new file. Does not block the process if a network file system hangs. */
+/** Does not block the process if a network file system hangs. */
 export function measureFreeBytes(directory: string): Promise<number> {
-  return statfs(directory).then(roomOf, () => Number.POSITIVE_INFINITY);
+  return statfs(directory).then(freeBytesOf, () => Number.POSITIVE_INFINITY);
 }
 
-export function roomOf(stats: StatsFs): number {
-  // File systems without a limit on inodes report none at all.
-  return stats.files > 0 && stats.ffree === 0 ? 0 : freeBytesOf(stats);
-}
-
-function freeBytesOf({ bavail, bsize, frsize }: StatsFs & { frsize?: number }): number {
+export function freeBytesOf(stats: StatsFs & { frsize?: number }): number {
+  const { bavail, bsize, frsize, files, ffree } = stats;
+  // No new file fits without an inode. File systems that do not limit inodes report none at all.
+  if (files > 0 && ffree === 0) return 0;
   // Blocks are counted in `frsize`, which older Node.js versions omit. On Docker Desktop's bind
   // mounts, `bsize` is 256 times as large.
   return bavail * (frsize || bsize);
