@@ -31,8 +31,8 @@ export function absentWorkerText(group: JobGroup): string {
     case "cdc":
       return (
         `no origin worker follows the database for ${namespaces}, so changed rows are not ` +
-        `invalidated: start \`holdfast origin\`, or ${forgetAdvice(group)} and drop its ` +
-        "replication slot once no worker uses it"
+        "invalidated: start `holdfast origin`, read the logs of those that run, or " +
+        `${forgetAdvice(group)} and drop its replication slot once no worker uses it`
       );
     case "purge":
       return (
