@@ -19,10 +19,14 @@ export function measureFreeBytes(directory: string): Promise<number> {
   return statfs(directory).then(freeBytesOf, () => Number.POSITIVE_INFINITY);
 }
 
-export function freeBytesOf(stats: StatsFs & { frsize?: number }): number {
-  const { bavail, bsize, frsize, files, ffree } = stats;
-  // No new file fits without an inode. File systems that do not limit inodes report none at all.
-  if (files > 0 && ffree === 0) return 0;
+/** Existing files can still grow without a free inode, so this is separate from the free bytes. */
+export async function lacksInodes(directory: string): Promise<boolean> {
+  const stats = await statfs(directory).catch(() => undefined);
+  // File systems that do not limit inodes report none at all.
+  return stats !== undefined && stats.files > 0 && stats.ffree === 0;
+}
+
+function freeBytesOf({ bavail, bsize, frsize }: StatsFs & { frsize?: number }): number {
   // Blocks are counted in `frsize`, which older Node.js versions omit. On Docker Desktop's bind
   // mounts, `bsize` is 256 times as large.
   return bavail * (frsize || bsize);

@@ -1,7 +1,7 @@
 // Real nodes that stop short of disk space or descriptors save what fits, and report the rest.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { createConnection } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ beforeAll(build);
 
 const keys = Array.from({ length: 200 }, (_, at) => `k${at}`);
 const mountArgs = (folder: string) => [
-  ...["-rm", "sh", "-c", 'mount -t tmpfs -o size=4m none "$0" && echo && exec cat'],
+  ...["-rm", "sh", "-c", 'mount -t tmpfs -o size=4m,nr_inodes=200 none "$0" && echo && exec cat'],
   folder,
 ];
 const canMount = spawnSync("unshare", mountArgs(tmpdir()), { input: "" }).status === 0;
@@ -56,7 +56,7 @@ async function machine(disk: "small" | "large" = "small") {
     const values = await eventually(() => cache.namespace(name).getMany(keys));
     return values.filter((value) => value !== undefined).length;
   };
-  return { run, fill, count, port: ports.base };
+  return { run, fill, count, data, port: ports.base };
 }
 
 const sizes = "--shards 2 --memory 256mb";
@@ -79,6 +79,22 @@ describe.skipIf(!canMount)("with user namespaces for a small volume", () => {
       expect(await count("pages")).toBeGreaterThan(0);
     },
   );
+
+  it.each([0, 1])("keeps the sessions on a disk with %i free inodes", async (free) => {
+    const { run, fill, count, data } = await machine();
+    const node = run(single);
+    await fill("sessions", "none", 100);
+    const length = statfsSync(data).ffree - free;
+    const files = Array.from({ length }, (_, at) => join(data, `other-${at}`));
+    for (const file of files) writeFileSync(file, "");
+    node.child.kill("SIGTERM");
+    // Without an inode the stop must wait, and with one it must not need to.
+    await (free === 0 ? delay(2000) : exitStatusOf(node));
+    for (const file of files) rmSync(file);
+    expect(await exitStatusOf(node)).toBe(0);
+    run(single);
+    expect(await count("sessions")).toBe(keys.length);
+  });
 
   it("warns of a nearly full disk without a durable namespace", async () => {
     const [small, large] = [await machine("small"), await machine("large")];

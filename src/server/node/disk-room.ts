@@ -3,7 +3,7 @@
 
 import type { NodeDriver } from "../../driver/node.js";
 import { unevictableBytesOf } from "../../model/memory/room.js";
-import { measureFreeBytes } from "../../platform/free-space.js";
+import { lacksInodes, measureFreeBytes } from "../../platform/free-space.js";
 import { reserveBytes } from "./set-aside/room.js";
 
 const intervalMs = 5000;
@@ -15,7 +15,7 @@ export function watchDiskRoom(node: NodeDriver, directory: string): () => void {
     // On a network file system that hangs, each call would take another thread.
     if (isMeasuring) return;
     isMeasuring = true;
-    const freeBytes = await measureFreeBytes(directory);
+    const freeBytes = (await lacksInodes(directory)) ? 0 : await measureFreeBytes(directory);
     isMeasuring = false;
     if (freeBytes < reserveBytes + node.options.memoryBytes) warnIfShort(node, freeBytes);
   };

@@ -4,7 +4,7 @@
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { freeBytesIn } from "../../../platform/free-space.js";
+import { freeBytesIn, lacksInodes } from "../../../platform/free-space.js";
 import { renameDurably, syncPathBlocking } from "../../../platform/sync-path.js";
 import { type Inventory, readInventory } from "./inventory.js";
 
@@ -39,6 +39,10 @@ export class OldCheckpoints {
 
   freeBytes(): number {
     return this.#disk.freeBytes(this.#data);
+  }
+
+  lacksInodes(): Promise<boolean> {
+    return lacksInodes(this.#data);
   }
 
   /** Includes the folders of `--rejoin`. */

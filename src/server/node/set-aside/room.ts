@@ -39,6 +39,8 @@ export async function awaitRoomForStop(
   files: OldCheckpoints,
   { essentialBytes = 0, canWait }: CheckpointContents,
 ): Promise<void> {
+  const isShort = async (): Promise<boolean> =>
+    files.freeBytes() < essentialBytes + spareBytes || (await files.lacksInodes());
   // ⚑ stop-awaits-room
-  while (files.freeBytes() < essentialBytes + spareBytes && canWait?.()) await delay(pollMs);
+  while ((await isShort()) && canWait?.()) await delay(pollMs);
 }
