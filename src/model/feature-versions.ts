@@ -177,7 +177,7 @@ export const introducedIn = {
   /** A move does not wait for a replacement on a witness, or in a region that needs none. */
   usableSpares: 9,
 
-  // The next release
+  // Release 1.0.0-rc.3
   /** A third node notes what a shard's last backup misses, so that it can still be promoted. */
   standbys: 10,
   /** Nodes report the protocol and request count of their clients to the console. */
