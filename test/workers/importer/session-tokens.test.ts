@@ -1,4 +1,4 @@
-// Before the cutover, versions are hashes of the source's values, and no positions in a shard's log.
+// Before the cutover, versions are hashes of the source's values, not positions in a shard's log.
 import { describe, expect, it } from "vitest";
 import { connect, text } from "../../../src/sdk/index.js";
 import { hasRedis7 } from "../../support/redis-server.js";
