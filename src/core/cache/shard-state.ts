@@ -516,16 +516,15 @@ export class ShardState {
     this.tags.dropNamespace(removed.id);
     this.dirty.remove(removed.id);
     this.watchlist.remove(removed);
-    if (removed.owner === 0) return;
     const items: Handle[] = [];
     removed.order.visitAll((item) => items.push(item));
     for (const item of items) this.remove(item, false);
-    this.holders[removed.owner] = undefined;
-    this.memory.removeOwner(removed.owner);
-    if (removed.pageOwner === 0) return;
-    this.pages.freeNamespace(removed, this.freePage);
-    this.holders[removed.pageOwner] = undefined;
-    this.memory.removeOwner(removed.pageOwner);
+    // Pages can arrive before any item does, so either owner id may be assigned alone.
+    if (removed.pageOwner !== 0) this.pages.freeNamespace(removed, this.freePage);
+    for (const owner of [removed.owner, removed.pageOwner].filter(Boolean)) {
+      this.holders[owner] = undefined;
+      this.memory.removeOwner(owner);
+    }
   }
 
   /**

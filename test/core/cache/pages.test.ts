@@ -1,7 +1,7 @@
 // Pages hold the body of a large value and share its item's lifetime.
 
 import { describe, expect, it } from "vitest";
-import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-checks.js";
+import { checkStore, digestOf, viewOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { payloadBytes, type StepProgram } from "../../../src/model/atomic-operation.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
@@ -277,6 +277,29 @@ describe("pages", () => {
     // A rewind restores the item without its pages.
     shard.store.install(item);
     expect(run(shard, "notes {k}a")).toBe(notes);
+  });
+
+  it.each([
+    ["only pages", isPageKey],
+    ["only their item", (key) => !isPageKey(key)],
+    ["both", () => true],
+    ["neither", () => false],
+  ])("are freed with their namespace when a split has moved %s", (_, isMoved) => {
+    const shard = shardWith();
+    fill(shard, "{k}a", 10);
+    const namespace = namespaceId(7);
+    const keys = allItems(shard).map(({ key }) => key.slice());
+    const cut = slotOfText("k");
+    const upper = { shard: shardId(1), slots: { lo: slot(cut + 1), hi: slot(16_383) } };
+    shard.engine.fork(shardId(0), { lo: slot(0), hi: slot(cut) }, [upper]);
+    for (const key of keys.filter(isMoved)) shard.store.copyOf({ namespace, key });
+
+    shard.log({ kind: "drop", namespace, version: 2 });
+    checkStore(shard.store);
+    while (shard.engine.maintain());
+    for (let i = 0; i < 3; i++) shard.store.sweep(sequence(shard.last), 1000);
+
+    expect(viewOf(shard.store).hasPages).toBe(false);
   });
 
   it("are inaccessible through client keys, and require cluster-wide support", () => {
