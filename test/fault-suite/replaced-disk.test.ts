@@ -8,7 +8,7 @@ it.each(["running", "stopped"])("keeps a new disk that votes while all nodes are
   const stage = new Stage({ seed: 1, knobs: { ...directedKnobs(1), autoVoters: true } });
   stage.boot();
   stage.runFor(2 * stage.fullLeaseMs);
-  const [node] = stage.others(stage.leader());
+  const node = stage.primary(stage.shardOffLeader().id);
   const firstStore = node.disk.storeId;
   node.restartEmpty();
   const votingStore = () => node.membership?.voters.find(({ id }) => id === node.id)?.storeId;
