@@ -27,7 +27,7 @@ import { availabilityOf, type FaultSpan } from "./availability.js";
 import { coverageOf } from "./coverage.js";
 import { DataLoad } from "./data/data-load.js";
 import { DurableLoad, durableNamespace, isHazardous } from "./durable-workload.js";
-import { faults } from "./faults.js";
+import { type FaultName, faults } from "./faults.js";
 import { Load } from "./load.js";
 import { MemoryLoad, memoryNamespaces } from "./memory-workload.js";
 import { NestedLoad, nestedNamespaces } from "./nested-workload.js";
@@ -44,6 +44,12 @@ const regionsHealMsMax = 60_000;
 /** How long clients continue after everything is healed. */
 const calmMs = 3000;
 const pollMs = 100;
+/** The other disk may register and receive data before the end of the fault takes it away. */
+const faultsWithOtherDisk: readonly FaultName[] = [
+  "replace",
+  "copy-machine",
+  "mistake-emptied-minority",
+];
 
 /** Runs a plan to its end or to the first violation. */
 export function runPlan(plan: Plan, watch: RunWatch = {}): SeedReport {
@@ -286,12 +292,12 @@ class Run {
   #awaitLostDisks(): void {
     const { facts, nodes } = this.#cluster;
     const { faults, knobs, returnWaitMs = knobs.settings.returnWaitMs } = this.#plan;
-    const isMistaken = faults.some(({ name }) => name.startsWith("mistake-emptied"));
+    const hadOtherDisk = faults.some(({ name }) => faultsWithOtherDisk.includes(name));
     const deferred = (): string | undefined => {
       const node = [...nodes.values()].find(({ running }) => running?.driver.registrationProblem);
       return node && `${node.id} is not allowed to register`;
     };
-    if ((facts.emptyRestarts > 0 || isMistaken) && deferred() !== undefined)
+    if ((facts.emptyRestarts > 0 || hadOtherDisk) && deferred() !== undefined)
       this.#until("lost disk", returnWaitMs + calmMs, deferred);
   }
 
