@@ -220,6 +220,22 @@ export const restartMutants: readonly Mutant[] = [
     seedsMax: 10,
   },
   {
+    name: "seals-during-a-handover",
+    rule: "§12 the last nodes of a cluster finish their handovers before they seal",
+    at: "last-nodes-end-their-handovers",
+    change: alwaysFalse,
+    scenarios: ["proof-after-a-late-handover"],
+    seedsMax: 30,
+  },
+  {
+    name: "seals-before-its-backups-follow",
+    rule: "§12 a new primary in a stopping cluster waits for its backups before it seals",
+    at: "last-primary-awaits-its-backups",
+    change: valued("false"),
+    scenarios: ["proof-after-a-late-handover"],
+    seedsMax: 30,
+  },
+  {
     name: "ends-unannounced",
     rule: "§12 a node exits only once its intent to return is committed",
     at: "announced-before-the-end",

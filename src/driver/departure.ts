@@ -26,12 +26,16 @@ export type DepartureOptions = {
 
 /** The time without progress after which a stopping node waits no longer. */
 export const stallMs: Duration = 3000;
+/** How long the last nodes wait for a change of primary: a few round trips between continents. */
+const primaryChangeMsMax: Duration = 500;
 
 export class Departure {
   readonly #options: DepartureOptions;
   /** The best value of each measure of progress, so that repeated attempts do not count. */
   readonly #best = new Map<string, number>();
   #progressAt: Instant;
+  /** When this node first found that no other node stays. */
+  #onlyNodeSince: Instant | undefined;
 
   constructor(options: DepartureOptions, now: Instant) {
     this.#options = options;
@@ -57,6 +61,7 @@ export class Departure {
     const isOnlyNode = ![...nodes.values()].some(
       (node) => node.id !== self && node.state === "ACTIVE" && holdsItems(node),
     );
+    if (isOnlyNode && this.#awaitsPrimaryChange(now)) return "waiting";
     const canExit = (remaining === 0 && !isVoter && role !== "leader") || isOnlyNode;
     // ⚑ leave-after-hand-over
     if (canExit && !isShutdownUnrecorded(options, leader)) return "over";
@@ -69,6 +74,23 @@ export class Departure {
     // In earlier versions, other stopping nodes are awaited only if a quorum records their stops.
     if (this.#options.state().clusterVersion < introducedIn.activation) return false;
     return this.#endsQuorum() && dependentShards(this.#options).backups.length > 0;
+  }
+
+  /**
+   * A handover begins an epoch. If either side sealed before both are in it, the backup would lack
+   * the proof of the last write, and could not take over if the primary's machine stayed down.
+   */
+  #awaitsPrimaryChange(now: Instant): boolean {
+    const { state, member, replicas } = this.#options;
+    const self = member();
+    this.#onlyNodeSince ??= now;
+    if (self === undefined || now >= after(this.#onlyNodeSince, primaryChangeMsMax)) return false;
+    const held = state().shards.filter(({ inSync }) => hasMember(inSync, self));
+    // ⚑ last-nodes-end-their-handovers
+    if (held.some(({ pendingOp }) => pendingOp !== undefined)) return true;
+    const backups = held.flatMap(({ id }) => replicas(id));
+    // ⚑ last-primary-awaits-its-backups
+    return backups.some((one) => one.inSync && one.state === "probing");
   }
 
   #endsQuorum(): boolean {

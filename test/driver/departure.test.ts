@@ -82,6 +82,22 @@ it.each([
   expect(world.now).toBe(exitAt);
 });
 
+it.each([
+  ["a handover", { pendingOp: 7 }, {}, 600],
+  ["a backup that has not joined the epoch", {}, { inSync: true, state: "probing" }, 600],
+  ["nothing", {}, { inSync: true, state: "streaming" }, 100],
+])("waits at most 500 ms for %s when all nodes stop", (_, shard, copy, exitAt) => {
+  const { world, step } = stoppingNode();
+  world.states = { n2: "DRAINING", n3: "DRAINING" };
+  world.shard = { primary: member("n1"), inSync: [member("n1"), member("n2")], ...shard };
+  Object.assign(world.copy, copy);
+  for (world.now = 100; world.now < 5000; world.now += 100) {
+    step();
+    if (world.hasExited) break;
+  }
+  expect(world.now).toBe(exitAt);
+});
+
 it("does not wait to leave the in-sync sets if its exit ends the quorum", () => {
   const { world, step } = stoppingNode();
   world.states = { n2: "ACTIVE", n3: "FENCED" };

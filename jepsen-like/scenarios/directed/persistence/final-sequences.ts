@@ -203,7 +203,46 @@ const laterEpoch: Directed = {
   },
 };
 
+/** The distant node's stop is recorded late, so the others begin handovers to it. */
+const openHandOvers: Directed = {
+  name: "proof-after-a-late-handover",
+  rule: "§12 a cluster that stops during handovers resumes without their target",
+  knobs: {
+    nodes: 3,
+    voters: 3,
+    shards: 6,
+    ...withCopies(2),
+    regions: {
+      of: ["eu", "eu", "us"],
+      distanceMs: { "eu us": 20 },
+      settings: { home: "eu", survive: "region" },
+    },
+  },
+  script(stage) {
+    const distant = stage.node(3);
+    const others = stage.others(distant);
+    for (const gapMs of [0, 5, 10, 20, 40]) {
+      for (const node of others) node.terminate();
+      stage.runFor(gapMs);
+      distant.terminate();
+      stage.until("the exits", () => stage.others().every(({ running }) => !running));
+      const { shards } = stage.cluster.control.newest;
+      const complete = shards.filter(({ inSync }) => inSync.some((one) => one.node !== distant.id));
+      for (const node of others) node.boot();
+      const isServed = ({ id }: { id: number }) => others.some((node) => stage.serves(node, id));
+      stage.eventually(
+        `service after a gap of ${gapMs} ms`,
+        () => complete.every(isServed),
+        14_000,
+      );
+      startAll(stage);
+      stage.runFor(5000);
+    }
+  },
+};
+
 export const finalSequenceScenarios: readonly Directed[] = [
+  openHandOvers,
   missingPrimary,
   missingRecords,
   pauseEnds,
