@@ -136,6 +136,7 @@ const nightlyFiles = {
     "test/adapters/query/query-processes.test.ts",
     "test/redis/large-steps.test.ts",
     "test/queues/crashes.test.ts",
+    "test/queues/failover.test.ts",
   ],
   computing: [
     // The fault suite's own tools, third-party bundlers, and the release script.

@@ -219,6 +219,8 @@ export const limits = {
    * outlasts most failovers.
    */
   longOwnerWaitMs: 3000,
+  /** Leases that a Redis command on unevictable items waits: an election, a failover and slack. */
+  ownerWaitLeases: 3,
   /** The wait for unary gRPC calls. Deduplication assumes that retries end within a minute. */
   failoverWaitMs: 30_000,
   /** Milliseconds for a request without a deadline. */

@@ -1,6 +1,8 @@
 // The queue libraries that must behave as on Redis, and the database that they use.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { namespaceId } from "../../src/model/ids.js";
+import { namespaceSlotOf } from "../../src/model/one-slot.js";
 import type { CacheClient } from "../../src/sdk/index.js";
 import { bull, bullmq } from "./bull-programs.js";
 import { processPrograms } from "./process-programs.js";
@@ -31,4 +33,14 @@ export async function createQueueDatabase(
     redis_db: `${queueDatabase}`,
     ...overrides,
   });
+}
+
+/** The primary of the queues' shard. */
+export async function queuePrimary(client: CacheClient): Promise<string> {
+  // The id of a namespace is the version of its first config.
+  const slot = namespaceSlotOf(namespaceId((await client.admin.namespace("jobs")).configVersion));
+  const records = (await client.admin.shards()).map(({ record }) => record);
+  const home = records.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
+  if (home?.primary === undefined) throw new Error(`slot ${slot} has no primary`);
+  return home.primary.node;
 }

@@ -2,12 +2,10 @@
 // and restarted. None may lose a job, or do one twice, where it would not on Redis.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { namespaceId } from "../../src/model/ids.js";
-import { namespaceSlotOf } from "../../src/model/one-slot.js";
 import { until } from "../eventually.js";
 import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
-import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.js";
+import { allPrograms, createQueueDatabase, queueDatabase, queuePrimary } from "./all-programs.js";
 import { Balancer } from "./balancer.js";
 import { JobLedger, type StageStats } from "./job-ledger.js";
 import type { Program } from "./program.js";
@@ -39,7 +37,7 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   await using cluster = await ProcessCluster.start({ nodes: nodes.length, basePort, shards: 4 });
   await createQueueDatabase(cluster.client);
   const portOf = (node: string): number => basePort + 50 + nodes.indexOf(node);
-  const primary = await primaryOf(cluster);
+  const primary = await queuePrimary(cluster.client);
   const nonPrimary = nodes.find((node) => node !== primary) ?? primary;
   await using balancer = await Balancer.start([portOf(nonPrimary)]);
   const address = { host: "127.0.0.1", port: balancer.port, db: queueDatabase };
@@ -76,16 +74,6 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   } finally {
     await Promise.all(ledgers.map((ledger) => ledger[Symbol.asyncDispose]()));
   }
-}
-
-/** The primary of the queues' shard. */
-async function primaryOf({ client }: ProcessCluster): Promise<string> {
-  // The id of a namespace is the version of its first config.
-  const slot = namespaceSlotOf(namespaceId((await client.admin.namespace("jobs")).configVersion));
-  const records = (await client.admin.shards()).map(({ record }) => record);
-  const home = records.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
-  if (home?.primary === undefined) throw new Error(`slot ${slot} has no primary`);
-  return home.primary.node;
 }
 
 async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Row[]> {

@@ -2,7 +2,7 @@
 // completion.ts then handles their side effects, such as notifications.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { after } from "../../base/time.js";
+import { after, type Duration } from "../../base/time.js";
 import { plainFootprint } from "../../core/cache/footprint.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
@@ -19,7 +19,7 @@ import type {
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { ReadMode } from "../../model/namespace-config.js";
+import { isUnevictable, type ReadMode } from "../../model/namespace-config.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
@@ -98,6 +98,8 @@ export type DataOptions = {
   readonly processName: string;
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
+  /** How long a failover currently waits for the lease of a primary. */
+  readonly leaseWaitMs: () => Duration;
   readonly meta: NamespaceMetaCache;
   /** Whether this node is the slot's primary, and has served it. */
   readonly leads: (slot: Slot) => boolean;
@@ -420,17 +422,30 @@ export class Data {
     return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
+  /**
+   * Most Redis clients do not retry errors, so their requests wait out a failover here. With a long
+   * lease, an error serves the user of a cache better, but would make a job queue fail a job.
+   */
+  #ownerWaitMs(namespace: string): Duration {
+    const { leaseWaitMs, databases } = this.options;
+    const failoverMs = Math.min(limits.ownerWaitLeases * leaseWaitMs(), limits.longDeadlineMs);
+    if (failoverMs <= limits.longOwnerWaitMs) return limits.longOwnerWaitMs;
+    return isUnevictable(databases.configOf(namespace)) ? failoverMs : limits.longOwnerWaitMs;
+  }
+
   /** Sends a request to the shard that owns its key. */
   execute(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
     const { cache, clock } = this.options;
     const now = clock.now();
+    const ownerWaitMs = this.#ownerWaitMs(request.namespace);
+    // A primary starts a long operation within any extended timeout, so extend it fully.
+    const timeoutMsMin = ownerWaitMs > limits.longOwnerWaitMs ? limits.longDeadlineMs : 0;
     const options = {
-      deadline: after(now, redisTimeoutMs(request)),
+      deadline: after(now, Math.max(redisTimeoutMs(request), timeoutMsMin)),
       linkDeadline: after(now, limits.longDeadlineMs),
       mayForward: true,
       epoch: 0,
-      // Most Redis clients do not retry errors, so their requests wait out a failover here.
-      ownerWaitMs: limits.longOwnerWaitMs,
+      ownerWaitMs,
       mayTakeLong: true,
       readYourWrites: routing.readYourWrites,
       caller: routing.caller,

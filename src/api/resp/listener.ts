@@ -352,6 +352,7 @@ export class RedisListener {
         slots,
         hasEventSubscribers: () => pubsub.remote.hasEventSubscribers(),
       }),
+      leaseWaitMs: () => node.state.settings.leaseWaitMs,
       leads: (slot) => plain.leads(slot),
       processName: `wait-${bootId}`,
       slots,

@@ -38,6 +38,11 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Timeout of a request without a deadline", time(limits.defaultDeadlineMs)],
     ["Wait for a primary, before `NO_PRIMARY`", time(limits.ownerWaitMs)],
     ["The same for `getOrLoad` and Redis clients", time(limits.longOwnerWaitMs)],
+    [
+      "The same for Redis clients, in a namespace with unevictable items",
+      `${limits.ownerWaitLeases} leases, from ${time(limits.longOwnerWaitMs)} ` +
+        `to ${time(limits.longDeadlineMs)}`,
+    ],
     ["The same for unary gRPC calls, within their deadline", time(limits.failoverWaitMs)],
     ["Wait of a large write for a saturated link", "Half its timeout"],
     ["The same for Redis and HTTP commands", time(limits.longDeadlineMs)],
