@@ -553,8 +553,14 @@ export class CacheService {
     return this.#node.shard(id)?.mayServe() ?? false;
   }
 
+  /** An outage is no failover, and a stopping node must reply before it closes its connections. */
+  readonly #awaitsFailover = (id: ShardId | undefined): boolean =>
+    !this.#node.isLeaving() &&
+    !this.#node.availability.isUnavailable(this.#node.map().shards[id ?? -1]);
+
   #tick(now: Instant): void {
-    for (const context of this.#parking.expired(now)) this.#failNoPrimary(context);
+    for (const context of this.#parking.expired(now, this.#awaitsFailover))
+      this.#failNoPrimary(context);
     if (this.#node.isCutOff()) this.#failUnreachable();
     this.#newNamespaces.tick(now);
     this.#resumeWaiting(true);

@@ -52,6 +52,8 @@ export type DataNode = {
   readonly availability: Omit<ShardAvailability, "tick">;
   /** Whether this node is partitioned from the cluster's majority. */
   isCutOff(): boolean;
+  /** Whether this node has begun a graceful stop. */
+  isLeaving(): boolean;
   /** Whether this node is partitioned from `node`. */
   isCutOffFrom(node: NodeId): boolean;
   /** The name of the connected process of a node; undefined if there is none. */
@@ -93,6 +95,7 @@ export function dataNodeOf(node: NodeDriver): DataNode {
       return node.ages;
     },
     isCutOff: () => node.isCutOff(),
+    isLeaving: () => node.leaving,
     isCutOffFrom: (other) => node.isCutOffFrom(other),
     processOf: (other) => {
       const facts = transport.peerInfo(other);

@@ -46,7 +46,7 @@ export class NewNamespaces {
     this.#queriedThisTick = false;
     if (this.#current.length + this.#next.length === 0) return;
     for (const parking of [this.#current, this.#next]) {
-      for (const context of parking.expired(now)) this.#resume(context, false);
+      for (const context of parking.expired(now, () => true)) this.#resume(context, false);
     }
     if (this.#next.length > 0) this.#query();
   }

@@ -206,7 +206,7 @@ export class OrderedRequests implements ClientCache {
     const requests = batch.map(({ request }) => request);
     const payload = message(batchRequest, undefined, version).encodePooled(requests);
     this.#pacer.charge(to, payload.length);
-    const deadline = after(clock.now(), limits.defaultDeadlineMs);
+    const deadline = after(clock.now(), batch[0]?.timeoutMs ?? limits.defaultDeadlineMs);
     const decode = (encoded: Uint8Array): ShardResult[] =>
       batchResponse.decode(encoded).map(forwardFormatOf(version).responseCodec.decode);
     const shards = batch.map(({ request }) => shardOf(this.#node.map(), request));

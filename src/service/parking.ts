@@ -1,7 +1,7 @@
 // Queues requests until their shard has a serving primary.
 
 import { after, earlier, type Instant } from "../base/time.js";
-import { valueBytesOf } from "../model/data-request.js";
+import { valueBytesOf, waitMsOf } from "../model/data-request.js";
 import type { ShardId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { WaitQueue } from "../model/wait-queue.js";
@@ -23,8 +23,22 @@ export class Parking extends WaitQueue<RequestContext, ShardId | undefined> {
     return this.add(context, shard);
   }
 
-  /** Removes and returns the requests whose deadline has passed or whose caller has given up. */
-  expired(now: Instant): RequestContext[] {
-    return this.take(({ ownerDeadline, options }) => ownerDeadline <= now || isCancelled(options));
+  /**
+   * Removes and returns the requests whose deadline has passed or whose caller has given up.
+   * @param awaitsFailover whether it is still worth waiting out a long lease for the shard
+   */
+  expired(now: Instant, awaitsFailover: (shard: ShardId | undefined) => boolean): RequestContext[] {
+    return this.take((context, shard) => {
+      if (context.ownerDeadline <= now || isCancelled(context.options)) return true;
+      return waitsOutLongLease(context, now) && !awaitsFailover(shard);
+    });
   }
+}
+
+/** Whether a Redis command is still waiting only because the lease is long. */
+function waitsOutLongLease(context: RequestContext, now: Instant): boolean {
+  const { request, options, startedAt, isLongRunning } = context;
+  if (options.mayTakeLong !== true || isLongRunning || waitMsOf(request) > 0) return false;
+  const isExtended = (options.ownerWaitMs ?? 0) > limits.longOwnerWaitMs;
+  return isExtended && now >= after(startedAt, limits.longOwnerWaitMs);
 }

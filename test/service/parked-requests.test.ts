@@ -79,7 +79,8 @@ function setUp() {
     calls,
     metrics: { count: () => undefined, gauge: () => undefined },
     map: () => map,
-    state: { clusterVersion: 1 },
+    state: { clusterVersion: 1, namespaces: new Map([["n", { config: { eviction: "none" } }]]) },
+    isLeaving: () => false,
     shard: () => undefined,
     isCutOff: () => false,
     availability: { isUnavailable: () => false, recordFailure() {}, recordResponse() {} },
@@ -103,7 +104,7 @@ function setUp() {
       await Promise.resolve();
     }
   };
-  return { link, results, get, ticks };
+  return { node, link, results, get, ticks };
 }
 
 it("probes a lost owner once per tick, and resumes all waiters when it responds", async () => {
@@ -156,3 +157,24 @@ it("does not forward a request that was cancelled before its turn", () => {
   expect(link.calls).toBe(0);
   expect(results).toMatchObject([{ error: { outcome: "refused" } }]);
 });
+
+it.each([
+  ["a failover", 12_000, () => undefined],
+  ["a stop", limits.longOwnerWaitMs, (node) => Object.assign(node, { isLeaving: () => true })],
+  [
+    "an outage",
+    limits.longOwnerWaitMs,
+    (node) => Object.assign(node.availability, { isUnavailable: () => true }),
+  ],
+] satisfies [string, number, (node: ReturnType<typeof setUp>["node"]) => unknown][])(
+  "during %s, refuses a Redis command that waits out a long lease after %i ms",
+  async (_, waitMs, begin) => {
+    const { node, results, get, ticks } = setUp();
+    get("k", { deadline: instant(30_000), ownerWaitMs: 12_000, mayTakeLong: true });
+    begin(node);
+    await ticks(waitMs / 25 - 1);
+    expect(results).toEqual([]);
+    await ticks(1);
+    expect(results).toMatchObject([{ ok: false, error: { code: "NO_PRIMARY" } }]);
+  },
+);

@@ -39,7 +39,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Wait for a primary, before `NO_PRIMARY`", time(limits.ownerWaitMs)],
     ["The same for `getOrLoad` and Redis clients", time(limits.longOwnerWaitMs)],
     [
-      "The same for Redis clients, in a namespace with unevictable items",
+      "The same for Redis clients, in a namespace with unevictable items, during a failover",
       `${limits.ownerWaitLeases} leases, from ${time(limits.longOwnerWaitMs)} ` +
         `to ${time(limits.longDeadlineMs)}`,
     ],
