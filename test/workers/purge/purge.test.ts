@@ -8,6 +8,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -195,6 +196,11 @@ describe.skipIf(!existsSync("/usr/sbin/varnishd"))("Varnish", () => {
           expect.stringContaining(" "),
         ]);
       });
+    // A refresh may run at any time, and would cache a file that is still empty.
+    const setPrice = (price: string): void => {
+      writeFileSync(`${product}.new`, price);
+      renameSync(`${product}.new`, product);
+    };
     // While the product cannot be read, the application has only the stale page.
     const expectStaleUntil = async (old: string, price: string): Promise<void> => {
       await eventually(async () => expect(await bodyOf(`${app}/products/7`)).toBe(old));
@@ -205,11 +211,11 @@ describe.skipIf(!existsSync("/usr/sbin/varnishd"))("Varnish", () => {
           "private, no-store",
         ]);
       });
-      writeFileSync(product, price);
+      setPrice(price);
       await expectCached(price);
       rmSync(product);
     };
-    writeFileSync(product, "10 EUR");
+    setPrice("10 EUR");
     await expectCached("10 EUR");
     rmSync(product);
     await client.namespace("pages").invalidateTags(["product:7"], { soft: true, wait: "all" });
