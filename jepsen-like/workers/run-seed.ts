@@ -50,12 +50,15 @@ export async function runWorkerSeed(
   };
   const random = new Random(seed);
   await using cluster = await LiveCluster.start({ ...clusterOptions, basePort });
-  await boot(cluster).catch((error: unknown) => {
+  const startModel = async (): Promise<WorkerModel> => {
+    await boot(cluster);
+    await cluster.operator.setCluster({ auto_split: "off" });
+    return scenario.start({ cluster, random: random.fork(), log });
+  };
+  await using model = await startModel().catch((error: unknown) => {
     for (const line of cluster.lastOutput(4)) log(line);
     throw error;
   });
-  await cluster.operator.setCluster({ auto_split: "off" });
-  await using model = await scenario.start({ cluster, random: random.fork(), log });
   await using workers = new WorkerPool(cluster, model);
   await using clients = new Clients(model);
   const run: Run = { cluster, random, log, model, workers, clients, injected: [] };

@@ -15,12 +15,13 @@ const faultsOf: Readonly<Record<string, readonly string[]>> = {
 
 it.skipIf(postgresBinDir() === undefined).concurrent.for(originScenarios)(
   "passes $name",
-  async (scenario, { expect }) => {
+  async (scenario, { expect, onTestFailed }) => {
     const lines: string[] = [];
+    onTestFailed(() => console.log(lines.join("\n")));
     const faults = faultsOf[scenario.name] ?? [];
     const log = (line: string): number => lines.push(line);
     const report = await runWorkerSeed(scenario, { seed: 1, faults, basePort, log });
-    expect(report, lines.join("\n")).toMatchObject({ injected: faults, violation: undefined });
+    expect(report).toMatchObject({ injected: faults, violation: undefined });
     expect(report.requests).toBeGreaterThan(20);
   },
 );

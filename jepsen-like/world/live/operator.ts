@@ -2,6 +2,7 @@
 // proxies, so that its own faults do not affect what it learns.
 
 import { randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
 import { runCachectl } from "../../../cli/program.js";
 import type { cache } from "../../../src/gen/messages.js";
 import { adminServiceDefinition as admin } from "../../../src/gen/services.js";
@@ -21,6 +22,9 @@ import { type LeaseChange, leaseChangeOf } from "./lease-change.js";
 /** The timeout of a request to one node. */
 const requestMsMax = 1500;
 const changeMsMax = 3000;
+/** The time for a change that a run cannot do without. Generous, since the machine may be busy. */
+const requiredChangeMsMax = 60_000;
+const retryPauseMs = 200;
 
 export type ClusterOperation = cache.v1.Operation.$Shape;
 
@@ -103,10 +107,10 @@ export class Operator implements Disposable {
     });
   }
 
-  /** Creates a namespace, and returns its id. @throws {CacheError} if it fails on every node */
+  /** Creates a namespace, and returns its id. @throws {CacheError} if it keeps failing */
   async createNamespace(name: string, config: Readonly<Record<string, string>>): Promise<number> {
     const request = { name, config: { ...config }, requestId: randomUUID(), basisIndex: 0 };
-    return (await this.#change(admin.createNamespace, request)).id;
+    return (await this.#requiredChange(admin.createNamespace, request)).id;
   }
 
   /** Changes a namespace's policies. @throws {CacheError} if it fails on every node */
@@ -114,9 +118,9 @@ export class Operator implements Disposable {
     await this.#change(admin.setNamespace, { name, config: { ...config } });
   }
 
-  /** Changes cluster settings. @throws {CacheError} if it fails on every node */
+  /** Changes cluster settings. @throws {CacheError} if it keeps failing */
   async setCluster(settings: Readonly<Record<string, string>>): Promise<void> {
-    await this.#change(admin.setCluster, { settings: { ...settings } });
+    await this.#requiredChange(admin.setCluster, { settings: { ...settings } });
   }
 
   /** Hands a shard over to another replica. @throws {CacheError} when it is refused */
@@ -158,6 +162,21 @@ export class Operator implements Disposable {
       if (reply !== undefined) return reply;
     }
     return undefined;
+  }
+
+  /** Repeats an idempotent change while it fails with a retryable error. */
+  async #requiredChange<Request, Reply>(
+    method: UnaryMethod<Request, Reply>,
+    request: Request,
+  ): Promise<Reply> {
+    for (const deadline = performance.now() + requiredChangeMsMax; ; await delay(retryPauseMs)) {
+      try {
+        return await this.#change(method, request);
+      } catch (error) {
+        const isRetryable = error instanceof CacheError && error.retryable;
+        if (!isRetryable || performance.now() > deadline) throw error;
+      }
+    }
   }
 
   async #change<Request, Reply>(
