@@ -28,7 +28,7 @@ it.each(["SIGKILL", "SIGSTOP"] as const)(
     for (const client of [plain, scripts]) await client.call("SELECT", queueDatabase);
     expect(await plain.call("RPUSH", "jobs", "first")).toBe(1);
     await cache.call("SET", "page", "text");
-    // Pipelined scripts are forwarded in batches, and the fault should hit one.
+    // Scripts are still queued when the fault begins, and each must take effect once.
     const count = 1000;
     const counting = scripts.pipeline(Array.from({ length: count }, () => increment));
     while (Number(await plain.call("GET", "finished")) < 10);

@@ -23,13 +23,14 @@ export function start(
   node: SimNode,
   requests: readonly DataRequest[],
   queue?: ConnectionQueue,
+  timeoutMs?: number,
 ): () => string {
   const replies: string[] = [];
   const { process, clock, cache } = stage.running(node);
   process.run("client", () => {
     const options = { mayForward: true, epoch: 0, mayTakeLong: true, ownerWaitMs: 3000, queue };
     for (const request of requests) {
-      const deadline = after(clock.now(), redisTimeoutMs(request));
+      const deadline = after(clock.now(), timeoutMs ?? redisTimeoutMs(request));
       cache.execute(request, { deadline, ...options }, (executed) => {
         if (!executed.ok) replies.push(executed.error.code);
         else if (executed.reply.kind === "step") replies.push(repliesText(executed.reply.result));

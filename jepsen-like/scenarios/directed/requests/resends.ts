@@ -25,6 +25,8 @@ type Fault = {
   readonly ms: number;
   readonly jobBytes: number;
   readonly handsOver?: boolean;
+  /** The timeout of queued requests, if it is not the usual one. */
+  readonly timeoutMs?: number;
 };
 
 /** Pops jobs through another node during a fault. Returns the number of forwards. */
@@ -43,7 +45,7 @@ function popDuring(stage: Stage, path: (typeof paths)[number], fault: Fault): nu
   // A queue sends its first request alone, and those that queue up behind it as a batch.
   if (queue !== undefined) start(stage, proxy, [step(`LLEN ${key}`)], queue);
   const requests = jobs.map(() => pop);
-  let replies = queue && start(stage, proxy, requests, queue);
+  let replies = queue && start(stage, proxy, requests, queue, fault.timeoutMs);
   const first = stage.hold({ from: primary, to: proxy, kind: "answer" });
   if (queue !== undefined) stage.runFor(100);
   const rule = stage[fault.action]({ from, to, kind: fault.kind });
@@ -83,6 +85,20 @@ const slow: Directed = {
         stage.demand(forwards === expected, "I22", `${path}: ${forwards} forwards`);
       }
     }
+  },
+};
+
+const slowWithLongTimeout: Directed = {
+  name: "forward-slow-long-timeout",
+  rule: "§16 a batch waits as long as its requests would",
+  script(stage) {
+    popDuring(stage, "queued", {
+      action: "hold",
+      kind: "answer",
+      ms: limits.defaultDeadlineMs + 2000,
+      jobBytes: 10,
+      timeoutMs: limits.longDeadlineMs,
+    });
   },
 };
 
@@ -301,6 +317,7 @@ export const resendScenarios: readonly Directed[] = [
   stalledNode,
   silentNode,
   slow,
+  slowWithLongTimeout,
   slowOlderPeer,
   slowAcrossHandover,
   lostAcrossHandover,
