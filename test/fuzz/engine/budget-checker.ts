@@ -13,11 +13,12 @@ type Put = Omit<NaiveItem, "version">;
 
 /**
  * A write checks only 256 items, to keep pauses short. It may take two passes, and every third
- * record takes the fast path, which does not sweep.
+ * record takes the fast path, which does not sweep. Even a small shard may need a second write,
+ * since a scan for expired items that resumes within a segment can stop at its end.
  */
 function writesToSweep(store: ShardStore): number {
   const items = store.stats().reduce((sum, stats) => sum + stats.items, 0);
-  return Math.ceil(1.5 * Math.floor((2 * items) / 256));
+  return Math.ceil(1.5 * Math.ceil((2 * items) / 256));
 }
 
 /** Checks the effect of a set on a namespace's budget. */
