@@ -62,7 +62,7 @@ export class RowBatch {
     );
     // Rows of the later stages have been slow or bad before, so they begin with small statements.
     await this.#writeStage(this.#rowsOf(flushStages.fresh), Number.POSITIVE_INFINITY);
-    await this.#writeStage(this.#rowsOf(flushStages.postponed), 1);
+    await this.#writeStage(inTurns(this.#rowsOf(flushStages.postponed)), 1);
     const failed = this.#rowsOf(flushStages.failed);
     // These may have failed only for lack of the other rows.
     if (failed.length > 0 && outcomes.size + failed.length === this.#rows.length) {
@@ -147,6 +147,18 @@ export class RowBatch {
     for (const row of locked) outcomes.delay(row, lockedRowMessage);
     return locked.length > 0;
   }
+}
+
+/** Takes one row of each part in turn, so that no shard's backlog starves another's. */
+function inTurns(rows: readonly PendingRow[]): readonly PendingRow[] {
+  const ranks = new Map<number, number>();
+  const ranked = rows.map((row) => {
+    // The order of the parts varies, since the time may not suffice for one row of each.
+    const rank = ranks.get(row.part) ?? Math.random();
+    ranks.set(row.part, rank + 1);
+    return { row, rank };
+  });
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ row }) => row);
 }
 
 /** Each part lists its oldest change first. */

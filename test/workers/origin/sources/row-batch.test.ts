@@ -67,6 +67,25 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     expect(delayed.at(-1)).toMatchObject({ row: 2000, stage: flushStages.postponed });
   });
 
+  it("shares its time between the backlogs of several shards", async () => {
+    await createSlowTable("shared");
+    const parts = ["a", "b", "c"].map((shard) => {
+      const rows = range(300).map((at) =>
+        change(`${shard}${at}`, { seconds: 0.02 }, flushStages.postponed),
+      );
+      return { batch: batch + 1, rows, fence: undefined };
+    });
+    batch++;
+    const source = await tableSource(database, "shared");
+    await source.flush("shared", parts, deadlineSignal(10_000), { mayDelay: true });
+    const counts = await postgres.sql<{ count: number }>(`
+      SELECT count(id)::int FROM unnest('{a,b,c}'::text[]) AS shard
+      LEFT JOIN public.shared ON left(id, 1) = shard GROUP BY shard ORDER BY 1`);
+    const [least, , most] = counts.map(({ count }) => count);
+    expect(most).toBeGreaterThan(0);
+    expect(most - least).toBeLessThanOrEqual(1);
+  });
+
   it("tries the newest rows before it has rejected a flood of older ones", async () => {
     await postgres.sql(`CREATE TABLE public.flood (id text PRIMARY KEY, n int CHECK (n > 0));
       CREATE SEQUENCE public.attempts;
