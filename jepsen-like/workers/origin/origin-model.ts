@@ -11,6 +11,7 @@ import type { TestPostgres } from "../../../test/workers/origin/own-postgres.js"
 import { demand } from "../../invariants/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 import type { WorkerFile } from "../../world/live/live-worker.js";
+import { awaitProgress } from "../checks.js";
 import { backlogOf } from "../faults.js";
 import type { ModelContext, WorkerAddresses, WorkerFault, WorkerModel } from "../model.js";
 import { CounterModel } from "./counter-model.js";
@@ -27,10 +28,10 @@ const timeoutMs = 2000;
 /** Either kind keeps one transaction of each node busy for longer than the flush timeout. */
 const backlogRows = { invalid: 8000, slow: 3300 };
 const backlogRowsAtOnce = 250;
+/** A silent connection is given up after 30 s, and so is the next one that was open then. */
+const progressMs = { fixed: 75_000, each: slowRowMs };
 
 export class OriginModel implements WorkerModel {
-  /** A silent connection is given up after 30 s, and so is the next one that was open then. */
-  readonly progressMs = { fixed: 75_000, each: slowRowMs };
   readonly faults: Readonly<Record<string, WorkerFault>>;
   readonly #policy: WritePolicy;
   readonly #cluster: LiveCluster;
@@ -39,6 +40,7 @@ export class OriginModel implements WorkerModel {
   readonly #cache: CacheClient;
   readonly #rows = new Map<string, RowModel>();
   readonly #counters = new Map<string, CounterModel>();
+  #invalidRows = 0;
 
   private constructor(
     policy: WritePolicy,
@@ -51,7 +53,7 @@ export class OriginModel implements WorkerModel {
     this.#random = random;
     this.#postgres = postgres;
     this.#cache = cache;
-    const rejectedRows = backlogOf(() => this.#addRows("invalid"));
+    const rejectedRows = backlogOf(() => this.#addInvalidRows());
     this.faults = { ...fenceFaults(postgres), "rejected-rows": rejectedRows };
   }
 
@@ -61,6 +63,11 @@ export class OriginModel implements WorkerModel {
     const endpoints = [...context.cluster.clientAddresses().values()];
     const cache = await connect({ endpoints, shared: false, timeoutMs });
     return new OriginModel(policy, context, postgres, cache);
+  }
+
+  /** A valid row among invalid ones is found only by trying them, so they count as backlog. */
+  get progressMs(): WorkerModel["progressMs"] {
+    return { ...progressMs, fixed: progressMs.fixed + this.#invalidRows * progressMs.each };
   }
 
   get serverPort(): number {
@@ -111,6 +118,17 @@ export class OriginModel implements WorkerModel {
     return this.#addRows("slow");
   }
 
+  /** A new row that follows the invalid ones gets no extra time. */
+  async #addInvalidRows(): Promise<void> {
+    await this.#addRows("invalid");
+    this.#invalidRows += backlogRows.invalid;
+    const key = `later-${this.#rows.size}`;
+    await this.#write(key, "set");
+    const checkSafety = () => this.checkSafety();
+    const backlog = async () => unwrittenOf(key, this.#rowOf(key));
+    await awaitProgress({ checkSafety, backlog, progressMs }, "after the invalid rows");
+  }
+
   async #addRows(kind: keyof typeof backlogRows): Promise<void> {
     const prefix = `${kind}-${this.#rows.size}`;
     // Write-through has no queue but that of concurrent requests.
@@ -142,11 +160,7 @@ export class OriginModel implements WorkerModel {
 
   async backlog(): Promise<readonly string[]> {
     await this.checkSafety();
-    const unwritten: string[] = [];
-    for (const [key, row] of this.#rows) {
-      const final = row.finalStates();
-      if (!final.includes(row.state)) unwritten.push(`${key} is ${row.state}, not ${final.at(-1)}`);
-    }
+    const unwritten = [...this.#rows].flatMap(([key, row]) => unwrittenOf(key, row));
     // Write-through acknowledges only what is committed.
     demand(this.#isWriteBehind || unwritten.length === 0, "worker-safety", () => `${unwritten[0]}`);
     for (const [key, { isComplete, state, boundsText }] of this.#counters) {
@@ -200,6 +214,11 @@ export class OriginModel implements WorkerModel {
   #counterOf(key: string): CounterModel {
     return getOrCreate(this.#counters, key, () => new CounterModel());
   }
+}
+
+function unwrittenOf(key: string, row: RowModel): readonly string[] {
+  const final = row.finalStates();
+  return final.includes(row.state) ? [] : [`${key} is ${row.state}, not ${final.at(-1)}`];
 }
 
 async function outcomeOf(call: Promise<unknown>): Promise<Outcome> {
