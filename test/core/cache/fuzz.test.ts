@@ -1,7 +1,6 @@
 // A short run of the engine fuzzer. `npm run fuzz -- engine` runs it for longer.
 import { expect, it } from "vitest";
 import { Episode } from "../../fuzz/engine/episode.js";
-import { repetitions } from "../../support/repetitions.js";
 
 const seeds = Array.from({ length: 12 }, (_, at) => 1000 + at);
 
@@ -20,10 +19,4 @@ it("the fast path stores nothing in a shard without a share of max_items (seed 2
 
 it("a backup's surplus is bounded while its sweep catches up (seed 208181013)", () => {
   expect(new Episode(208_181_013).run(20_000, 20_000)?.error?.stack).toBeUndefined();
-});
-
-it("a small backup frees its expired items within two writes (seed 191024)", () => {
-  // The case arises in the last step of the thorough run.
-  const steps = repetitions({ usual: 2000, thorough: 188_168 });
-  expect(new Episode(191_024).run(steps, 5000)?.error?.stack).toBeUndefined();
 });

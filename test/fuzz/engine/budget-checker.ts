@@ -16,8 +16,9 @@ type Put = Omit<NaiveItem, "version">;
  * record takes the fast path, which does not sweep. Even a small shard may need a second write,
  * since a scan for expired items that resumes within a segment can stop at its end.
  */
-function writesToSweep(store: ShardStore): number {
-  const items = store.stats().reduce((sum, stats) => sum + stats.items, 0);
+function writesToSweep({ alive, dead }: FuzzModel): number {
+  // A store's statistics would omit the items of deleted namespaces, which a pass visits too.
+  const items = alive.size + dead.size;
   return Math.ceil(1.5 * Math.ceil((2 * items) / 256));
 }
 
@@ -96,8 +97,11 @@ export class BudgetChecker {
   checkWithinBudget(id: number, rewrite: () => void): void {
     const { primary, backup, acksImmediately } = this.#replicas;
     checkEqual("the primary's excess", this.#excess(primary, id), undefined);
-    if (!acksImmediately || this.#excess(backup, id) === undefined) return;
-    for (let left = writesToSweep(backup); left > 0; left--) rewrite();
+    if (!acksImmediately) return;
+    for (let left = writesToSweep(this.#model); left > 0; left--) {
+      if (this.#excess(backup, id) === undefined) return;
+      rewrite();
+    }
     checkEqual("the backup's excess", this.#excess(backup, id), undefined);
   }
 
