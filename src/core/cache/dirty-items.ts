@@ -37,7 +37,7 @@ const dirtyRow = struct({
 });
 type DirtyRow = ValueOf<typeof dirtyRow>;
 
-/** The serialized rows, in order of first change, and the fences. */
+/** The serialized rows, in their order, and the fences. */
 export const dirtyTables = struct({
   namespaces: list(struct({ id: counter<NamespaceId>(), rows: list(dirtyRow) })),
   /** Namespaces whose origin rejects batches from before the shard's last data loss. */
@@ -91,7 +91,7 @@ export class DirtyItems {
     return this.#namespaces.get(id)?.byKey.get(byteText(key));
   }
 
-  /** Returns a namespace's dirty items in the order in which they became dirty. */
+  /** Returns a namespace's dirty items, longest waiting for a flush first. */
   of(id: NamespaceId): Iterable<DirtyRow> {
     return this.#namespaces.get(id)?.byKey.values() ?? [];
   }
@@ -129,9 +129,7 @@ export class DirtyItems {
   /** Forgets the changes up to this version. Removes and returns the row if no others are left. */
   clean(id: NamespaceId, key: Uint8Array, version: Sequence): DirtyRow | undefined {
     const row = this.get(id, key);
-    if (row?.pending !== undefined && row.version !== version) {
-      this.record(id, { ...row, pending: pendingAfter(row.pending, version) });
-    }
+    if (row !== undefined && row.version !== version) this.#requeue(id, row, version);
     // ⚑ clean-what-was-flushed
     if (row === undefined || row.version !== version) return undefined;
     const rows = this.#namespaces.get(id);
@@ -139,6 +137,16 @@ export class DirtyItems {
     if (rows !== undefined) rows.bytes -= row.bytes;
     if (rows?.byKey.size === 0) this.#namespaces.delete(id);
     return row;
+  }
+
+  /** Moves a row that has changed during its flush to the end, so that it starves no others. */
+  #requeue(id: NamespaceId, row: DirtyRow, flushed: Sequence): void {
+    const { pending } = row;
+    const rest = pending === undefined ? row : { ...row, pending: pendingAfter(pending, flushed) };
+    const byKey = this.#namespaces.get(id)?.byKey;
+    // The origin lacks the row between its delete and the set that follows, so that stays next.
+    if (pending?.deletedAt !== flushed) byKey?.delete(byteText(row.key));
+    byKey?.set(byteText(row.key), rest);
   }
 
   isFenced(id: NamespaceId): boolean {

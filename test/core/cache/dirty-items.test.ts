@@ -107,6 +107,31 @@ describe("a dirty item", () => {
     expect(["a", "b", "gone"].map((key) => shard.valueAt(key))).toEqual(["miss", "miss", "miss"]);
   });
 
+  it("gets its turn although the items before it change during every flush", () => {
+    const shard = new WriteBehindShard();
+    const busy = ["a", "b", "c", "d"];
+    for (const key of [...busy, "quiet"]) shard.send(set(key, "0"));
+    const flushed: string[] = [];
+    for (let round = 1; round <= 3; round++) {
+      const batch = [...shard.store.dirtyItems(id)].slice(0, 2);
+      for (const key of busy) shard.send(set(key, `${round}`));
+      const items = batch.map(({ key, version }) => ({ key, version }));
+      shard.log({ kind: "clean", namespace: id, items, isDropped: false });
+      flushed.push(...items.map(({ key }) => fromUtf8(key)));
+    }
+    expect(flushed.join(" ")).toBe("a b c d quiet a");
+    expect(shard.dirtyKeys()).toBe("b c d a");
+  });
+
+  it("keeps its turn between the flush of a delete and that of the set after it", () => {
+    const shard = new WriteBehindShard();
+    shard.send(remove("a"));
+    const items = [...shard.store.dirtyItems(id)].map(({ key, version }) => ({ key, version }));
+    for (const key of ["a", "b"]) shard.send(set(key, '{"n":1}', { mapping: "row" }));
+    shard.log({ kind: "clean", namespace: id, items, isDropped: false });
+    expect(shard.dirtyKeys()).toBe("a b");
+  });
+
   it("survives a reduction of the namespace's budget", () => {
     const shard = new WriteBehindShard({
       config: { shareBytes: 2000, config: { eviction: "lru" } },
@@ -133,7 +158,7 @@ describe("a dirty item", () => {
     expect(shard.valueAt("a")).toBe("miss");
   });
 
-  it("is clean only when its last write is flushed, and keeps its queue position", () => {
+  it("is clean only when its last write is flushed, and keeps its place until a flush", () => {
     const shard = new WriteBehindShard();
     shard.send(set("hot", "1"));
     const since = shard.now;
@@ -142,9 +167,10 @@ describe("a dirty item", () => {
     shard.send(set("other", "1"));
     shard.send(set("hot", "2"));
     const items = [{ key: utf8("hot"), version: first?.version ?? sequence(0) }];
-    shard.log({ kind: "clean", namespace: id, items, isDropped: false });
     expect(shard.dirtyKeys()).toBe("hot other");
-    expect([...shard.store.dirtyItems(id)][0]).toMatchObject({ since, version: shard.last - 1 });
+    shard.log({ kind: "clean", namespace: id, items, isDropped: false });
+    expect(shard.dirtyKeys()).toBe("other hot");
+    expect([...shard.store.dirtyItems(id)][1]).toMatchObject({ since, version: shard.last - 1 });
     shard.clean();
     expect(shard.store.hasDirty()).toBe(false);
   });

@@ -46,13 +46,6 @@ type Batch = {
 
 type RejectedWrite = { readonly version: Sequence; readonly message: string };
 
-type StageEntry = {
-  readonly stage: number;
-  readonly version: Sequence;
-  /** The batch since which the item has been in this stage. */
-  readonly since: Sequence;
-};
-
 /** The initial and maximum retry backoff. */
 const backoffMs = { first: 100, max: 10_000 };
 /** The retry delay for an item that the origin could not accept. */
@@ -73,7 +66,7 @@ export class FlushQueue {
   /** The keys whose last rejection was not final, because of `awaitsInserts`. */
   readonly #retried = new Set<string>();
   /** The items that are no longer fresh, by key. */
-  readonly #stages = new Map<string, StageEntry>();
+  readonly #stages = new Map<string, { readonly stage: number; readonly version: Sequence }>();
   /** The key of the oldest dirty item, and since when it has been that without being written. */
   #oldest: { readonly name: string; readonly since: Instant } | undefined;
 
@@ -97,7 +90,7 @@ export class FlushQueue {
   }
 
   /**
-   * Chooses the items for the next batch, longest waiting first. Fresh items alternate with those of
+   * Chooses the items for the next batch, oldest changes first. Fresh items alternate with those of
    * the later stages, so that neither kind can fill the batch.
    */
   choose<Dirty extends Item>(dirty: Iterable<Dirty>, now: Instant): readonly Dirty[] {
@@ -108,21 +101,12 @@ export class FlushQueue {
       const isDue = this.refusalOf(item) === undefined && !this.#isBackingOff(item, now);
       if (isDue) stages[this.stageOf(item)]?.push(item);
     }
-    const later = [...this.#longestWaitingFirst(postponed), ...failed];
-    return alternate(fresh, later).slice(0, limits.flushItemsMax);
-  }
-
-  /** Items that keep changing stay the oldest dirty ones, and would starve the rest. */
-  #longestWaitingFirst<Dirty extends Item>(items: readonly Dirty[]): readonly Dirty[] {
-    return items
-      .map((item) => ({ item, since: this.#stages.get(byteText(item.key))?.since ?? 0 }))
-      .sort((a, b) => a.since - b.since)
-      .map(({ item }) => item);
+    return alternate(fresh, [...postponed, ...failed]).slice(0, limits.flushItemsMax);
   }
 
   /**
-   * One of {@link flushStages}. A new change makes a failed item fresh again. A postponed item stays
-   * postponed, or else older items that keep changing would precede it in every flush.
+   * One of {@link flushStages}. A new change makes a failed item fresh again. A postponed one stays
+   * postponed, since rejected rows may depend on it.
    */
   stageOf({ key, version }: Item): number {
     const entry = this.#stages.size === 0 ? undefined : this.#stages.get(byteText(key));
@@ -163,20 +147,20 @@ export class FlushQueue {
     this.#backoffMs = backoffMs.first;
     return batch.items.filter((item, at) => {
       const wasFresh = this.stageOf(item) === flushStages.fresh;
+      if (this.#stages.size > 0) this.#stages.delete(byteText(item.key));
       // ⚑ rejection-awaits-postponed
       const isTentative = outcome.awaitsPostponed === true && outcome.refused.has(at);
       const stage = isTentative ? flushStages.failed : outcome.postponed?.get(at);
       if (stage !== undefined) {
-        this.#setStage(item, stage, name);
+        this.#setStage(item, stage);
         return false;
       }
-      if (this.#stages.size > 0) this.#stages.delete(byteText(item.key));
       const wasRetried = this.#retried.size > 0 && this.#retried.delete(byteText(item.key));
       const isRetried = outcome.awaitsInserts && outcome.refused.has(at) && !wasRetried;
       if (isRetried) this.#retried.add(byteText(item.key));
       if (isRetried || outcome.delayed?.has(at)) {
         this.#delayed.set(byteText(item.key), after(now, delayMs));
-        if (!wasFresh) this.#setStage(item, flushStages.failed, name);
+        if (!wasFresh) this.#setStage(item, flushStages.failed);
         return false;
       }
       const message = outcome.refused.get(at);
@@ -198,11 +182,8 @@ export class FlushQueue {
     return undefined;
   }
 
-  #setStage({ key, version }: Item, next: number, batch: Sequence): void {
-    const stage = Math.min(next, flushStages.failed);
-    const before = this.#stages.get(byteText(key));
-    const since = before?.stage === stage ? before.since : batch;
-    this.#stages.set(byteText(key), { stage, version, since });
+  #setStage({ key, version }: Item, stage: number): void {
+    this.#stages.set(byteText(key), { stage: Math.min(stage, flushStages.failed), version });
   }
 
   #isBackingOff({ key }: Item, now: Instant): boolean {

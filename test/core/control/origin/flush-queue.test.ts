@@ -49,23 +49,6 @@ describe("the flush queue", () => {
     expect(chosen.slice(0, 4)).toEqual([fresh[0], old[0], fresh[1], old[1]]);
   });
 
-  it("reaches every item of a slow table whose items all change during each flush", () => {
-    const queue = new FlushQueue();
-    const reached = new Set<number>();
-    for (let round = 1; round <= 10; round++) {
-      const dirty = Array.from({ length: 10 }, (_, at) => item(`hot${at}`, round));
-      const chosen = queue.choose(dirty, instant(0));
-      // The origin has time for the first row of each stage.
-      const stages = chosen.map((one) => queue.stageOf(one));
-      const late = [...stages.keys()].filter((at) => stages.indexOf(stages[at]) !== at);
-      const postponed = new Map(late.map((at) => [at, flushStages.postponed]));
-      queue.begin(sequence(round), chosen);
-      const flushed = queue.end(sequence(round), { ...written, postponed }, instant(0));
-      for (const one of flushed) reached.add(dirty.indexOf(one));
-    }
-    expect(reached.size).toBe(10);
-  });
-
   it("tries an item again, last, if it was rejected while others were postponed", () => {
     const queue = new FlushQueue();
     const [child, parent] = [item("child", 1), item("parent", 2)];
