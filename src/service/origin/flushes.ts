@@ -28,6 +28,12 @@ type Replica = {
   flushStats(now: Instant): readonly FlushStats[];
 };
 
+type Transaction = {
+  readonly parts: readonly ReadyFlush[];
+  /** Whether other changes of this node had to wait for a later transaction. */
+  readonly isPartial: boolean;
+};
+
 export type FlushesDeps = {
   readonly workers: Pick<OriginWorkers, "submit">;
   readonly clock: Clock;
@@ -146,6 +152,7 @@ export class Flushes {
   #send(namespace: string, queue: FlushQueue, now: Instant): void {
     const parts = batchesWithinLimit(disjointBatches(queue.waiting));
     queue.waiting = queue.waiting.slice(parts.length);
+    const isPartial = queue.waiting.length > 0 || parts.some(isFullOfChanges);
     queue.isBusy = true;
     queue.nextAt = after(now, intervalMs);
     const { workers, clock } = this.#deps;
@@ -159,7 +166,7 @@ export class Flushes {
         for (const part of parts) part.onComplete({ kind: "again" }, clock.now());
       } else {
         this.#report(namespace, queue, errorOf(outcome));
-        this.#complete(namespace, queue, parts, outcome);
+        this.#complete(namespace, queue, { parts, isPartial }, outcome);
       }
     });
   }
@@ -178,7 +185,7 @@ export class Flushes {
   #complete(
     namespace: string,
     queue: FlushQueue,
-    parts: readonly ReadyFlush[],
+    { parts, isPartial }: Transaction,
     outcome: TaskOutcome,
   ): void {
     const now = this.#deps.clock.now();
@@ -188,11 +195,12 @@ export class Flushes {
     const awaitsPostponed = flushed !== undefined && this.#awaitsPostponed(namespace, flushed);
     if (flushed && awaitsInserts) queue.nextAt = after(now, reinsertMs);
     // A long transaction has used up the interval.
-    if (awaitsPostponed || flushed?.delayed.some(({ stage }) => stage)) {
+    const mayRetry = awaitsPostponed || (isPartial && Boolean(flushed?.refused.length));
+    if (mayRetry || flushed?.delayed.some(({ stage }) => stage)) {
       queue.nextAt = later(queue.nextAt, after(now, gatherMs));
     }
-    for (const [at, part] of parts.entries())
-      part.onComplete(outcomeOf(outcome, at, { awaitsInserts, awaitsPostponed }), now);
+    const awaits = { awaitsInserts, awaitsPostponed, isPartial };
+    for (const [at, part] of parts.entries()) part.onComplete(outcomeOf(outcome, at, awaits), now);
   }
 
   /** Whether rejected rows may depend on rows of this node that no flush has tried yet. */
@@ -231,6 +239,11 @@ function batchesWithinLimit(waiting: readonly ReadyFlush[]): readonly ReadyFlush
   return count < 0 ? waiting : waiting.slice(0, Math.max(1, count));
 }
 
+/** Whether the shard probably has more new changes than its batch holds. */
+function isFullOfChanges({ rows }: ReadyFlush): boolean {
+  return rows.length >= limits.flushItemsMax && rows.at(-1)?.stage === undefined;
+}
+
 /** Why the flush wrote nothing; undefined if it succeeded. */
 function errorOf(outcome: TaskOutcome): string | undefined {
   if (outcome.kind === "failed") return outcome.error.message;
@@ -244,7 +257,7 @@ function errorOf(outcome: TaskOutcome): string | undefined {
 function outcomeOf(
   outcome: TaskOutcome,
   part: number,
-  awaits: { readonly awaitsInserts: boolean; readonly awaitsPostponed: boolean },
+  awaits: Readonly<Record<"awaitsInserts" | "awaitsPostponed" | "isPartial", boolean>>,
 ): FlushOutcome {
   if (outcome.kind !== "flushed" || outcome.outdated.includes(part)) return { kind: "failed" };
   // Another batch was outdated, so nothing was written.

@@ -29,6 +29,8 @@ export type FlushOutcome =
       readonly awaitsInserts?: boolean;
       /** Whether rows that the rejected items may depend on are still postponed. */
       readonly awaitsPostponed?: boolean;
+      /** Whether such rows may be among the node's changes that did not fit into the transaction. */
+      readonly isPartial?: boolean;
       /** Whether the batch's fence has left some slots to another cluster. */
       readonly hasYielded?: boolean;
     }
@@ -46,10 +48,19 @@ type Batch = {
 
 type RejectedWrite = { readonly version: Sequence; readonly message: string };
 
+type StageEntry = {
+  readonly stage: number;
+  readonly version: Sequence;
+  /** For a failed item, when this version first failed. */
+  readonly since: Instant;
+};
+
 /** The initial and maximum retry backoff. */
 const backoffMs = { first: 100, max: 10_000 };
 /** The retry delay for an item that the origin could not accept. */
 const delayMs = 2000;
+/** How long partial transactions retry a rejected item. Many bad items keep them partial. */
+const partialRetryMs = 60_000;
 
 export class FlushQueue {
   /** Whether an idle fence has left slots to another cluster. It is not repeated. */
@@ -66,7 +77,7 @@ export class FlushQueue {
   /** The keys whose last rejection was not final, because of `awaitsInserts`. */
   readonly #retried = new Set<string>();
   /** The items that are no longer fresh, by key. */
-  readonly #stages = new Map<string, { readonly stage: number; readonly version: Sequence }>();
+  readonly #stages = new Map<string, StageEntry>();
   /** The key of the oldest dirty item, and since when it has been that without being written. */
   #oldest: { readonly name: string; readonly since: Instant } | undefined;
 
@@ -147,12 +158,15 @@ export class FlushQueue {
     this.#backoffMs = backoffMs.first;
     return batch.items.filter((item, at) => {
       const wasFresh = this.stageOf(item) === flushStages.fresh;
+      const failedAt = this.#failedAt(item) ?? now;
       if (this.#stages.size > 0) this.#stages.delete(byteText(item.key));
+      const awaitsRest = outcome.isPartial === true && now - failedAt < partialRetryMs;
       // ⚑ rejection-awaits-postponed
-      const isTentative = outcome.awaitsPostponed === true && outcome.refused.has(at);
+      const isTentative =
+        (outcome.awaitsPostponed === true || awaitsRest) && outcome.refused.has(at);
       const stage = isTentative ? flushStages.failed : outcome.postponed?.get(at);
       if (stage !== undefined) {
-        this.#setStage(item, stage);
+        this.#setStage(item, stage, failedAt);
         return false;
       }
       const wasRetried = this.#retried.size > 0 && this.#retried.delete(byteText(item.key));
@@ -160,7 +174,7 @@ export class FlushQueue {
       if (isRetried) this.#retried.add(byteText(item.key));
       if (isRetried || outcome.delayed?.has(at)) {
         this.#delayed.set(byteText(item.key), after(now, delayMs));
-        if (!wasFresh) this.#setStage(item, flushStages.failed);
+        if (!wasFresh) this.#setStage(item, flushStages.failed, failedAt);
         return false;
       }
       const message = outcome.refused.get(at);
@@ -182,8 +196,14 @@ export class FlushQueue {
     return undefined;
   }
 
-  #setStage({ key, version }: Item, stage: number): void {
-    this.#stages.set(byteText(key), { stage: Math.min(stage, flushStages.failed), version });
+  #setStage({ key, version }: Item, stage: number, since: Instant): void {
+    this.#stages.set(byteText(key), { stage: Math.min(stage, flushStages.failed), version, since });
+  }
+
+  /** Since when this version of the item has been in the failed stage, if it is. */
+  #failedAt(item: Item): Instant | undefined {
+    if (this.stageOf(item) !== flushStages.failed) return undefined;
+    return this.#stages.get(byteText(item.key))?.since;
   }
 
   #isBackingOff({ key }: Item, now: Instant): boolean {

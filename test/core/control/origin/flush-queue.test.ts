@@ -63,6 +63,22 @@ describe("the flush queue", () => {
     expect([queue.refusalOf(child), queue.stageOf(parent)]).toEqual(["no parent", 0]);
   });
 
+  it("retries a rejected item for a minute while transactions hold only some changes", () => {
+    const refusalAfter = (...flushes: readonly (readonly [ms: number, isPartial: boolean])[]) => {
+      const queue = new FlushQueue();
+      const child = item("child", 1);
+      const refused = new Map([[0, "no parent"]]);
+      for (const [ms, isPartial] of flushes) {
+        queue.begin(sequence(ms), queue.choose([child], instant(ms)));
+        queue.end(sequence(ms), { ...written, refused, isPartial }, instant(ms));
+      }
+      return queue.refusalOf(child);
+    };
+    expect(refusalAfter([10, true], [30_000, true], [60_000, true])).toBeUndefined();
+    expect(refusalAfter([10, true], [30_000, true], [60_010, true])).toBe("no parent");
+    expect(refusalAfter([10, true], [20, false])).toBe("no parent");
+  });
+
   it("skips items that the origin rejected until they change or are retried", () => {
     const queue = new FlushQueue();
     const items = [item("bad", 1), item("good", 2)];
