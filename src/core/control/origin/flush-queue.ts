@@ -29,7 +29,7 @@ export type FlushOutcome =
       readonly awaitsInserts?: boolean;
       /** Whether rows that the rejected items may depend on are still postponed. */
       readonly awaitsPostponed?: boolean;
-      /** Whether such rows may be among the node's changes that did not fit into the transaction. */
+      /** Whether such rows may be among those that did not fit into the transaction. */
       readonly isPartial?: boolean;
       /** Whether the batch's fence has left some slots to another cluster. */
       readonly hasYielded?: boolean;
