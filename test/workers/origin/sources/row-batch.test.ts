@@ -81,7 +81,7 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     const counts = await postgres.sql<{ count: number }>(`
       SELECT count(id)::int FROM unnest('{a,b,c}'::text[]) AS shard
       LEFT JOIN public.shared ON left(id, 1) = shard GROUP BY shard ORDER BY 1`);
-    const [least, , most] = counts.map(({ count }) => count);
+    const [least = 0, , most = 0] = counts.map(({ count }) => count);
     expect(most).toBeGreaterThan(0);
     expect(most - least).toBeLessThanOrEqual(1);
   });
