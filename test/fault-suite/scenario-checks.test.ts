@@ -6,6 +6,7 @@ import { checkAdminHistory } from "../../jepsen-like/invariants/admin-model.js";
 import { checkGrowth, type ResourceSample } from "../../jepsen-like/invariants/growth.js";
 import { resourcesSvg } from "../../jepsen-like/report/charts.js";
 import { checkExitCode } from "../../jepsen-like/scenarios/live/change-nemeses.js";
+import { refillsDrainedNode } from "../../jepsen-like/scenarios/live/changes.js";
 import {
   liveScenarioNamed,
   liveScenarioOf,
@@ -53,6 +54,16 @@ it("rejects an exit code that contradicts the change", () => {
   expect(() => checkExitCode(1, "done", "")).toThrow(/^admin/);
   expect(() => checkExitCode(-1, "aborted", "")).toThrow(/^admin/);
   expect(() => checkExitCode(4, "done", "")).not.toThrow();
+});
+
+it("recognizes the leader's rebalance onto a drained node by its moves, whatever its reason", () => {
+  const rebalance = (id: number, node: string) => [
+    { id, kind: "rebalance", reason: "any text" },
+    { id: id + 1, kind: "move", parent: id, to: { node } },
+  ];
+  const drain = { id: 3, kind: "drain", node: "n2" };
+  const all = [...rebalance(1, "n2"), drain, ...rebalance(4, "n1"), ...rebalance(6, "n2")];
+  expect(all.filter((one) => refillsDrainedNode(one, all, "n2")).map(({ id }) => id)).toEqual([6]);
 });
 
 it("accepts a stale policy read only if no leader confirmed it", () => {

@@ -74,10 +74,8 @@ export const changes = {
     const args = ["node", "add", target];
     const revert = () => retryCachectl(context.cluster, ...args);
     // If the node restarted recently, the leader may start this rebalance first, and `cachectl`
-    // then follows that one. Earlier ones began before the drain.
-    const isEquivalent: IsEquivalent = ({ id, reason }, all) =>
-      (reason === `${target} has started empty` || reason === `${target} has returned`) &&
-      all.every((other) => other.kind !== "drain" || (other.id ?? 0) < (id ?? 0));
+    // then follows that one.
+    const isEquivalent: IsEquivalent = (one, all) => refillsDrainedNode(one, all, target);
     const tracked = await operation(context.cluster, "rebalance", isEquivalent);
     return { ...tracked, args, source, target, revert };
   },
@@ -95,6 +93,16 @@ async function chooseShard({ cluster, random, slot }: ChangeContext) {
 
 /** Whether an operation that the leader started makes the requested change. */
 type IsEquivalent = (one: ClusterOperation, all: readonly ClusterOperation[]) => boolean;
+
+/** Whether the operation began after the last drain, and moves a shard to this node. */
+export function refillsDrainedNode(
+  { id }: ClusterOperation,
+  all: readonly ClusterOperation[],
+  node: string,
+): boolean {
+  const isAfterDrain = all.every((other) => other.kind !== "drain" || (other.id ?? 0) < (id ?? 0));
+  return isAfterDrain && all.some(({ parent, to }) => parent === id && to?.node === node);
+}
 
 /** Finds the operation by a unique reason, so that nothing depends on what `cachectl` prints. */
 async function operation(
