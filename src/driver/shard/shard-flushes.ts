@@ -28,9 +28,13 @@ export type ReadyFlush = FlushPart & {
   readonly namespace: string;
   /** The slots of its shard. */
   readonly slots: SlotRange;
+  /** Whether the shard has fresh changes that did not fit into the batch. */
+  readonly hasMore: boolean;
   /** Reports the outcome of the flush. Call it exactly once. */
   readonly onComplete: (outcome: FlushOutcome, now: Instant) => void;
 };
+
+type BatchContent = Pick<ReadyFlush, "rows" | "hasMore"> & { readonly items: readonly BatchItem[] };
 
 /** Statistics on a namespace's dirty items in this shard. */
 export type FlushStats = {
@@ -199,18 +203,7 @@ export class ShardFlushes {
     const namespace = store.configOf(id)?.name;
     if (namespace === undefined) return;
     const isFenced = store.isFenced(id) || !isWriteBehind;
-    const items: BatchItem[] = [];
-    const rows: FlushRow[] = [];
-    let bytes = 0;
-    for (const item of queue.choose(store.dirtyItems(id), now)) {
-      const row = this.#rowOf(id, item);
-      if (row === undefined) continue;
-      bytes += flushBytesOf(row);
-      if (rows.length > 0 && bytes > limits.flushBytesMax) break;
-      items.push({ key: item.key, version: item.version, isDelete: row.value === undefined });
-      const stage = queue.stageOf(item);
-      rows.push(stage === flushStages.fresh ? row : { stage, ...row });
-    }
+    const { items, rows, hasMore } = this.#nextBatch(id, queue, now);
     // ⚑ idle-shard-yields
     const yields = rows.length === 0 && !queue.isFenceNeeded;
     if (rows.length === 0 && (isFenced || (yields && queue.hasYielded))) return;
@@ -218,6 +211,7 @@ export class ShardFlushes {
     this.#ready.set(queue, {
       namespace,
       rows,
+      hasMore,
       slots: slots(),
       fence: isFenced ? undefined : slots(),
       yields,
@@ -225,6 +219,30 @@ export class ShardFlushes {
       // ⚑ batch-has-registration
       registration: known?.get(namespace)?.registration ?? "",
     });
+  }
+
+  /** The first due items that are within a batch's limits. */
+  #nextBatch(id: NamespaceId, queue: FlushQueue, now: Instant): BatchContent {
+    const due = queue.choose(this.#options.store.dirtyItems(id), now);
+    const items: BatchItem[] = [];
+    const rows: FlushRow[] = [];
+    let bytes = 0;
+    for (const [at, item] of due.entries()) {
+      const row = this.#rowOf(id, item);
+      if (row === undefined) continue;
+      bytes += flushBytesOf(row);
+      if (
+        rows.length >= limits.flushItemsMax ||
+        (rows.length > 0 && bytes > limits.flushBytesMax)
+      ) {
+        const hasMore = due.slice(at).some((one) => queue.stageOf(one) === flushStages.fresh);
+        return { items, rows, hasMore };
+      }
+      items.push({ key: item.key, version: item.version, isDelete: row.value === undefined });
+      const stage = queue.stageOf(item);
+      rows.push(stage === flushStages.fresh ? row : { stage, ...row });
+    }
+    return { items, rows, hasMore: false };
   }
 
   #rowOf(namespace: NamespaceId, { key, isGone, pending }: DirtyItem): FlushRow | undefined {

@@ -152,7 +152,7 @@ export class Flushes {
   #send(namespace: string, queue: FlushQueue, now: Instant): void {
     const parts = batchesWithinLimit(disjointBatches(queue.waiting));
     queue.waiting = queue.waiting.slice(parts.length);
-    const isPartial = queue.waiting.length > 0 || parts.some(isFullOfChanges);
+    const isPartial = queue.waiting.length > 0 || parts.some(({ hasMore }) => hasMore);
     queue.isBusy = true;
     queue.nextAt = after(now, intervalMs);
     const { workers, clock } = this.#deps;
@@ -237,11 +237,6 @@ function batchesWithinLimit(waiting: readonly ReadyFlush[]): readonly ReadyFlush
     return bytes > limits.flushBytesMax;
   });
   return count < 0 ? waiting : waiting.slice(0, Math.max(1, count));
-}
-
-/** Whether the shard probably has more new changes than its batch holds. */
-function isFullOfChanges({ rows }: ReadyFlush): boolean {
-  return rows.length >= limits.flushItemsMax && rows.at(-1)?.stage === undefined;
 }
 
 /** Why the flush wrote nothing; undefined if it succeeded. */

@@ -5,6 +5,7 @@ import { instant } from "../../../src/base/time.js";
 import type { FlushOutcome } from "../../../src/core/control/origin/flush-queue.js";
 import type { RejectedWritesRequest, WriteBehindRequest } from "../../../src/model/data-request.js";
 import { epoch, namespaceId, slot } from "../../../src/model/ids.js";
+import { limits } from "../../../src/model/limits.js";
 import { primary, self, shard, state } from "./single-primary.js";
 
 const id = namespaceId(2);
@@ -58,6 +59,22 @@ describe("the dirty items of a shard", () => {
     retry?.onComplete({ kind: "written", refused: new Map() }, instant(1010));
     expect([driver.store.isFenced(id), driver.store.hasDirty()]).toEqual([true, false]);
     expect(driver.takeFlushes(writeBehindIds, instant(2000))).toEqual([]);
+  });
+
+  const { flushItemsMax, flushBytesMax } = limits;
+  const tenth = Math.floor(flushBytesMax / 10);
+  it.each([
+    { count: flushItemsMax, bytes: 1, rows: flushItemsMax, hasMore: false },
+    { count: flushItemsMax + 1, bytes: 1, rows: flushItemsMax, hasMore: true },
+    { count: 9, bytes: tenth, rows: 9, hasMore: false },
+    { count: 10, bytes: tenth, rows: 9, hasMore: true },
+  ])("are cut at $rows of $count rows of $bytes bytes", ({ count, bytes, rows, hasMore }) => {
+    const { driver, send } = primary();
+    const change = { ...write.change, value: new Uint8Array(bytes) };
+    for (let at = 0; at < count; at++) send({ ...write, key: utf8(`${at}`), change });
+    driver.configure(shard(6, [self]), state, instant(20));
+    const [flush] = driver.takeFlushes(writeBehindIds, instant(30));
+    expect([flush?.rows.length, flush?.hasMore]).toEqual([rows, hasMore]);
   });
 
   it("leave the fence to another cluster until an increment arrives", () => {

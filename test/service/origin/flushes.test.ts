@@ -8,16 +8,18 @@ import { limits } from "../../../src/model/limits.js";
 import { Flushes, type FlushesDeps } from "../../../src/service/origin/flushes.js";
 
 /**
- * Sends one batch, of two rows by default.
+ * Sends one batch of two rows.
  * @param postponed the node's other items of that stage
  */
-function flush(result: Partial<Flushed>, postponed = 0, { count = 2, bytes = 0, shards = 1 } = {}) {
+function flush(
+  result: Partial<Flushed>,
+  postponed = 0,
+  { bytes = 0, shards = 1, hasMore = false } = {},
+) {
   const [onComplete, raise] = [vi.fn(), vi.fn()];
-  const rows = Array.from({ length: count }, (_, at) => {
-    return { key: utf8(`${at}`), value: new Uint8Array(bytes) };
-  });
+  const rows = ["a", "b"].map((key) => ({ key: utf8(key), value: new Uint8Array(bytes) }));
   const slots = { lo: slot(0), hi: slot(9) };
-  const ready = { namespace: "carts", batch: 1, rows, fence: undefined, slots, onComplete };
+  const ready = { namespace: "carts", batch: 1, rows, hasMore, slots, onComplete };
   const all = [ready, { ...ready, slots: { lo: slot(10), hi: slot(19) } }].slice(0, shards);
   const takeFlushes = vi.fn().mockReturnValue([]).mockReturnValueOnce(all);
   const flushStats = () => [{ namespace: "carts", waiting: 9, refused: 0, postponed, oldestMs: 0 }];
@@ -76,11 +78,7 @@ it("takes no rejection as final while some row of the node has not been tried", 
 
 it("tells the shards if the node's changes did not fit into one transaction", () => {
   const refused = [{ part: 0, row: 0, message: "no parent" }];
-  const sizes = [
-    { shards: 2 },
-    { shards: 2, bytes: limits.flushBytesMax / 3 },
-    { count: limits.flushItemsMax },
-  ];
+  const sizes = [{ shards: 2 }, { shards: 2, bytes: limits.flushBytesMax / 3 }, { hasMore: true }];
   const retries = sizes.map((size) => flush({ refused }, 0, size).outcome.isPartial);
   expect(retries).toEqual([false, true, true]);
 });

@@ -101,18 +101,18 @@ export class FlushQueue {
   }
 
   /**
-   * Chooses the items for the next batch, oldest changes first. Fresh items alternate with those of
-   * the later stages, so that neither kind can fill the batch.
+   * Orders the items for the next batch, oldest changes first. Fresh items alternate with those of
+   * the later stages, so that neither kind can fill the batch. The caller takes as many as fit.
    */
   choose<Dirty extends Item>(dirty: Iterable<Dirty>, now: Instant): readonly Dirty[] {
     const stages: Dirty[][] = [[], [], []];
     const [fresh = [], postponed = [], failed = []] = stages;
     for (const item of dirty) {
-      if (this.#stages.size === 0 && fresh.length >= limits.flushItemsMax) break;
+      if (this.#stages.size === 0 && fresh.length > limits.flushItemsMax) break;
       const isDue = this.refusalOf(item) === undefined && !this.#isBackingOff(item, now);
       if (isDue) stages[this.stageOf(item)]?.push(item);
     }
-    return alternate(fresh, [...postponed, ...failed]).slice(0, limits.flushItemsMax);
+    return alternate(fresh, [...postponed, ...failed]);
   }
 
   /**
