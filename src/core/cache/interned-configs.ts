@@ -41,7 +41,7 @@ export class InternedConfigs {
 
 function isEqual(a: ResolvedNamespace, b: ResolvedNamespace): boolean {
   const { config, ...rest } = a;
-  return haveEqualFields(rest, b) && haveEqualFields(config, b.config);
+  return haveEqualFields(rest, b) && (config === b.config || haveEqualFields(config, b.config));
 }
 
 /** Whether `b` has every field of `a` with the same value. */

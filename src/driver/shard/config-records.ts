@@ -1,12 +1,13 @@
 // Computes the replication records that bring a shard's namespace settings up to date with the
 // control state.
 
+import { getOrCreate } from "../../base/maps.js";
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
-import { toStoredConfig } from "../../model/namespace-config.js";
+import { type NamespaceConfig, toStoredConfig } from "../../model/namespace-config.js";
 import { shareOf } from "../../model/namespace-schema.js";
 import { namespaceSlotOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -24,6 +25,8 @@ export type NamespaceUpdate = {
 
 /** The changes since the namespaces were `before`. */
 export type LatestUpdate = { readonly before: Namespaces; readonly update: NamespaceUpdate };
+
+const storedConfigs = new WeakMap<NamespaceConfig, NamespaceConfig>();
 
 /** Tracks which namespace configs a shard's primary has logged. */
 export class ConfigLog {
@@ -118,7 +121,7 @@ function missingConfigs(
       records.push({ kind: "settle-flushes", namespace });
     }
     const shares = { shareBytes, shareItems };
-    const streamed = { config: toStoredConfig(config), ...shares };
+    const streamed = { config: storedConfigOf(config), ...shares };
     records.push({ kind: "config", namespace, name, version, generation, ...streamed });
   }
   for (const namespace of update.removed) {
@@ -126,4 +129,9 @@ function missingConfigs(
     records.push({ kind: "drop", namespace, version: appliedIndex });
   }
   return records;
+}
+
+/** All shards of a node log the same configs, possibly a thousand at once. */
+function storedConfigOf(config: NamespaceConfig): NamespaceConfig {
+  return getOrCreate(storedConfigs, config, () => toStoredConfig(config));
 }

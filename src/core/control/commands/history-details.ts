@@ -2,6 +2,7 @@
 // part of the state hash, so any change to them or to the formatting of a setting needs a cluster
 // version. A new setting does not, since only settings that differ are listed.
 
+import { getOrCreate } from "../../../base/maps.js";
 import { clusterSettingTexts } from "../../../model/cluster-settings.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import { type NamespaceConfig, newNamespaceConfigAt } from "../../../model/namespace-config.js";
@@ -12,13 +13,18 @@ import type { Settings } from "../../../model/settings.js";
 import { type ControlState, type NamespaceRecord, readModeOf } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 
+/** A policy may create a thousand namespaces in one entry. */
+const defaultTexts = new WeakMap<NamespaceConfig, SettingTexts>();
+
 export function hasDetailedHistory({ clusterVersion }: Draft): boolean {
   return clusterVersion >= introducedIn.detailedHistory;
 }
 
 /** The settings of a new namespace that differ from the defaults. */
 export function creationText({ clusterVersion }: Draft, config: NamespaceConfig): string {
-  return fieldChanges(configTexts(newNamespaceConfigAt(clusterVersion)), configTexts(config))
+  const defaults = newNamespaceConfigAt(clusterVersion);
+  const before = getOrCreate(defaultTexts, defaults, () => configTexts(defaults));
+  return fieldChanges(before, configTexts(config))
     .map(({ name, to }) => `${name}=${to}`)
     .join(" ");
 }

@@ -182,8 +182,10 @@ export function applyDeleteNamespace(draft: Draft, command: DeleteNamespace): Co
 
 /** Raises `effectiveVersion`; skips items that are older, deleted or unknown. */
 export function applyEffective(draft: Draft, command: Effective): CommandResult {
+  const names = new Map([...draft.namespaces.values()].map(({ id, name }) => [id, name]));
   for (const { namespace, version } of command.items) {
-    const record = [...draft.namespaces.values()].find((one) => one.id === namespace);
+    const name = names.get(namespace);
+    const record = name === undefined ? undefined : draft.namespaces.get(name);
     if (record === undefined || version > record.version) continue;
     if (command.isFlushed && version === record.version) {
       draft.putNamespace({ ...record, effectiveVersion: version, mayHaveBacklog: undefined });
