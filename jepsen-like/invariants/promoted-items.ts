@@ -36,6 +36,8 @@ export class PromotedItems {
   readonly #changes = new ItemChanges();
   /** What each primary without a backup has acknowledged under a lease, by shard and standby. */
   readonly #acked = new Map<string, number>();
+  /** The last epoch that each such primary began, by shard and standby. */
+  readonly #begun = new Map<string, number>();
   /** The shards as they were before their promotions, by shard and new epoch. */
   readonly #lost = new Map<string, Shard>();
   /** The promotions whose shards have not been served yet. */
@@ -87,10 +89,13 @@ export class PromotedItems {
         const time = process.observe(() => replica.replica.shardTime(clock.now()));
         if (isSame) checkQueues(promotion, driver.state, time);
       }
+      if (replica.replica.position().epoch === shard.epoch) {
+        this.#begun.set(standbyName(shard), shard.epoch);
+      }
       const acked = replica.replica.acked();
       if (acked < firstSequence(shard.ordinal) || !process.observe(() => replica.hasLease()))
         continue;
-      this.#acked.set(`${shard.id}@${shard.standby?.since}`, acked);
+      this.#acked.set(standbyName(shard), acked);
     }
   }
 
@@ -101,9 +106,9 @@ export class PromotedItems {
     this.#promotions.delete(id);
     const { replica, shard, lost, after = itemsOf(replica) } = promotion;
     this.#count++;
-    const acked = this.#acked.get(`${id}@${lost.standby?.since}`);
+    const acked = this.#acked.get(standbyName(lost));
     if (acked === undefined) return;
-    const primaryHad = this.#ledger.historyOf(lost, lost.epoch);
+    const primaryHad = this.#primaryHistory(lost);
     const standbyHad = this.#ledger.historyOf(shard, shard.epoch);
     for (const item of after) {
       const missed = this.#changes.of(item).find(({ sequence, isCertain }) => {
@@ -118,10 +123,15 @@ export class PromotedItems {
     }
   }
 
+  /** A standby outlasts a renewal of the epoch, which a dead primary never begins. */
+  #primaryHistory(lost: Shard): (sequence: number) => boolean {
+    return this.#ledger.historyOf(lost, this.#begun.get(standbyName(lost)) ?? lost.epoch);
+  }
+
   #checkDropped(promotion: Promotion, state: ControlState): void {
     const { replica, shard, lost, before, after = [], generations } = promotion;
     const kept = new Set(after.map(nameOf));
-    const primaryHad = this.#ledger.historyOf(lost, lost.epoch);
+    const primaryHad = this.#primaryHistory(lost);
     const standbyHad = this.#ledger.historyOf(shard, shard.epoch);
     for (const item of before) {
       if (kept.has(nameOf(item))) continue;
@@ -139,6 +149,10 @@ export class PromotedItems {
       });
     }
   }
+}
+
+function standbyName({ id, standby }: Shard): string {
+  return `${id}@${standby?.since}`;
 }
 
 function checkQueues(

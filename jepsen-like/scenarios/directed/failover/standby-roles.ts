@@ -2,13 +2,16 @@
 // (PROTOCOL §6.10).
 
 import { namespaceSlotOf } from "../../../../src/model/one-slot.js";
+import { counterThresholds } from "../../../../src/model/sequence.js";
 import { congestedTimeoutMs } from "../../../../src/model/settings.js";
+import { drawAge } from "../../age-workload.js";
 import type { Directed } from "../directed.js";
 import {
   aboutShard,
   identityOf,
   isInSync,
   rolesOfShard,
+  send,
   setRequest,
   statusText,
 } from "../fixture/parts.js";
@@ -85,6 +88,30 @@ const abortedHandOver: Directed = {
     on.crash();
     on.requireKept("same");
     for (const name of ["early", "late"]) on.requireDropped(name);
+  },
+};
+
+const epochNeverBegins: Directed = {
+  name: "standby-outlasts-an-unused-epoch",
+  rule: "§6.10 the notes stay valid if the primary dies before it begins a renewed epoch",
+  knobs: {
+    ...standbyKnobs(),
+    age: { ...drawAge(1), removedNodes: 0, counters: [counterThresholds.renew - 200] },
+  },
+  script(stage) {
+    const on = new StandbyStage(stage);
+    for (const name of ["same", "deleted"]) on.set(name);
+    on.stall();
+    on.delete("deleted");
+    const { epoch } = on.record;
+    const replica = stage.running(on.primary).driver.shard(on.shard)?.replica;
+    const request = setRequest(on.key("busy"), "new", { namespace: "loose" });
+    for (let at = 0; at < 200; at++) send(stage, on.primary, { kind: "data", request, epoch: 0 });
+    stage.until("the renewal", () => on.record.epoch > epoch);
+    stage.assume(replica?.position().epoch === epoch, "the primary has not begun the new epoch");
+    on.crash();
+    on.requireKept("same");
+    on.requireDropped("deleted");
   },
 };
 
@@ -269,6 +296,7 @@ export const standbyRoleScenarios: readonly Directed[] = [
   deadKeeper,
   split,
   abortedHandOver,
+  epochNeverBegins,
   journaled,
   sealed,
   primaryReturns,
