@@ -36,6 +36,10 @@ it("provokes an overlap in a whole cluster, and reports those that a long run la
   expect(totals.missing()).toContain("merge during rewind");
 });
 
+it("awaits the acknowledgements of a primary that is restored from its journal meanwhile", () => {
+  expect(runCatchUp("catch-up", 222216).failure).toBeUndefined();
+});
+
 it("detects a collection without its pages", () => {
   const shard = new SingleShard({ steps: createStepProgram(frozenEnv()) });
   shard.send(redisRequest("n", [`RPUSH list${` ${"x".repeat(900)}`.repeat(20)}`]));

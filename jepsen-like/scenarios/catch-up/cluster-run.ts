@@ -152,10 +152,12 @@ class ClusterRun {
     this.#links.delayMs.clear();
     for (let left = 60; left > 0 && !this.#isReplicated(); left--) stage.runFor(50);
     for (const { node, copy } of this.#replicas()) {
-      const { replica, shard } = copy;
-      const last = replica.last();
+      const { shard } = copy;
+      const last = copy.replica.last();
       stage.eventually(`acknowledgements of shard ${shard} on ${node.id}`, () => {
-        return !replica.isPrimary() || replica.acked() >= last;
+        // A restore from the journal replaces the replica.
+        const replica = node.running?.driver.shard(shard)?.replica;
+        return !replica?.isPrimary() || replica.acked() >= last;
       });
     }
   }
