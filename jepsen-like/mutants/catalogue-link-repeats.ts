@@ -81,6 +81,30 @@ const rows: Readonly<Record<string, Row>> = {
     "link-failover-late",
     "an announcement covers the invalidations just before it",
   ],
+  "link-forgets-clients": [
+    "link-recalls-announcement",
+    valued("[]"),
+    "link-failover-ended",
+    "a new worker learns of an announcement before its position",
+  ],
+  "link-omits-unread-announcements": [
+    "link-logs-unread-announcements",
+    valued("false"),
+    "link-failover-unread",
+    "announcements are logged without a worker too",
+  ],
+  "link-recalls-forever": [
+    "link-forgets-old-announcements",
+    alwaysFalse,
+    "link-failover-long-ago",
+    "an announcement older than ttl_max is not recalled",
+  ],
+  "link-rereads-announcement": [
+    "link-ignores-known-announcement",
+    alwaysFalse,
+    "link-failover-long-ago",
+    "a new stream does not prolong the repeats",
+  ],
   "link-omits-local": [
     "link-logs-local",
     valued("[]"),

@@ -23,6 +23,7 @@ import {
   linkInvalidation,
 } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
+import { announcementOf, type LinkAnnouncement } from "../../model/link-announcement.js";
 import { linkPosition, type StoredPosition } from "../../model/links.js";
 import type { LinkLogView } from "../../model/shard-store.js";
 
@@ -70,6 +71,7 @@ export class LinkLog implements LinkLogView {
   #floor: Sequence;
   #bytes = 0;
   #positions: LinkTables["positions"];
+  #announcement: LinkAnnouncement | undefined;
   /**
    * The last dropped entry by namespace. Older formats lack it, so all replicas begin to track it
    * at the first record of positions.
@@ -85,6 +87,10 @@ export class LinkLog implements LinkLogView {
 
   get floor(): Sequence {
     return this.#floor;
+  }
+
+  get announcement(): LinkAnnouncement | undefined {
+    return this.#announcement;
   }
 
   floorOf(namespace: string): Sequence {
@@ -167,6 +173,9 @@ export class LinkLog implements LinkLogView {
   }
 
   #push(sequence: Sequence, borrowed: Uint8Array): void {
+    if (isLocal(borrowed)) {
+      this.#announcement = announcementOf(decodeEntry(borrowed)) ?? this.#announcement;
+    }
     const size = headerBytes + borrowed.length;
     let block = this.#blocks.at(this.#blocks.length - 1);
     if (block === undefined || block.end + size > block.view.byteLength) {
@@ -197,6 +206,10 @@ function decodeEntry(encoded: Uint8Array): LinkInvalidation {
   if (encoded[0] !== 0) return plainEntry.decode(encoded);
   const { cause, names } = entryWithCause.decode(encoded);
   return { cause, ...names };
+}
+
+function isLocal(encoded: Uint8Array): boolean {
+  return encoded[0] === 0 && linkCause.read(new Reader(encoded.subarray(1))) === "local";
 }
 
 /** An entry's namespace; undefined for a local one, whose loss is no gap for other clusters. */

@@ -14,7 +14,8 @@ import {
   type SetRecord,
 } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
-import type { NamespaceId } from "../../model/ids.js";
+import type { NamespaceId, ShardTime } from "../../model/ids.js";
+import { announcementEntry, isAnnouncement } from "../../model/link-announcement.js";
 import { gapTag } from "../../model/links.js";
 import type { LinkMode } from "../../model/namespace-config.js";
 import { namespaceTagOf } from "../../model/one-slot.js";
@@ -50,6 +51,8 @@ const retainedBytesMax = 4 * 1024 * 1024;
 const keyBytesMax = 32 * 1024;
 /** Long enough for a worker to restart, or to find a new primary. */
 const localLoggingMs = 5000;
+/** Without a worker, announcements are logged only this often, or they would displace others. */
+const unreadAnnouncementMs = 10_000;
 
 const linkedCache = new WeakMap<ControlState["namespaces"], LinkedNamespaces>();
 
@@ -69,14 +72,19 @@ export function linkedNamespaces(namespaces: ControlState["namespaces"]): Linked
 
 export class LinkRecords {
   readonly #store: Pick<ShardStore, "configOf" | "resolve" | "links">;
+  readonly #shardTime: (now: Instant) => ShardTime;
   #linked: LinkedNamespaces = new Map();
   #retainedBytes = retainedBytesMin;
   #hasLinkState = false;
   #hasCauses = false;
   #logsLocalUntil: Instant = distantPast;
 
-  constructor(store: Pick<ShardStore, "configOf" | "resolve" | "links">) {
+  constructor(
+    store: Pick<ShardStore, "configOf" | "resolve" | "links">,
+    shardTime: (now: Instant) => ShardTime,
+  ) {
     this.#store = store;
+    this.#shardTime = shardTime;
   }
 
   /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
@@ -160,12 +168,25 @@ export class LinkRecords {
     records: readonly DataRecord[],
     now: Instant,
   ): LinkInvalidation[] {
-    if (!this.#hasCauses || now > this.#logsLocalUntil) return [];
+    if (!this.#hasCauses) return [];
     if (request.kind !== "delete" && request.kind !== "invalidate") return [];
     // ⚑ link-repeat-is-not-logged
     if (request.local !== true || request.copyOnly) return [];
-    // ⚑ link-logs-local
-    return this.#targetsOfRecords(records).map((target) => ({ ...target, cause: "local" }));
+    const isRead = now <= this.#logsLocalUntil;
+    return this.#targetsOfRecords(records).flatMap((target) => {
+      const entry = { ...target, cause: "local" } as const;
+      if (isAnnouncement(entry)) return this.#announcements(entry.name, isRead, now);
+      // ⚑ link-logs-local
+      return isRead ? [entry] : [];
+    });
+  }
+
+  #announcements(namespace: string, isRead: boolean, now: Instant): LinkInvalidation[] {
+    const time = this.#shardTime(now);
+    const last = this.#store.links.announcement;
+    // ⚑ link-logs-unread-announcements
+    const isDue = last === undefined || time - last.time >= unreadAnnouncementMs;
+    return isRead || isDue ? [announcementEntry({ namespace, time })] : [];
   }
 
   #targetsOfRecords(

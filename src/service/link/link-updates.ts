@@ -2,12 +2,14 @@
 // (PROTOCOL §20). Only replicated records are read, so a worker's position is valid at every later
 // primary unless the shard has lost data.
 
+import { utf8 } from "../../base/bytes.js";
 import type { NamespaceRecord } from "../../core/control/state/control-state.js";
 import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { LinkInvalidation } from "../../model/data-record.js";
 import type { Epoch, Sequence } from "../../model/ids.js";
-import { gapTag, positionIn, type StoredPosition } from "../../model/links.js";
+import { isAnnouncement } from "../../model/link-announcement.js";
+import { announcementKey, gapTag, positionIn, type StoredPosition } from "../../model/links.js";
 import { firstSequence, ordinalOf } from "../../model/sequence.js";
 import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
@@ -97,6 +99,27 @@ export function linkUpdate(
   return { sequence: Math.max(end, readThrough, links.floor) as Sequence, events, gap };
 }
 
+/**
+ * What a stream begins with if a client failed over so recently that its values may still exist. A
+ * new worker resumes after the announcement, and the client may have left without another one. The
+ * event is soft, so that a worker which has read the announcement itself can ignore it.
+ */
+export function recalledAnnouncement(
+  { store, replica }: ShardDriver,
+  { readsLocal }: LinkReader,
+  { state, clock }: Pick<DataNode, "state" | "clock">,
+): InvalidationEvent[] {
+  const { announcement } = store.links;
+  if (!readsLocal || announcement === undefined) return [];
+  const ageMs = replica.shardTime(clock.now()) - announcement.time;
+  const linked = [...state.namespaces.values()].filter(({ config }) => config.link !== "none");
+  // ⚑ link-forgets-old-announcements
+  if (linked.every(({ config }) => ageMs > config.ttlMaxMs)) return [];
+  const common = { namespace: announcement.namespace, sequence: replica.acked(), soft: true };
+  // ⚑ link-recalls-announcement
+  return [{ kind: "key", key: utf8(announcementKey), cause: "local", ...common }];
+}
+
 function lowestSequence(stored: StoredPosition | undefined): number {
   return Math.min(stored?.sequence ?? 0, ...(stored?.held ?? []).map(({ sequence }) => sequence));
 }
@@ -118,10 +141,9 @@ function lostThrough(
   return isComplete ? 0 : 1;
 }
 
-function eventsOf(
-  { name, soft, keys, tags, cause }: LinkInvalidation,
-  sequence: Sequence,
-): InvalidationEvent[] {
+function eventsOf(names: LinkInvalidation, sequence: Sequence): InvalidationEvent[] {
+  const { name, soft, keys, cause } = names;
+  const tags = isAnnouncement(names) ? [] : names.tags;
   const common = { namespace: name, sequence, soft, cause };
   // ⚑ link-outage-is-gap
   if (tags[0] === gapTag) return [{ kind: "namespace", gap: true, ...common }];

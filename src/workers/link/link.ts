@@ -107,6 +107,7 @@ export class Link {
   #heartbeats: Heartbeats | undefined;
   #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
   #sparingGaps = 0;
+  #hasReadAnnouncement = false;
   readonly #skippedFlushes = new Map<string, number>();
   #isClosed = false;
 
@@ -222,8 +223,15 @@ export class Link {
 
   #addLocal(names: Names, now: Instant): void {
     const isAnnouncement = names.kind === "keys" && names.names[0] === announcementKey;
-    if (isAnnouncement) this.#failoverLane?.onAnnouncement(now);
-    else this.#failoverLane?.add(names, now);
+    if (!isAnnouncement) {
+      this.#failoverLane?.add(names, now);
+      return;
+    }
+    // Each new stream recalls the latest one, as a soft event.
+    // ⚑ link-ignores-known-announcement
+    if (names.soft && this.#hasReadAnnouncement) return;
+    this.#hasReadAnnouncement = true;
+    this.#failoverLane?.onAnnouncement(now);
   }
 
   #now(): Instant {

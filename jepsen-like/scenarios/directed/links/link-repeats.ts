@@ -2,6 +2,8 @@
 // failed-over clients, and for writes.
 
 import { utf8 } from "../../../../src/base/bytes.js";
+import type { NodeId } from "../../../../src/model/ids.js";
+import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import type { Stage } from "../fixture/stage.js";
 import { LinkApplication, pageDelayMs } from "./link-application.js";
@@ -61,6 +63,18 @@ function failover(stage: Stage, change: (application: LinkApplication, at: Regio
   links.read(host, "row", undefined, home);
   stage.runFor(50);
   return { links, host, home, application, announce: application.failOver(host) };
+}
+
+/** Deletes and writes a key while another region's replica lags, and requires the write to stay. */
+function requireNoRepeat(stage: Stage, links: LinkStage): void {
+  const source = links.region(0);
+  stall(links.region(1), true);
+  links.changed(source, "cart", { by: "delete" });
+  links.changed(source, "cart", { by: "set" });
+  links.heal();
+  links.settle();
+  const isKept = links.cache(source, "cart") === "written";
+  stage.demand(isKept, "I61", "a repeat that no client needs has removed a write");
 }
 
 export const linkRepeatScenarios: readonly Directed[] = [
@@ -161,13 +175,64 @@ export const linkRepeatScenarios: readonly Directed[] = [
     name: "link-no-failover",
     rule: "§20 without a failed-over client, another region's replicas cost a cluster no value",
     script(stage) {
-      const { links, source } = pair(stage, { replicas: 1 });
-      stall(links.region(1), true);
-      links.changed(source, "cart", { by: "delete" });
-      links.changed(source, "cart", { by: "set" });
+      const { links } = pair(stage, { replicas: 1 });
+      requireNoRepeat(stage, links);
       links.finish(exact);
-      const isKept = links.cache(source, "cart") === "written";
-      stage.demand(isKept, "I61", "a repeat that no client needs has removed a write");
+    },
+  },
+  {
+    name: "link-failover-ended",
+    rule: "§20 a new worker makes the repeats for a client that has left since its announcement",
+    script(stage) {
+      const links = new LinkStage(stage, [{}, { replicas: 1 }]);
+      const [host, home] = [links.region(0), links.region(1)];
+      const application = new LinkApplication(stage, links);
+      application.failOver(host)();
+      stage.runFor(1000);
+      stall(home, true);
+      application.changeProduct(host, "row");
+      stage.runFor(200);
+      links.read(host, "row", undefined, home);
+      stage.runFor(1000);
+      links.worker(host).destroy();
+      application.finish(exact);
+    },
+  },
+  {
+    name: "link-failover-unread",
+    rule: "§20 it does so even if the client came and left while no worker was running",
+    script(stage) {
+      const links = new LinkStage(stage, [{}, { replicas: 1 }]);
+      const [host, home] = [links.region(0), links.region(1)];
+      const application = new LinkApplication(stage, links);
+      links.worker(host).stop("killed");
+      stage.runFor(6000);
+      stall(home, true);
+      application.changeProduct(host, "row");
+      stage.runFor(200);
+      application.failOver(host)();
+      links.read(host, "row", undefined, home);
+      stage.runFor(200);
+      application.finish(exact);
+    },
+  },
+  {
+    name: "link-failover-long-ago",
+    rule: "§20 neither a new stream nor a new worker resumes the repeats for a client long gone",
+    script(stage) {
+      const links = new LinkStage(stage, [{}, { replicas: 1 }], { more: { ttl_max: "40s" } });
+      const host = links.region(0);
+      new LinkApplication(stage, links).failOver(host)();
+      stage.runFor(32_000);
+      for (const { id, backups } of stage.cluster.control.newest.shards) {
+        stage.handOver(id, stage.cluster.nodes.get(backups[0]?.node as NodeId) as SimNode);
+      }
+      stage.runFor(1000);
+      requireNoRepeat(stage, links);
+      stage.runFor(8000);
+      links.worker(host).destroy();
+      links.worker(host).start();
+      requireNoRepeat(stage, links);
     },
   },
   {
