@@ -6,7 +6,7 @@ import { checkAdminHistory } from "../../jepsen-like/invariants/admin-model.js";
 import { checkGrowth, type ResourceSample } from "../../jepsen-like/invariants/growth.js";
 import { resourcesSvg } from "../../jepsen-like/report/charts.js";
 import { checkExitCode } from "../../jepsen-like/scenarios/live/change-nemeses.js";
-import { refillsDrainedNode } from "../../jepsen-like/scenarios/live/changes.js";
+import { changes, refillsDrainedNode } from "../../jepsen-like/scenarios/live/changes.js";
 import {
   liveScenarioNamed,
   liveScenarioOf,
@@ -64,6 +64,18 @@ it("recognizes the leader's rebalance onto a drained node by its moves, whatever
   const drain = { id: 3, kind: "drain", node: "n2" };
   const all = [...rebalance(1, "n2"), drain, ...rebalance(4, "n1"), ...rebalance(6, "n2")];
   expect(all.filter((one) => refillsDrainedNode(one, all, "n2")).map(({ id }) => id)).toEqual([6]);
+});
+
+it("splits no shard whose halves would get too little of a namespace's limit", async () => {
+  const shardOf = (id: number, lo: number, hi: number) => {
+    return { id, slots: { lo, hi }, primary: { node: "n1" }, backups: [] };
+  };
+  const all = [shardOf(0, 0, 254), shardOf(1, 255, 16_383)];
+  const cluster = { primaries: async () => new Map([["n1", all]]), leader: async () => undefined };
+  const random = { pick: (among: unknown[]) => among[0] };
+  const split = (slot?: number) => changes["split-shard"]({ cluster, random, slot } as never);
+  expect((await split())?.args).toEqual(["shard", "split", "1"]);
+  expect(await split(7)).toBeUndefined();
 });
 
 it("accepts a stale policy read only if no leader confirmed it", () => {

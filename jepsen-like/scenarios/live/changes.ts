@@ -7,6 +7,9 @@ import type { ClusterOperation } from "../../world/live/operator.js";
 import { retryCachectl } from "./healing.js";
 import { anyNode, type NemesisContext, othersThan } from "./nemesis.js";
 
+/** This many slots get 16 KiB of a 2 MiB namespace, several times what a probe writes. */
+const shardSlotsMin = 128;
+
 /** What has become of a change. `id` is that of its operation, if it has one. */
 export type Progress = {
   readonly phase: "absent" | "running" | "done" | "aborted";
@@ -44,7 +47,8 @@ export const changes = {
     return { ...(await operation(context.cluster, "move")), args, source, target };
   },
   "split-shard": async (context) => {
-    const { shard, source, backup } = await chooseShard(context);
+    const { shard, source, backup } = await chooseShard(context, isSplittable);
+    if (!isSplittable(shard)) return undefined;
     const args = ["shard", "split", `${shard.id}`];
     return { ...(await operation(context.cluster, "split")), args, source, target: backup };
   },
@@ -82,11 +86,23 @@ export const changes = {
   "change-voters": changeVoters,
 } as const satisfies Record<string, ChangePlanner>;
 
-async function chooseShard({ cluster, random, slot }: ChangeContext) {
+/**
+ * Random splits and merges would make some shard ever narrower. Its share of a namespace's limit
+ * shrinks with it, until it evicts the items that the checkers require to stay.
+ */
+function isSplittable({ slots }: ShardView): boolean {
+  return slots.hi - slots.lo + 1 >= 2 * shardSlotsMin;
+}
+
+async function chooseShard(
+  { cluster, random, slot }: ChangeContext,
+  isPreferred: (shard: ShardView) => boolean = () => true,
+) {
   const all = [...(await cluster.primaries()).values()].flat().sort((a, b) => a.id - b.id);
   const hasSlot = ({ slots }: ShardView): boolean =>
     slot !== undefined && slots.lo <= slot && slot <= slots.hi;
-  const shard = all.find(hasSlot) ?? random.pick(all);
+  const preferred = all.filter(isPreferred);
+  const shard = all.find(hasSlot) ?? random.pick(preferred.length > 0 ? preferred : all);
   const source = shard.primary?.node ?? "";
   return { shard, all, source, backup: shard.backups[0]?.node ?? source };
 }
