@@ -95,7 +95,7 @@ const rows: Readonly<Record<string, Row>> = {
   ],
   "link-recalls-forever": [
     "link-forgets-old-announcements",
-    alwaysFalse,
+    alwaysTrue,
     "link-failover-long-ago",
     "an announcement older than ttl_max is not recalled",
   ],

@@ -8,6 +8,9 @@ import { announcementKey } from "./links.js";
 
 export type LinkAnnouncement = { readonly namespace: string; readonly time: ShardTime };
 
+/** Without a worker, announcements are logged only this often, or they would displace others. */
+export const unreadAnnouncementMs = 10_000;
+
 export function isAnnouncement({ cause, keys }: LinkInvalidation): boolean {
   const [key] = keys;
   if (cause !== "local" || key?.length !== announcementKey.length) return false;

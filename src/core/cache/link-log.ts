@@ -22,8 +22,8 @@ import {
   linkCause,
   linkInvalidation,
 } from "../../model/data-record.js";
-import type { Sequence } from "../../model/ids.js";
-import { announcementOf, type LinkAnnouncement } from "../../model/link-announcement.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
+import { announcementOf } from "../../model/link-announcement.js";
 import { linkPosition, type StoredPosition } from "../../model/links.js";
 import type { LinkLogView } from "../../model/shard-store.js";
 
@@ -67,11 +67,11 @@ const anyNamespace = "";
 const floorsMax = 1024;
 
 export class LinkLog implements LinkLogView {
+  readonly announcements = new Map<string, ShardTime>();
   readonly #blocks = new RingBuffer<Block>();
   #floor: Sequence;
   #bytes = 0;
   #positions: LinkTables["positions"];
-  #announcement: LinkAnnouncement | undefined;
   /**
    * The last dropped entry by namespace. Older formats lack it, so all replicas begin to track it
    * at the first record of positions.
@@ -87,10 +87,6 @@ export class LinkLog implements LinkLogView {
 
   get floor(): Sequence {
     return this.#floor;
-  }
-
-  get announcement(): LinkAnnouncement | undefined {
-    return this.#announcement;
   }
 
   floorOf(namespace: string): Sequence {
@@ -173,9 +169,8 @@ export class LinkLog implements LinkLogView {
   }
 
   #push(sequence: Sequence, borrowed: Uint8Array): void {
-    if (isLocal(borrowed)) {
-      this.#announcement = announcementOf(decodeEntry(borrowed)) ?? this.#announcement;
-    }
+    const announcement = isLocal(borrowed) ? announcementOf(decodeEntry(borrowed)) : undefined;
+    if (announcement) this.announcements.set(announcement.namespace, announcement.time);
     const size = headerBytes + borrowed.length;
     let block = this.#blocks.at(this.#blocks.length - 1);
     if (block === undefined || block.end + size > block.view.byteLength) {

@@ -15,7 +15,11 @@ import {
 } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";
-import { announcementEntry, isAnnouncement } from "../../model/link-announcement.js";
+import {
+  announcementEntry,
+  isAnnouncement,
+  unreadAnnouncementMs,
+} from "../../model/link-announcement.js";
 import { gapTag } from "../../model/links.js";
 import type { LinkMode } from "../../model/namespace-config.js";
 import { namespaceTagOf } from "../../model/one-slot.js";
@@ -51,8 +55,6 @@ const retainedBytesMax = 4 * 1024 * 1024;
 const keyBytesMax = 32 * 1024;
 /** Long enough for a worker to restart, or to find a new primary. */
 const localLoggingMs = 5000;
-/** Without a worker, announcements are logged only this often, or they would displace others. */
-const unreadAnnouncementMs = 10_000;
 
 const linkedCache = new WeakMap<ControlState["namespaces"], LinkedNamespaces>();
 
@@ -183,9 +185,9 @@ export class LinkRecords {
 
   #announcements(namespace: string, isRead: boolean, now: Instant): LinkInvalidation[] {
     const time = this.#shardTime(now);
-    const last = this.#store.links.announcement;
+    const last = this.#store.links.announcements.get(namespace);
     // ⚑ link-logs-unread-announcements
-    const isDue = last === undefined || time - last.time >= unreadAnnouncementMs;
+    const isDue = last === undefined || time - last >= unreadAnnouncementMs;
     return isRead || isDue ? [announcementEntry({ namespace, time })] : [];
   }
 

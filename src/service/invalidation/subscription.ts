@@ -8,7 +8,7 @@ import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
-import { type LinkReader, linkUpdate, recalledAnnouncement } from "../link/link-updates.js";
+import { type LinkReader, linkUpdate, recalledAnnouncements } from "../link/link-updates.js";
 import type { InvalidationScope } from "./delivery-message.js";
 import { DeniedNamespaces, type RestrictedUser } from "./denied-namespaces.js";
 import type {
@@ -401,10 +401,10 @@ export class Subscription {
   #nextLinked(link: LinkReader, cursor: ShardCursor, driver: ShardDriver): ShardUpdate | undefined {
     const epoch = driver.replica.epoch();
     const isFirst = cursor.driver !== driver || cursor.epoch !== epoch;
-    const update = linkUpdate(driver, link, cursor, this.#node.state);
+    const update = linkUpdate(driver, link, cursor, this.#node);
     if (update === undefined) return cursor.driver && this.#closeCursor(cursor);
     const { sequence, gap } = update;
-    const recalled = isFirst ? recalledAnnouncement(driver, link, this.#node) : [];
+    const recalled = isFirst ? recalledAnnouncements(driver, link, this.#node) : [];
     const events = [...recalled, ...update.events];
     cursor.driver = driver;
     cursor.epoch = epoch;

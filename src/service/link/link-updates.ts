@@ -8,7 +8,12 @@ import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { LinkInvalidation } from "../../model/data-record.js";
 import type { Epoch, Sequence } from "../../model/ids.js";
-import { isAnnouncement } from "../../model/link-announcement.js";
+import {
+  announcementOf,
+  isAnnouncement,
+  type LinkAnnouncement,
+  unreadAnnouncementMs,
+} from "../../model/link-announcement.js";
 import { announcementKey, gapTag, positionIn, type StoredPosition } from "../../model/links.js";
 import { firstSequence, ordinalOf } from "../../model/sequence.js";
 import { isShardIdReused } from "../../model/shard-map.js";
@@ -16,6 +21,8 @@ import type { DataNode } from "../data-node.js";
 import type { InvalidationEvent } from "../invalidation/shard-updates.js";
 
 export type LinkPosition = { readonly epoch: Epoch; readonly sequence: Sequence };
+
+type LinkSource = Pick<DataNode, "state" | "clock">;
 
 /** One stream of a link worker. */
 export type LinkReader = {
@@ -59,8 +66,9 @@ export function linkUpdate(
   driver: ShardDriver,
   reader: LinkReader,
   position: LinkPosition,
-  state: DataNode["state"],
+  node: LinkSource,
 ): LinkUpdate | undefined {
+  const { state } = node;
   const { replica } = driver;
   const { links } = driver.store;
   // ⚑ link-reads-acknowledged
@@ -90,6 +98,8 @@ export function linkUpdate(
     if (sequence > end) break;
     if (sequence <= positionIn(stored, names.name)) continue;
     if (names.cause === "local" && !reader.readsLocal) continue;
+    const announcement = announcementOf(names);
+    if (announcement !== undefined && !isRecent(announcement, driver, node)) continue;
     for (const event of eventsOf(names, sequence)) {
       events.push(event);
       bytes += eventOverheadBytes + (event.kind === "key" ? event.key.length : 0);
@@ -104,20 +114,27 @@ export function linkUpdate(
  * new worker resumes after the announcement, and the client may have left without another one. The
  * event is soft, so that a worker which has read the announcement itself can ignore it.
  */
-export function recalledAnnouncement(
-  { store, replica }: ShardDriver,
+export function recalledAnnouncements(
+  driver: ShardDriver,
   { readsLocal }: LinkReader,
-  { state, clock }: Pick<DataNode, "state" | "clock">,
+  node: LinkSource,
 ): InvalidationEvent[] {
-  const { announcement } = store.links;
-  if (!readsLocal || announcement === undefined) return [];
-  const ageMs = replica.shardTime(clock.now()) - announcement.time;
-  const linked = [...state.namespaces.values()].filter(({ config }) => config.link !== "none");
-  // ⚑ link-forgets-old-announcements
-  if (linked.every(({ config }) => ageMs > config.ttlMaxMs)) return [];
-  const common = { namespace: announcement.namespace, sequence: replica.acked(), soft: true };
+  const all = readsLocal ? [...driver.store.links.announcements] : [];
+  const recent = all.filter(([namespace, time]) => isRecent({ namespace, time }, driver, node));
+  const common = { kind: "key", key: utf8(announcementKey), soft: true, cause: "local" } as const;
   // ⚑ link-recalls-announcement
-  return [{ kind: "key", key: utf8(announcementKey), cause: "local", ...common }];
+  return recent.map(([namespace]) => ({ namespace, sequence: driver.replica.acked(), ...common }));
+}
+
+/** Whether the values that the client has loaded may still exist. */
+function isRecent(
+  { namespace, time }: LinkAnnouncement,
+  { replica }: ShardDriver,
+  { state, clock }: LinkSource,
+): boolean {
+  const ttlMaxMs = state.namespaces.get(namespace)?.config.ttlMaxMs ?? 0;
+  // ⚑ link-forgets-old-announcements
+  return replica.shardTime(clock.now()) - time <= ttlMaxMs + unreadAnnouncementMs;
 }
 
 function lowestSequence(stored: StoredPosition | undefined): number {

@@ -229,8 +229,12 @@ export const linkRepeatScenarios: readonly Directed[] = [
       }
       stage.runFor(1000);
       requireNoRepeat(stage, links);
-      stage.runFor(8000);
       links.worker(host).destroy();
+      links.configure(host, { link: "deletes", ttl_max: "1h", max_bytes: "1mb" }, "longer");
+      stage.runFor(6000);
+      // No worker reads this one while it is recent.
+      new LinkApplication(stage, links).failOver(host)();
+      stage.runFor(51_000);
       links.worker(host).start();
       requireNoRepeat(stage, links);
     },

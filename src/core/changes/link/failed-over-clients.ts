@@ -14,6 +14,9 @@ const announcementDelayMs = 5000;
 export class FailedOverClients {
   readonly #bytesMax: number;
   #seenAt: Instant = distantPast;
+  #completeAt: Instant = distantPast;
+  /** Invalidations that were read until here may have been logged while a client was present. */
+  #readLateUntil: Instant = distantPast;
   /** The latest invalidations that were not repeated, in two generations. */
   #skipped: NameSet;
   #skippedBefore: NameSet | undefined;
@@ -24,11 +27,19 @@ export class FailedOverClients {
     this.#skipped = new NameSet(bytesMax);
   }
 
+  /** @param completeAt what is read now was logged after this time, as far as the worker knows */
+  onRead(completeAt: Instant, now: Instant): void {
+    // It is unknown for a moment after a split.
+    if (completeAt > this.#completeAt) this.#completeAt = completeAt;
+    const isSeen = this.#seenAt !== distantPast;
+    if (isSeen && this.#completeAt <= this.#seenAt + presenceMs) this.#readLateUntil = now;
+  }
+
   /** Whether to repeat a batch whose changes a database replica has replayed now. */
   needsRepeat(batch: Batch, now: Instant): boolean {
     // A client that has left since may have stored an old row.
     // ⚑ link-repeats-on-demand
-    if (this.#seenAt + presenceMs >= batch.oldest.at) return true;
+    if (Math.max(this.#seenAt + presenceMs, this.#readLateUntil) >= batch.oldest.at) return true;
     this.#rotate(now);
     this.#skipped.add(batch);
     return false;

@@ -138,6 +138,11 @@ export class Lane {
     this.#repeats.onSourceLate(since, now);
   }
 
+  /** See {@link FailedOverClients.onRead}. */
+  onRead(completeAt: Instant, now: Instant): void {
+    this.#clients?.onRead(completeAt, now);
+  }
+
   /** Reports that a client has failed over to the source. */
   onAnnouncement(now: Instant): void {
     const batches = this.#clients?.onAnnouncement(now) ?? [];
