@@ -210,7 +210,7 @@ export class Link {
   /** Logs that are read late, as after a worker's start, are read in no particular order. */
   #checkSource(): void {
     const [now, completeAt] = [this.#now(), this.#feed.completeAt as Instant];
-    this.#failoverLane?.onRead(completeAt, now);
+    this.#failoverLane?.onComplete(completeAt);
     // ⚑ link-notices-late-source
     const since = now - completeAt > sourceLateMs ? completeAt : undefined;
     for (const lane of [this.#lane, this.#failoverLane]) lane?.onSourceLate(since, now);
@@ -241,7 +241,6 @@ export class Link {
 
   #apply(shard: NearShard, update: NearUpdate): void {
     const now = this.#now();
-    this.#failoverLane?.onRead(this.#feed.completeAt as Instant, now);
     // Nodes of release 0.4 do not mark the events of a gap, and send no others with them.
     const isUnmarked = update.gap && !update.events.some(({ gap }) => gap);
     const missed: string[] = [];

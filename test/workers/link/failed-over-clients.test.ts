@@ -5,7 +5,8 @@ import { FailedOverClients } from "../../../src/core/changes/link/failed-over-cl
 
 function isRepeated(clients: FailedOverClients, completeAt: number, readAt: number): boolean {
   const at = instant(readAt);
-  clients.onRead(instant(completeAt), at);
+  clients.onComplete(instant(completeAt));
+  clients.onRead(at);
   const names = { namespace: "n", kind: "keys", soft: false, names: ["k"] } as const;
   return clients.needsRepeat({ ...names, oldest: { ticket: 1, at } }, at);
 }

@@ -27,10 +27,14 @@ export class FailedOverClients {
     this.#skipped = new NameSet(bytesMax);
   }
 
-  /** @param completeAt what is read now was logged after this time, as far as the worker knows */
-  onRead(completeAt: Instant, now: Instant): void {
+  /** Reports that everything that was logged before this time has been read. */
+  onComplete(completeAt: Instant): void {
     // It is unknown for a moment after a split.
     if (completeAt > this.#completeAt) this.#completeAt = completeAt;
+  }
+
+  /** Call this for each invalidation that is read. */
+  onRead(now: Instant): void {
     const isSeen = this.#seenAt !== distantPast;
     if (isSeen && this.#completeAt <= this.#seenAt + presenceMs) this.#readLateUntil = now;
   }

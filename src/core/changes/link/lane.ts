@@ -125,6 +125,7 @@ export class Lane {
   }
 
   add(names: Names, now: Instant): void {
+    this.#clients?.onRead(now);
     // ⚑ link-sends-again
     const batch = { ...names, oldest: { ticket: ++this.#received, at: now } };
     // ⚑ link-replicas-gate
@@ -138,9 +139,9 @@ export class Lane {
     this.#repeats.onSourceLate(since, now);
   }
 
-  /** See {@link FailedOverClients.onRead}. */
-  onRead(completeAt: Instant, now: Instant): void {
-    this.#clients?.onRead(completeAt, now);
+  /** See {@link FailedOverClients.onComplete}. */
+  onComplete(completeAt: Instant): void {
+    this.#clients?.onComplete(completeAt);
   }
 
   /** Reports that a client has failed over to the source. */
