@@ -222,8 +222,11 @@ export const linkRepeatScenarios: readonly Directed[] = [
     script(stage) {
       const links = new LinkStage(stage, [{}, { replicas: 1 }], { more: { ttl_max: "40s" } });
       const host = links.region(0);
+      const { requests } = links.worker(host);
       new LinkApplication(stage, links).failOver(host)();
       stage.runFor(32_000);
+      const isQuiet = links.worker(host).requests === requests;
+      stage.demand(isQuiet, "I52", "an announcement alone has caused an invalidation");
       for (const { id, backups } of stage.cluster.control.newest.shards) {
         stage.handOver(id, stage.cluster.nodes.get(backups[0]?.node as NodeId) as SimNode);
       }
