@@ -31,5 +31,5 @@ export type ScenarioMutant = Mutant & ScenarioProof;
 /** The randomized scenario. */
 export const swarm = "swarm";
 
-/** Seeds of each directed scenario that are tried, from 1. */
+/** Seeds of a directed scenario that are tried, from 1, before the next scenario. */
 export const directedSeeds = 6;

@@ -192,7 +192,8 @@ function trialsOf({ scenarios, seedsMax }: ScenarioMutant): Trial[] {
   for (const scenario of scenarios) {
     const left = seedsMax - trials.length;
     const isRandom = scenario === swarm || scenario === restartScenario.name;
-    trials.push(...seedsOf(scenario, isRandom ? left : Math.min(directedSeeds, left)));
+    const takesRest = isRandom || scenario === scenarios.at(-1);
+    trials.push(...seedsOf(scenario, takesRest ? left : Math.min(directedSeeds, left)));
   }
   return trials;
 }

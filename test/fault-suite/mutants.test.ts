@@ -7,7 +7,7 @@ import { catalogue } from "../../jepsen-like/mutants/catalogue.js";
 import { alwaysTrue, followedBy, replaced, without } from "../../jepsen-like/mutants/change.js";
 import { killTable, mutantsJson } from "../../jepsen-like/mutants/kill-table.js";
 import { MarkedSource, root } from "../../jepsen-like/mutants/marked-source.js";
-import { type Mutant, swarm } from "../../jepsen-like/mutants/mutant.js";
+import { directedSeeds, type Mutant, swarm } from "../../jepsen-like/mutants/mutant.js";
 import { isClean, runMutants } from "../../jepsen-like/mutants/run-mutants.js";
 import { directedScenarios } from "../../jepsen-like/scenarios/directed/all.js";
 import { redisClientScenarios } from "../../jepsen-like/scenarios/redis-clients/faults.js";
@@ -90,6 +90,13 @@ describe("gate", () => {
     expect(
       isClean({ ...report, mutants: report.mutants.slice(0, 2), baseline: ["it fails"] }),
     ).toBe(false);
+  });
+
+  it("gives a mutant's last scenario all the remaining runs", async () => {
+    const seedsMax = directedSeeds + 1;
+    expect(await runMutants({ mutants: [{ ...harmless, seedsMax }] })).toMatchObject({
+      mutants: [{ killed: false, seeds: seedsMax }],
+    });
   });
 
   it("kills a mutant with a unit test, which passes without it", async () => {
