@@ -3,7 +3,7 @@
 // it. Exits with 0 only when no client saw an error that it did not recover from, and nothing was
 // lost. With `--last`, only the latest release is upgraded.
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
@@ -101,7 +101,19 @@ async function run(release: Release, report: Report): Promise<void> {
     await step("everything is there", () => Promise.all(loads.map((load) => load.stop())));
   } finally {
     for (const load of loads) report.collect(load);
+    if (report.steps.some((one) => !one.ok && one.name.startsWith(name))) keepLogs(cluster, name);
   }
+}
+
+/** The cluster's directories are removed, and a client's error alone does not show its cause. */
+function keepLogs(cluster: ProcessCluster, release: string): void {
+  const folder = join(repoRoot, ".test-results/upgrade", release);
+  for (const node of ["n1", "n2", "n3"]) {
+    for (const file of ["node.log", "node.out"]) {
+      cpSync(join(cluster.folderOf(node), file), join(folder, node, file));
+    }
+  }
+  process.stderr.write(`${release}: the nodes' logs are in ${folder}\n`);
 }
 
 async function exportWith(build: string, { addresses }: ProcessCluster): Promise<void> {
