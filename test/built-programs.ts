@@ -68,7 +68,7 @@ export function launch(
   return {
     child,
     output: () => output.output,
-    errors: () => output.errors.replace(/^holdfast: some shards are unavailable; .*\n/m, ""),
+    errors: () => output.errors.replace(/^holdfast: some shards are unavailable; .*\n/gm, ""),
     hasExited: () => output.hasExited,
   };
 }

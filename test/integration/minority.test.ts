@@ -124,7 +124,7 @@ async function setUpCluster(): Promise<{ survivor: string; others: [string, stri
   cluster = await RealCluster.start();
   const items = cluster.client.namespace("default", { codec: text });
   await Promise.all(keys.map((key) => items.set(key, "early", { timeoutMs: 15_000 })));
-  const { leader } = await cluster.client.admin.status();
+  const { leader } = await cluster.untilHealthy();
   const followers = ["n1", "n2", "n3"].filter((id) => id !== leader);
   const [survivor = "", other = ""] = followers;
   return { survivor, others: [leader ?? "", other] };
