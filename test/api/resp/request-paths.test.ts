@@ -10,6 +10,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { ShardResponses } from "../../../src/driver/shard/shard-responses.js";
 import { CacheError } from "../../../src/model/cache-error.js";
+import { limits } from "../../../src/model/limits.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { allItemCommands, itemCommand } from "../../../src/redis/commands/item-commands.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
@@ -137,6 +138,7 @@ it.each(Object.keys(families))("%s commands cause equal keyspace events", async 
 
 /** The keys that a client has to drop: it tracks those in `read`, or else all (BCAST). */
 async function invalidatedBy(action: () => Promise<unknown>, read?: string[]): Promise<unknown[]> {
+  const startedAt = performance.now();
   using tracker = open(nodes[0] as RedisNode);
   await tracker.call("FLUSHDB");
   await tracker.pipeline([
@@ -153,8 +155,10 @@ async function invalidatedBy(action: () => Promise<unknown>, read?: string[]): P
   ]);
   await tracker.call("ECHO", "done");
   const keys = new Set(tracker.pushed.flatMap((push) => (push as unknown[])[1]));
-  // A stalled machine makes the node invalidate everything.
-  return keys.has(null) ? invalidatedBy(action, read) : [...keys].sort();
+  // A stalled machine makes the node invalidate everything: by a flush, or key by key.
+  const isSlow = performance.now() - startedAt > limits.nearStalenessMs / 3;
+  const hasStalled = keys.has(null) || (isSlow && keys.has("untouched"));
+  return hasStalled ? invalidatedBy(action, read) : [...keys].sort();
 }
 
 it.each(Object.keys(families))("%s commands invalidate the same tracked keys", async (group) => {
