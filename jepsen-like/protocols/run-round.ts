@@ -3,7 +3,7 @@
 
 import { type Finding, finding, type RoundFacts } from "./checkers/finding.js";
 import { checkHealth, type HealthSample } from "./checkers/health.js";
-import { checkSurvival, isMissing, type Storage } from "./checkers/loss.js";
+import { checkSurvival, hasLostWrites, type Storage } from "./checkers/loss.js";
 import {
   checkErrors,
   checkGoodput,
@@ -114,8 +114,9 @@ async function* findingsOf(round: Round, world: RoundWorld): AsyncGenerator<Find
   const damaged = new Set<Namespace>();
   for (const namespace of unevictable) {
     const items = await steady.readBack(namespace);
-    if (items.some(isMissing)) damaged.add(namespace);
-    yield checkSurvival(items, world.storageOf(namespace), fault);
+    const storage = world.storageOf(namespace);
+    if (hasLostWrites(items, storage, fault)) damaged.add(namespace);
+    yield checkSurvival(items, storage, fault);
   }
   yield* await Promise.all(checks.map((check) => check({ ...fault, damaged })));
 }

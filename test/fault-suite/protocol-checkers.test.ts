@@ -8,7 +8,7 @@ import {
 } from "../../jepsen-like/protocols/checkers/convergence.js";
 import type { Finding, Tolerance } from "../../jepsen-like/protocols/checkers/finding.js";
 import { checkHealth, checkReadiness } from "../../jepsen-like/protocols/checkers/health.js";
-import { checkSurvival } from "../../jepsen-like/protocols/checkers/loss.js";
+import { checkSurvival, hasLostWrites } from "../../jepsen-like/protocols/checkers/loss.js";
 import {
   checkDisconnect,
   checkMonotonicReads,
@@ -158,6 +158,19 @@ describe("loss", () => {
     const storage = { isDurable: state !== "volatile", isOnDisk: () => state === "on disk" };
     expect(checksOf(checkSurvival(items, storage, fault))).toBe(expected);
   });
+
+  it.each<[Reply, boolean, Pick<Tolerance, "revertsJournal">, boolean]>([
+    ["a", true, {}, false],
+    [null, true, {}, true],
+    ["a", true, { revertsJournal: true }, true],
+    ["a", false, { revertsJournal: true }, false],
+  ])(
+    "infers lost writes from the reply %j, durability %j and %j",
+    (reply, isDurable, fault, is) => {
+      const items = [{ write: call("SET k a", "OK"), read: call("GET k", reply) }];
+      expect(hasLostWrites(items, { isDurable, isOnDisk: () => false }, fault)).toBe(is);
+    },
+  );
 });
 
 describe("recovery", () => {

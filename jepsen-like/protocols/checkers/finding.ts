@@ -13,6 +13,8 @@ export type Tolerance = {
   readonly errorsForMs: number;
   /** Whether all in-sync replicas of a shard may exit, so that only durable items survive. */
   readonly losesMemory?: boolean;
+  /** Whether the fault damages the only journal, so that durable data returns to an earlier state. */
+  readonly revertsJournal?: boolean;
   /** Whether the fault rejects the loads in flight once, so that each may be repeated. */
   readonly endsLoads?: boolean;
   /** What `cachectl health` must mention while requests keep failing. */
@@ -24,7 +26,7 @@ export type RoundFacts = Tolerance & {
   readonly from: number;
   readonly until: number;
   readonly victims: readonly string[];
-  /** Namespaces that lost items. Only the loss checker examines them. */
+  /** Namespaces that lost writes. Only the loss checker examines them. */
   readonly damaged: ReadonlySet<Namespace>;
 };
 

@@ -13,8 +13,17 @@ export type Storage = {
   readonly isOnDisk: (key: string) => boolean;
 };
 
-export function isMissing({ write, read }: StoredItem): boolean {
+function isMissing({ write, read }: StoredItem): boolean {
   return read.reply !== write.command[2];
+}
+
+/** The items are only a sample: the lost end of a journal may hold none of them. */
+export function hasLostWrites(
+  items: readonly StoredItem[],
+  { isDurable }: Storage,
+  { revertsJournal = false }: Pick<Tolerance, "revertsJournal">,
+): boolean {
+  return (isDurable && revertsJournal) || items.some(isMissing);
 }
 
 /** @param items of one namespace */

@@ -117,7 +117,7 @@ async function crashAndDamage(
   const whom = `${node.id}: ${damage(node.dataDirectory)}; ${late.id} boots last`;
   if (nodes.length > 1) await bootAllBut(context, late);
   else await bootAndAcceptDamage(context, node);
-  return { ...restartOfAll, outcome: installed(whom, nodes) };
+  return { ...restartOfAll, revertsJournal: nodes.length === 1, outcome: installed(whom, nodes) };
 }
 
 /** Without a replica, the queue stays closed until an operator follows the advice of `health`. */
