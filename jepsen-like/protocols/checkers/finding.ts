@@ -13,7 +13,7 @@ export type Tolerance = {
   readonly errorsForMs: number;
   /** Whether all in-sync replicas of a shard may exit, so that only durable items survive. */
   readonly losesMemory?: boolean;
-  /** Whether the fault damages the only journal, so that durable data returns to an earlier state. */
+  /** Whether the fault damages the only journal, so that the latest durable writes are undone. */
   readonly revertsJournal?: boolean;
   /** Whether the fault rejects the loads in flight once, so that each may be repeated. */
   readonly endsLoads?: boolean;
