@@ -77,7 +77,7 @@ export class DialedStream implements FrameStream {
     this.#socket = new SocketStream(socket, timeouts, options.frameBytesMax, options.direct);
     this.#socket.listen({
       frame: (bytes) => (this.#transport ? this.#listener?.frame(bytes) : this.#onAccepted(bytes)),
-      received: (bytes) => this.#listener?.received?.(bytes),
+      received: (bytes, isPartial) => this.#listener?.received?.(bytes, isPartial),
       closed: (closeStatus) => this.#onSocketClosed(closeStatus),
     });
     this.#socket.write(encodeOpening(options), () => undefined);

@@ -20,8 +20,11 @@ export const borrowedEvent = "lent";
 export type FrameListener = {
   /** Receives the next frame. Its bytes are valid only during the call. */
   frame(bytes: Buffer): void;
-  /** Follows each read. One from a raw socket need not have completed a frame. */
-  received?(bytes: number): void;
+  /**
+   * Follows each read.
+   * @param isPartial whether it ended within a frame. Only a raw socket reports such reads.
+   */
+  received?(bytes: number, isPartial: boolean): void;
   /** The caller has half-closed the stream. Only gRPC clients do this. */
   finished?(): void;
   /** Called once, whichever side ended the stream, and never from within one of its methods. */

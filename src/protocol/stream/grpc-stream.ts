@@ -97,7 +97,7 @@ export function closeStatusOf({ code, details, message, metadata }: ServiceError
 
 function deliver(listener: FrameListener, frame: Buffer): void {
   listener.frame(frame);
-  listener.received?.(frame.length);
+  listener.received?.(frame.length, false);
 }
 
 function once(close: (closeStatus: CloseStatus) => void): (closeStatus: CloseStatus) => void {

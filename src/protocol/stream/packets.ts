@@ -51,6 +51,10 @@ export class PacketReader {
     this.#onPacket = onPacket;
   }
 
+  get hasPartialPacket(): boolean {
+    return this.#retainedBytes > 0;
+  }
+
   /** Delivers all packets that these bytes complete. Returns the protocol error, if any. */
   read(chunk: Buffer, length = chunk.length): "foreign" | "too-large" | undefined {
     let at = 0;

@@ -201,7 +201,7 @@ export class SocketStream implements FrameStream {
     // One pong for all pings, so that a flood of them costs little.
     if (this.#isPongDue) this.#sendControl(packetType.pong);
     this.#isPongDue = false;
-    this.#listener?.received?.(bytes);
+    this.#listener?.received?.(bytes, this.#reader.hasPartialPacket);
     if (this.#held.length === 0) return;
     this.#heldBytes += bytes;
     if (this.#heldBytes > heldBytesMax) this.#socket.pause();

@@ -122,6 +122,7 @@ export class BufferedStream implements FrameStream {
     this.#stream = stream;
     stream.listen({
       frame: (bytes) => this.#listener?.frame(bytes),
+      received: (bytes, isPartial) => this.#listener?.received?.(bytes, isPartial),
       closed: (closeStatus) => this.#handleClose(closeStatus),
     });
     for (const step of this.#queued.splice(0)) step(stream);

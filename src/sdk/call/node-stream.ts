@@ -458,6 +458,11 @@ export class NodeStream {
       frame: (frame) => {
         if (this.#stream === stream) this.#onFrame(frame, stream);
       },
+      // On a slow link, a frame can take longer than an attempt's timeout. Retries would only add
+      // copies of its responses to the link. Pings do not count, since they prove no progress.
+      received: (_, isPartial) => {
+        if (isPartial && this.#stream === stream) this.#recordProgress();
+      },
       closed: (closeStatus) => {
         if (this.#stream === stream) this.#end(errorOfCloseStatus(closeStatus, this.#address));
       },
@@ -489,9 +494,13 @@ export class NodeStream {
       stream.end();
       return;
     }
+    this.#recordProgress();
+    this.#resume();
+  }
+
+  #recordProgress(): void {
     this.#respondedAt = this.#deps.turn.now();
     this.#deps.health.recordResponse(this.#address, this.#respondedAt);
-    this.#resume();
   }
 
   #isUnreadFull(): boolean {
