@@ -49,11 +49,17 @@ describe("conservation", () => {
     popped: Reply[],
     queued: string[],
     errorsForMs = 1,
+    isDamaged = false,
   ) => {
     const pushes = Object.entries(jobs).map(([job, reply]) => call(`RPUSH q ${job}`, reply));
     const pops = popped.map((reply) => call("LPOP q", reply));
     const remaining = call("LRANGE q 0 -1", queued);
-    return checksOf(checkConservation({ pushes, pops, remaining }, { errorsForMs, from: 0 }));
+    const facts = {
+      errorsForMs,
+      from: 0,
+      damaged: new Set(isDamaged ? [remaining.namespace] : []),
+    };
+    return checksOf(checkConservation({ pushes, pops, remaining }, facts));
   };
 
   it("accepts delivered and queued jobs, and either outcome of an indeterminate push", () => {
@@ -65,6 +71,11 @@ describe("conservation", () => {
   it("excuses one job for each pop without a known outcome", () => {
     expect(check({ a: 1, b: 2 }, [indeterminate, { error: "CLOSED by the node" }], [])).toBe("");
     expect(check({ a: 1, b: 2 }, [indeterminate, rejected], [])).toBe("conservation/job-lost");
+  });
+
+  it("excuses lost and repeated jobs of a damaged queue, but no invented one", () => {
+    expect(check({ a: 1, b: 2 }, ["a"], ["a"], 1, true)).toBe("");
+    expect(check({ a: rejected }, [], ["a"], 1, true)).toBe("conservation/phantom-job");
   });
 
   it("excuses nothing under a harmless delay", () => {

@@ -18,8 +18,10 @@ export type QueueHistory = {
 
 export function checkConservation(
   { pushes, pops, remaining }: QueueHistory,
-  { errorsForMs, from }: Pick<RoundFacts, "errorsForMs" | "from">,
+  { errorsForMs, from, damaged }: Pick<RoundFacts, "errorsForMs" | "from" | "damaged">,
 ): Finding[] {
+  // Lost writes can undo a push or a pop, but cannot invent a job.
+  const isDamaged = damaged.has(remaining.namespace);
   const findings: Finding[] = [];
   const pushOf = new Map(pushes.map((push) => [jobOf(push), push]));
   const seenIn = new Map<string, Call>();
@@ -30,7 +32,7 @@ export function checkConservation(
     const calls = [push, earlier, call].filter((one) => one !== undefined);
     if (push === undefined || wasRejected(push)) {
       findings.push(finding("conservation/phantom-job", `job ${job} was never accepted`, calls));
-    } else if (earlier !== undefined) {
+    } else if (earlier !== undefined && !isDamaged) {
       findings.push(finding("conservation/duplicate-job", `job ${job} appeared twice`, calls));
     }
     seenIn.set(job, call);
@@ -43,7 +45,7 @@ export function checkConservation(
     /^(?:INDETERMINATE|CLOSED)/.test(errorOf(reply) ?? ""),
   );
   const allowed = unknown.filter(({ endedAt }) => errorsForMs > 0 || endedAt < from).length;
-  if (missing.length <= allowed) return findings;
+  if (isDamaged || missing.length <= allowed) return findings;
   const areLarge = missing.every((push) => sizeOf(jobOf(push)) > limits.stepResultBytesMax);
   const failed = pops.filter((pop) => !succeeded(pop));
   const lost = finding(

@@ -26,7 +26,7 @@ export type RoundFacts = Tolerance & {
   readonly from: number;
   readonly until: number;
   readonly victims: readonly string[];
-  /** Namespaces that lost writes. Only the loss checker examines them. */
+  /** Namespaces that lost writes. The loss checker decides whether they may. */
   readonly damaged: ReadonlySet<Namespace>;
 };
 

@@ -31,7 +31,6 @@ export const backlog: Workload = async (round) => {
     });
   }
   return async (facts) => {
-    if (facts.damaged.has(namespace)) return [];
     const remaining = await round.reliably(namespace, "LRANGE", key, 0, -1);
     return checkConservation({ pushes, pops, remaining }, facts);
   };
@@ -50,7 +49,6 @@ export const blockedWorkers: Workload = async (round) => {
     });
   }
   return async (facts) => {
-    if (facts.damaged.has(namespace)) return [];
     const remaining = await round.reliably(namespace, "LRANGE", key, 0, -1);
     return checkConservation({ pushes, pops, remaining }, facts);
   };
