@@ -152,6 +152,8 @@ export class NodeStream {
   #respondedAt = Number.NEGATIVE_INFINITY;
   /** When the connection last accepted data. */
   #flushedAt = Number.NEGATIVE_INFINITY;
+  /** Whether a frame has begun to arrive, which can take seconds on a slow link. */
+  #hasPartialFrame = false;
   #node = "";
   readonly #liveness: LivenessProbe;
 
@@ -209,6 +211,12 @@ export class NodeStream {
     this.#write(this.#liveness.createAttempt(this.#deps.turn.now()));
   }
 
+  /** Whether the attempt waits for responses that are arriving, so that a copy would wait too. */
+  isInTransit(attempt: Attempt, now: number): boolean {
+    const isOpen = this.#attempts[attempt.tag] === attempt;
+    return isOpen && attempt.position > this.#readPosition && this.#isReceiving(now);
+  }
+
   /** Cancels an abandoned attempt, so that the node need not send a full response. */
   cancel(attempt: Attempt): void {
     if (attempt.tag < 0 || this.#attempts[attempt.tag] !== attempt) return;
@@ -239,7 +247,7 @@ export class NodeStream {
   #reportQueue(now: number): void {
     if (now - this.#reportedAt < reportMs || this.#stream === undefined) return;
     const waitedMs = now - (this.#backlog.at(0)?.startedAt ?? now);
-    if ((waitedMs < reportMs && !this.#hasShed) || !this.#isProgressing(now)) return;
+    if ((waitedMs < reportMs && !this.#hasShed) || !this.#isReceiving(now)) return;
     this.#frame.uint(0x20, Math.ceil(waitedMs));
     if (this.#hasShed) this.#frame.uint(0x28, 1);
     this.#reportedAt = now;
@@ -357,6 +365,11 @@ export class NodeStream {
     return now - this.#respondedAt < this.#progressMs();
   }
 
+  /** A partial frame is not progress: another node may have a faster link, or own the shard now. */
+  #isReceiving(now: number): boolean {
+    return this.#hasPartialFrame || this.#isProgressing(now);
+  }
+
   /** The timeout without progress, which grows with the bytes in flight. */
   #progressMs(): number {
     return progressMs + this.#inFlightBytes / bytesPerMs;
@@ -458,10 +471,8 @@ export class NodeStream {
       frame: (frame) => {
         if (this.#stream === stream) this.#onFrame(frame, stream);
       },
-      // On a slow link, a frame can take longer than an attempt's timeout. Retries would only add
-      // copies of its responses to the link. Pings do not count, since they prove no progress.
       received: (_, isPartial) => {
-        if (isPartial && this.#stream === stream) this.#recordProgress();
+        if (this.#stream === stream) this.#hasPartialFrame = isPartial;
       },
       closed: (closeStatus) => {
         if (this.#stream === stream) this.#end(errorOfCloseStatus(closeStatus, this.#address));
@@ -494,13 +505,9 @@ export class NodeStream {
       stream.end();
       return;
     }
-    this.#recordProgress();
-    this.#resume();
-  }
-
-  #recordProgress(): void {
     this.#respondedAt = this.#deps.turn.now();
     this.#deps.health.recordResponse(this.#address, this.#respondedAt);
+    this.#resume();
   }
 
   #isUnreadFull(): boolean {
@@ -623,6 +630,7 @@ export class NodeStream {
     const failure =
       error instanceof CacheError ? error : disconnectError(this.#address, String(error));
     this.#stream = undefined;
+    this.#hasPartialFrame = false;
     this.#unsent = { bytes: 0 };
     if (failureOf(failure)?.kind === "unreachable") {
       this.#deps.health.recordUnreachable(this.#address, this.#deps.turn.now());

@@ -39,6 +39,11 @@ export class NodeStreams {
     this.#streams.get(address)?.report(cache.v1.NearReads.encode(reads).finish());
   }
 
+  /** See {@link NodeStream.isInTransit}. */
+  isInTransit(attempt: Attempt, now: number): boolean {
+    return this.#streams.get(streamName(attempt))?.isInTransit(attempt, now) ?? false;
+  }
+
   /** Cancels an abandoned attempt. */
   cancel(attempt: Attempt): void {
     this.#streams.get(streamName(attempt))?.cancel(attempt);

@@ -17,7 +17,7 @@ import { isPatient, outageWaitMs } from "./reachability.js";
 import { nextDelay } from "./retry-policy.js";
 import type { Run, RunParts } from "./run-parts.js";
 
-/** Milliseconds that a retry is delayed in an outage, or when the retry budget is used up. */
+/** Milliseconds that a retry is delayed in an outage, on a slow link, or without retry budget. */
 const budgetPauseMs = 250;
 /**
  * The minimum time needed for another attempt: a quarter of the timeout, but at most this many
@@ -39,9 +39,8 @@ export class Retries implements RouteHistory {
   #routedEpoch: Epoch = epoch(0);
   #attempts = 0;
   #fannedOut = false;
-  /** The number of in-flight attempts. */
-  #inFlight = 0;
-  /** Those of them that are not overdue. */
+  readonly #inFlight = new Set<Attempt>();
+  /** The in-flight attempts that are not overdue. */
   readonly #prompt = new Set<Attempt>();
   /** All attempts of a blocking operation. */
   #waiting: Attempt[] | undefined;
@@ -103,7 +102,7 @@ export class Retries implements RouteHistory {
   }
 
   onFailure(attempt: Attempt, failure: CacheError): void {
-    this.#inFlight--;
+    this.#inFlight.delete(attempt);
     this.#prompt.delete(attempt);
     if (this.#waiting !== undefined) this.#discountPause(attempt);
     if (failure.outcome === "indeterminate" && !hasReason(failure, "duplicate-write"))
@@ -128,10 +127,10 @@ export class Retries implements RouteHistory {
     const isDisconnected = details.kind === "unreachable" || details.kind === "dropped";
     if (isDisconnected && this.#fanOut(failure, attempt)) return;
     // The attempt that replaced this one is still running.
-    if (isOverdue(attempt) && (this.#inFlight > 0 || this.#timer !== undefined)) return;
+    if (isOverdue(attempt) && (this.#inFlight.size > 0 || this.#timer !== undefined)) return;
     const delay = this.#delayAfter(failure, attempt, isRedirected);
     if (delay !== undefined) this.#schedule(delay, failure);
-    else if (this.#inFlight === 0 && this.#timer === undefined) this.#run.fail(failure);
+    else if (this.#inFlight.size === 0 && this.#timer === undefined) this.#run.fail(failure);
   }
 
   /** Call this when the operation has finished. */
@@ -146,7 +145,7 @@ export class Retries implements RouteHistory {
     return finalError(failure, {
       kind: this.#operation.kind,
       attempts: this.#attempts,
-      maybeApplied: this.#maybeApplied || this.#inFlight > 0,
+      maybeApplied: this.#maybeApplied || this.#inFlight.size > 0,
       refusal: failure.retryable && failureOf(failure) ? this.#refusal : undefined,
     });
   }
@@ -170,7 +169,7 @@ export class Retries implements RouteHistory {
     const keepsEarlier =
       earlier?.retryable === false ? failure.retryable : hasReason(failure, "duplicate-write");
     this.#closingError = keepsEarlier ? (earlier ?? failure) : failure;
-    if (this.#inFlight === 0) this.#run.fail(this.#closingError);
+    if (this.#inFlight.size === 0) this.#run.fail(this.#closingError);
   }
 
   #waitsOutOutages(): boolean {
@@ -232,7 +231,22 @@ export class Retries implements RouteHistory {
 
   #attempt(): void {
     const at = this.#parts.now();
-    this.#submit(nextRoute(this.#parts, this.#operation, this, at), at);
+    const route = nextRoute(this.#parts, this.#operation, this, at);
+    if (!this.#isInTransitAt(route.address, at)) {
+      this.#submit(route, at);
+      return;
+    }
+    // A copy on the same connection cannot be faster, and its response would fill a slow link.
+    this.#markTried(route.address);
+    if (at + budgetPauseMs < this.#lastStart()) this.#attemptAfter(budgetPauseMs);
+  }
+
+  #isInTransitAt(address: string, now: number): boolean {
+    const { streams } = this.#parts;
+    for (const one of this.#inFlight) {
+      if (one.address === address && streams.isInTransit?.(one, now)) return true;
+    }
+    return false;
   }
 
   #submit(route: Route, at: number): void {
@@ -244,7 +258,7 @@ export class Retries implements RouteHistory {
   #track(attempt: Attempt): void {
     this.#routedEpoch = epoch(attempt.route.latestEpoch ?? 0);
     this.#attempts++;
-    this.#inFlight++;
+    this.#inFlight.add(attempt);
     this.#prompt.add(attempt);
     if (this.#operation.waitMs === undefined) return;
     this.#waiting ??= [];
@@ -260,10 +274,11 @@ export class Retries implements RouteHistory {
   #schedule(delay: number, failure: CacheError): void {
     this.#notifyRetry(failure);
     if (this.#timer !== undefined) return;
-    if (delay === 0) {
-      this.#attempt();
-      return;
-    }
+    if (delay === 0) this.#attempt();
+    else this.#attemptAfter(delay);
+  }
+
+  #attemptAfter(delay: number): void {
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
       if (!this.#run.isDone) this.#attempt();

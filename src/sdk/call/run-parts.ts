@@ -15,7 +15,8 @@ import type { Operation } from "./operation.js";
 import type { BackoffOptions, RetryBudget } from "./retry-policy.js";
 
 export type RunParts = RouteDeps & {
-  readonly streams: Pick<NodeStreams, "submit" | "cancel">;
+  readonly streams: Pick<NodeStreams, "submit" | "cancel"> &
+    Partial<Pick<NodeStreams, "isInTransit">>;
   readonly identities: Pick<IdentitySource, "complete">;
   readonly budget: RetryBudget;
   readonly outages?: CallGate | undefined;

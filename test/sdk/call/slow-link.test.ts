@@ -1,9 +1,11 @@
-// A request stream whose response arrives in pieces, in virtual time.
+// Calls whose responses arrive in pieces, in virtual time.
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import { expect, it, onTestFinished } from "vitest";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
-import { slot } from "../../../src/model/ids.js";
+import { IdentitySource } from "../../../src/model/identity-source.js";
+import { clientId, slot } from "../../../src/model/ids.js";
+import type { FrameStream } from "../../../src/protocol/stream/frame-stream.js";
 import {
   headerBytes,
   packetType,
@@ -11,16 +13,31 @@ import {
   writeHeader,
 } from "../../../src/protocol/stream/packets.js";
 import { SocketStream } from "../../../src/protocol/stream/socket-stream.js";
-import { Attempt, type AttemptOwner } from "../../../src/sdk/call/attempt.js";
 import { BufferedStream } from "../../../src/sdk/call/buffered-calls.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
-import { NodeStream } from "../../../src/sdk/call/node-stream.js";
+import { NodeStreams } from "../../../src/sdk/call/node-streams.js";
 import { type Operation, writeGenerated } from "../../../src/sdk/call/operation.js";
+import { OperationRun } from "../../../src/sdk/call/operation-run.js";
+import { alwaysReachable } from "../../../src/sdk/call/reachability.js";
+import { dataBackoff, RetryBudget } from "../../../src/sdk/call/retry-policy.js";
 import type { Turn } from "../../../src/sdk/call/turn.js";
+import { Events } from "../../../src/sdk/events.js";
+import { Router } from "../../../src/sdk/map/router.js";
 
 const stepMs = 100;
 const tryTimeoutMs = 600;
 const timeoutMs = 5000;
+const read: Operation = {
+  kind: "get",
+  slot: slot(1),
+  requestSeq: 0,
+  anyReplica: false,
+  write: (to, { tag }) => writeGenerated(to, { tag, get: {} }),
+  read: () => undefined,
+};
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
 
 function packet(type: number, payload: Uint8Array = Buffer.alloc(0)): Buffer {
   const header = Buffer.alloc(headerBytes);
@@ -36,67 +53,85 @@ function responseIn(count: number): Buffer[] {
   return Array.from({ length: count }, (_, at) => bytes.subarray(at * size, (at + 1) * size));
 }
 
-/** Sends one read, delivers one piece in each step, and returns the first event and its time. */
-function firstEvent(pieces: readonly Buffer[]): string | undefined {
-  let now = 0;
-  const events: string[] = [];
-  const endOfTurn: (() => void)[] = [];
+/** A connection on which one piece arrives in each step. */
+function connection(pieces: Buffer[], onFrame: (frame: Buffer) => void): FrameStream {
   const socket = new Duplex({ read: () => undefined, write: (_bytes, _encoding, done) => done() });
-  onTestFinished(() => void socket.destroy());
-  const connection = new BufferedStream(() => undefined);
-  connection.release(
-    () => new SocketStream(socket as Socket, { pingTicks: 2, silentTicksMax: 4 }, 1 << 20),
-  );
-  const stream = new NodeStream("a:1", {
-    pool: { requestStream: () => connection },
-    health: new NodeHealth(),
-    turn: { now: () => now, atEnd: (then): void => void endOfTurn.push(then) } as Turn,
-    tryTimeoutMs,
-    ackedUpTo: () => 0,
-    onMapVersion: () => undefined,
-  });
-  const operation: Operation = {
-    kind: "get",
-    slot: slot(1),
-    requestSeq: 0,
-    anyReplica: false,
-    write: (to, { tag }) => writeGenerated(to, { tag, get: {} }),
-    read: () => undefined,
-  };
-  const record = (event: string) => (): void => void events.push(`${event} at ${now}`);
-  const owner: AttemptOwner = {
-    deadline: timeoutMs,
-    isDone: false,
-    onResponse: record("response"),
-    onFailure: record("failure"),
-    onDeadline: record("deadline"),
-    onOverdue: record("retry"),
-    isRouteStale: () => false,
-  };
-  const route = { address: "a:1", epoch: 1, settled: true };
-  stream.submit(new Attempt(owner, operation, route, now, tryTimeoutMs));
-  for (const then of endOfTurn) then();
+  const frames = new SocketStream(socket as Socket, { pingTicks: 2, silentTicksMax: 9 }, 1 << 20);
+  frames.write = onFrame;
   socket.emit("data", preface);
-  for (let step = 0; events.length === 0 && now <= timeoutMs; step++) {
-    now += stepMs;
-    if (step < pieces.length) socket.emit("data", pieces[step]);
-    stream.sweep(now);
-  }
-  return events[0];
+  for (const [at, piece] of pieces.entries())
+    setTimeout(() => socket.emit("data", piece), (at + 1) * stepMs);
+  const buffered = new BufferedStream(() => undefined);
+  buffered.release(() => frames);
+  return buffered;
 }
 
-it("does not retry a request while its response is arriving", () => {
-  expect(firstEvent(responseIn(20))).toBe("response at 2000");
+/** Starts reads. Each node is given as what it sends, in the order in which they are contacted. */
+async function run(nodes: Buffer[][], count = 1, runMs = timeoutMs + stepMs) {
+  const start = Date.now();
+  const now = (): number => Date.now() - start;
+  const seen = { sent: [] as number[], reports: 0, outcome: "", tookMs: 0 };
+  const requestStream = (): FrameStream => {
+    const node = seen.sent.push(0) - 1;
+    return connection(nodes[node] ?? [], (frame) => {
+      const { operations, queuedMs } = cache.v1.SessionRequest.decode(frame);
+      seen.sent[node] = (seen.sent[node] ?? 0) + operations.filter(({ get }) => get).length;
+      if (queuedMs > 0) seen.reports++;
+    });
+  };
+  const health = new NodeHealth();
+  const addresses = nodes.map((_, at) => `n${at}:1`);
+  const parts = {
+    router: new Router(addresses, health, { region: "", zone: "" }),
+    streams: new NodeStreams({
+      pool: { requestStream },
+      health,
+      turn: { now, atEnd: (then): void => void Promise.resolve().then(then) } as Turn,
+      tryTimeoutMs,
+      ackedUpTo: () => 0,
+      onMapVersion: () => undefined,
+    }),
+    identities: new IdentitySource(clientId("c")),
+    budget: new RetryBudget(),
+    reachability: alwaysReachable,
+    events: new Events(),
+    backoff: dataBackoff,
+    settings: { timeoutMs, tryTimeoutMs, attemptsMax: 100 },
+    now,
+  };
+  const end = (outcome: string): void => {
+    if (seen.outcome === "") Object.assign(seen, { outcome, tookMs: now() });
+  };
+  for (let left = count; left > 0; left--) {
+    const onError = ({ code }: { code: string }): void => end(code);
+    new OperationRun(parts, read, {}, () => end("ok"), onError).begin();
+  }
+  await vi.advanceTimersByTimeAsync(runMs);
+  return seen;
+}
+
+it("does not repeat a request on the connection on which its response is arriving", async () => {
+  expect(await run([responseIn(30)])).toMatchObject({ sent: [1], outcome: "ok", tookMs: 3000 });
 });
 
-it("retries once the response stops arriving", () => {
-  expect(firstEvent(responseIn(20).slice(0, 10))).toBe("retry at 1500");
+it("tries another node, whose link may be faster", async () => {
+  const seen = await run([responseIn(100), responseIn(1)]);
+  expect(seen).toMatchObject({ sent: [1, 1], outcome: "ok" });
+  expect(seen.tookMs).toBeLessThan(tryTimeoutMs + 2 * stepMs);
 });
 
-it("keeps the deadline of a response that arrives too slowly", () => {
-  expect(firstEvent(responseIn(100))).toBe("deadline at 5000");
+it("asks each node once if all links are slow, and keeps the deadline", async () => {
+  const seen = await run([responseIn(100), responseIn(100)]);
+  expect(seen).toMatchObject({ sent: [1, 1], outcome: "DEADLINE_EXCEEDED" });
+  expect(seen.tookMs).toBeLessThan(timeoutMs + stepMs);
 });
 
-it("retries although the node responds to pings", () => {
-  expect(firstEvent(Array(20).fill(packet(packetType.pong)))).toBe("retry at 700");
+it("repeats a request if the node responds only to pings", async () => {
+  const { sent } = await run([Array(50).fill(packet(packetType.pong))]);
+  expect(sent[0]).toBeGreaterThan(1);
+});
+
+it("reports its queue while a response is arriving, but not to a silent node", async () => {
+  expect((await run([responseIn(100)], 600, 500)).reports).toBeGreaterThan(0);
+  expect((await run([[]], 600, 500)).reports).toBe(0);
 });
