@@ -1,11 +1,13 @@
 // Connects protocol workloads to real nodes: RESP on both ports, HTTP, unary gRPC and the SDK.
 
 import { connect as dial } from "node:net";
+import { Client, credentials } from "@grpc/grpc-js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { cache } from "../../../src/gen/messages.js";
 import { cacheServiceDefinition as service } from "../../../src/gen/services.js";
 import { CacheError, errorTable } from "../../../src/model/cache-error.js";
 import { limits } from "../../../src/model/limits.js";
+import { directChannelOptions, targetOf } from "../../../src/protocol/stream/dialing.js";
 import { ChannelPool } from "../../../src/sdk/call/channel-pool.js";
 import { callUnary } from "../../../src/sdk/call/unary-call.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
@@ -30,7 +32,7 @@ export class ClientNetwork implements Network, AsyncDisposable {
   readonly nodes: readonly string[];
   readonly #cluster: LiveCluster;
   readonly #sdk: CacheClient;
-  readonly #pool = new ChannelPool();
+  readonly #pool = new ChannelPool({ make: plainChannel });
 
   private constructor(cluster: LiveCluster, sdk: CacheClient) {
     this.nodes = [...cluster.nodes.keys()];
@@ -110,6 +112,18 @@ export class ClientNetwork implements Network, AsyncDisposable {
     else await callUnary(service.delete, item, route);
     return "OK";
   }
+}
+
+/**
+ * A channel without keepalive, which is gRPC's default. The SDK's channels give up on a node during
+ * a harmless stall, which only the SDK's retries make up for.
+ */
+function plainChannel(address: string): Client {
+  return new Client(targetOf(address), credentials.createInsecure(), {
+    ...directChannelOptions,
+    "grpc.enable_retries": 0,
+    "grpc.use_local_subchannel_pool": 1,
+  });
 }
 
 function respConnection(port: number, events: ConnectionEvents): Connection {
