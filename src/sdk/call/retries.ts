@@ -51,6 +51,8 @@ export class Retries implements RouteHistory {
   /** Set once no further attempt may start: the error to report unless an open one succeeds. */
   #closingError: CacheError | undefined;
   #timer: NodeJS.Timeout | undefined;
+  /** The overdue attempt for whose response the next one is withheld. */
+  #awaited: Attempt | undefined;
 
   /** @param run an operation with at most one attempt so far */
   constructor(run: Run) {
@@ -126,8 +128,11 @@ export class Retries implements RouteHistory {
     }
     const isDisconnected = details.kind === "unreachable" || details.kind === "dropped";
     if (isDisconnected && this.#fanOut(failure, attempt)) return;
-    // The attempt that replaced this one is still running.
-    if (isOverdue(attempt) && (this.#inFlight.size > 0 || this.#timer !== undefined)) return;
+    if (attempt === this.#awaited) this.#cancelTimer();
+    else if (isOverdue(attempt) && (this.#inFlight.size > 0 || this.#timer !== undefined)) {
+      // The attempt that replaced this one is still running.
+      return;
+    }
     const delay = this.#delayAfter(failure, attempt, isRedirected);
     if (delay !== undefined) this.#schedule(delay, failure);
     else if (this.#inFlight.size === 0 && this.#timer === undefined) this.#run.fail(failure);
@@ -162,8 +167,7 @@ export class Retries implements RouteHistory {
   }
 
   #awaitOpenAttempts(failure: CacheError): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    this.#cancelTimer();
     // The origin's response says more than that of an attempt which did not reach it.
     const earlier = this.#closingError;
     const keepsEarlier =
@@ -232,7 +236,8 @@ export class Retries implements RouteHistory {
   #attempt(): void {
     const at = this.#parts.now();
     const route = nextRoute(this.#parts, this.#operation, this, at);
-    if (!this.#isInTransitAt(route.address, at)) {
+    this.#awaited = this.#inTransitAt(route.address, at);
+    if (this.#awaited === undefined) {
       this.#submit(route, at);
       return;
     }
@@ -241,12 +246,12 @@ export class Retries implements RouteHistory {
     if (at + budgetPauseMs < this.#lastStart()) this.#attemptAfter(budgetPauseMs);
   }
 
-  #isInTransitAt(address: string, now: number): boolean {
+  #inTransitAt(address: string, now: number): Attempt | undefined {
     const { streams } = this.#parts;
     for (const one of this.#inFlight) {
-      if (one.address === address && streams.isInTransit?.(one, now)) return true;
+      if (one.address === address && streams.isInTransit?.(one, now)) return one;
     }
-    return false;
+    return undefined;
   }
 
   #submit(route: Route, at: number): void {
@@ -283,6 +288,11 @@ export class Retries implements RouteHistory {
       this.#timer = undefined;
       if (!this.#run.isDone) this.#attempt();
     }, delay);
+  }
+
+  #cancelTimer(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
   }
 
   #notifyRetry(error: CacheError): void {

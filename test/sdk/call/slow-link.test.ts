@@ -53,6 +53,9 @@ function responseIn(count: number): Buffer[] {
   return Array.from({ length: count }, (_, at) => bytes.subarray(at * size, (at + 1) * size));
 }
 
+/** Stands for a reset of the connection among its pieces. */
+const reset = Buffer.alloc(0);
+
 /** A connection on which one piece arrives in each step. */
 function connection(pieces: Buffer[], onFrame: (frame: Buffer) => void): FrameStream {
   const socket = new Duplex({ read: () => undefined, write: (_bytes, _encoding, done) => done() });
@@ -60,27 +63,30 @@ function connection(pieces: Buffer[], onFrame: (frame: Buffer) => void): FrameSt
   frames.write = onFrame;
   socket.emit("data", preface);
   for (const [at, piece] of pieces.entries())
-    setTimeout(() => socket.emit("data", piece), (at + 1) * stepMs);
+    setTimeout(() => socket.emit(piece === reset ? "close" : "data", piece), (at + 1) * stepMs);
   const buffered = new BufferedStream(() => undefined);
   buffered.release(() => frames);
   return buffered;
 }
 
-/** Starts reads. Each node is given as what it sends, in the order in which they are contacted. */
-async function run(nodes: Buffer[][], count = 1, runMs = timeoutMs + stepMs) {
+/** Starts reads. Each connection is given as what arrives on it, in the order of opening. */
+async function run(
+  connections: Buffer[][],
+  { nodes = connections.length, count = 1, runMs = timeoutMs + stepMs } = {},
+) {
   const start = Date.now();
   const now = (): number => Date.now() - start;
   const seen = { sent: [] as number[], reports: 0, outcome: "", tookMs: 0 };
   const requestStream = (): FrameStream => {
-    const node = seen.sent.push(0) - 1;
-    return connection(nodes[node] ?? [], (frame) => {
+    const at = seen.sent.push(0) - 1;
+    return connection(connections[at] ?? [], (frame) => {
       const { operations, queuedMs } = cache.v1.SessionRequest.decode(frame);
-      seen.sent[node] = (seen.sent[node] ?? 0) + operations.filter(({ get }) => get).length;
+      seen.sent[at] = (seen.sent[at] ?? 0) + operations.filter(({ get }) => get).length;
       if (queuedMs > 0) seen.reports++;
     });
   };
   const health = new NodeHealth();
-  const addresses = nodes.map((_, at) => `n${at}:1`);
+  const addresses = Array.from({ length: nodes }, (_, at) => `n${at}:1`);
   const parts = {
     router: new Router(addresses, health, { region: "", zone: "" }),
     streams: new NodeStreams({
@@ -126,12 +132,19 @@ it("asks each node once if all links are slow, and keeps the deadline", async ()
   expect(seen.tookMs).toBeLessThan(timeoutMs + stepMs);
 });
 
+it.each([7, 8, 9, 10, 11])("retries at once after a reset in step %i", async (step) => {
+  const broken = [...responseIn(100).slice(0, step - 1), reset];
+  const seen = await run([broken, responseIn(1)], { nodes: 1 });
+  expect(seen).toMatchObject({ sent: [1, 1], outcome: "ok" });
+  expect(seen.tookMs - (step + 1) * stepMs).toBeLessThan(20);
+});
+
 it("repeats a request if the node responds only to pings", async () => {
   const { sent } = await run([Array(50).fill(packet(packetType.pong))]);
   expect(sent[0]).toBeGreaterThan(1);
 });
 
 it("reports its queue while a response is arriving, but not to a silent node", async () => {
-  expect((await run([responseIn(100)], 600, 500)).reports).toBeGreaterThan(0);
-  expect((await run([[]], 600, 500)).reports).toBe(0);
+  expect((await run([responseIn(100)], { count: 600, runMs: 500 })).reports).toBeGreaterThan(0);
+  expect((await run([[]], { count: 600, runMs: 500 })).reports).toBe(0);
 });
