@@ -3,7 +3,7 @@
 // nodes support that. Until then, an older release may be started again on any node. It decodes
 // strictly and hashes its state, so no format or rule unknown to it may be used. To add something:
 //
-// - a field or a kind described by base/schema.ts: `since(10, …)`, `kindSince(10, …)`;
+// - a field or a kind described by base/schema.ts: `since(11, …)`, `kindSince(11, …)`;
 // - another outcome of `apply` for a known command: compare `draft.clusterVersion` with a new entry
 //   in feature-versions.ts;
 // - a request that needs the new version: refuse it with {@link versionRequiredError}.
@@ -22,7 +22,7 @@ export type SupportedVersions = {
 /**
  * The versions that this release supports. Clusters at version 1 can still be upgraded directly.
  */
-export const supportedVersions: SupportedVersions = { oldest: 1, newest: 10 };
+export const supportedVersions: SupportedVersions = { oldest: 1, newest: 11 };
 
 export function supportsVersion(supported: SupportedVersions, version: ClusterVersion): boolean {
   return supported.oldest <= version && version <= supported.newest;
