@@ -8,12 +8,16 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
+const interfaces = join(root, "test/compat/interfaces");
 const recorders = ["record-bytes.ts", "record-logs.ts", "record-surfaces.ts", "record-stores.ts"];
 /** The samples of a version may be written after its release, so they come from this checkout. */
 const samples = [
   "samples",
   "byte-files.ts",
+  "format.ts",
   "formats.ts",
+  "peer-formats.ts",
+  "call-formats.ts",
   "batch-formats.ts",
   "record-durable.ts",
   "durable-items.ts",
@@ -39,7 +43,9 @@ function record({ commit, clusterVersion }) {
     const folder = join(root, "test/compat", commit.slice(0, 7));
     mkdirSync(folder, { recursive: true });
     for (const recorder of clusterVersion < 4 ? recorders : [...recorders, "record-durable.ts"]) {
-      const cliArgs = [join("test/compat", recorder), folder, String(clusterVersion), commit];
+      // Only the latest release's interfaces are kept.
+      const target = recorder === "record-surfaces.ts" ? interfaces : folder;
+      const cliArgs = [join("test/compat", recorder), target, String(clusterVersion), commit];
       run("node", ["--import", "tsx", ...cliArgs], checkout);
     }
     console.log(`wrote ${folder}`);

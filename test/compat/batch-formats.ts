@@ -53,8 +53,8 @@ export const invalidationResultsFormat = {
     const parts = results.map((one) =>
       typeof one === "string" ? { error: { outcome: one } } : one,
     );
-    return Uint8Array.from(responseFormatOf(5).encode(parts as never, mapVersion(400)));
+    return Uint8Array.from(responseFormatOf(10).encode(parts as never, mapVersion(400)));
   },
   decode: (bytes: Uint8Array): PartResult[] =>
-    responseFormatOf(5).decode(bytes, shards as never, mapVersion(400)),
+    responseFormatOf(10).decode(bytes, shards as never, mapVersion(400)),
 };

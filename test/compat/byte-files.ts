@@ -12,6 +12,7 @@ import { serviceSamples } from "./samples/service.js";
 import { seventhSamples } from "./samples/seventh.js";
 import { sixthSamples } from "./samples/sixth.js";
 import { streamSamples } from "./samples/streams.js";
+import { tenthSamples } from "./samples/tenth.js";
 import { thirdSamples } from "./samples/third.js";
 
 type Samples = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
@@ -27,6 +28,7 @@ export const samplesByVersion: readonly Samples[] = [
   seventhSamples,
   eighthSamples,
   ninthSamples,
+  tenthSamples,
 ];
 
 /** Looks up a sample by format and name, with the cluster version that introduced it. */

@@ -1,6 +1,6 @@
-// Current code reads and writes every released wire and storage format byte for byte, and the
-// control plane reaches the same state. Nothing else may be written until the cluster version is
-// raised, because released nodes reject unknown formats and compare state hashes.
+// Current code reads and writes the storage formats of every release and the messages of the latest
+// one byte for byte, and the control plane reaches the same state. Old log entries are replayed and
+// sent to new nodes, and the latest release rejects unknown formats and compares state hashes.
 import { describe, expect, it } from "vitest";
 import {
   decodeControlState,

@@ -10,7 +10,7 @@ type Reply = { id: number; payload: Uint8Array };
 
 const peer = nodeId("n2");
 const methods: readonly CallMethod[] = [
-  "data",
+  "data-10",
   "submit",
   "read-index",
   "status",
@@ -19,8 +19,8 @@ const methods: readonly CallMethod[] = [
   "voters",
   "reach",
   "receipt",
-  "namespace-stats",
-  "invalidate",
+  "namespace-stats-6",
+  "invalidate-6",
 ];
 
 /** A call layer whose first request has this ID, and the messages that it sends. */

@@ -5,6 +5,8 @@ import { describe, expect, it } from "vitest";
 import { DecodeError } from "../../src/base/binary.js";
 import { samplesByVersion } from "./byte-files.js";
 import { formats } from "./formats.js";
+import { peerFormats } from "./peer-formats.js";
+import { latestRelease } from "./releases.js";
 
 /** protobufjs decodes these, with its own errors. The envelopes of calls are tested in driver/. */
 const skippedFormats = new Set([
@@ -18,12 +20,15 @@ const skippedFormats = new Set([
 
 describe("damaged bytes", () => {
   const all = samplesByVersion.flatMap((samples, index) =>
-    Object.entries(samples).map(([name, values]) => ({ name, values, version: index + 1 })),
+    Object.entries(samples).map(([name, values]) => {
+      const version = name in peerFormats ? latestRelease.clusterVersion : index + 1;
+      return { name, values, since: index + 1, version };
+    }),
   );
-  for (const { name, values, version } of all) {
+  for (const { name, values, since, version } of all) {
     const format = formats[name];
     if (format === undefined || skippedFormats.has(name)) continue;
-    it(`in format ${name} version ${version} throw only DecodeError`, () => {
+    it(`in format ${name} version ${since} throw only DecodeError`, () => {
       const valid = Object.values(values).map((value) => format.encode(value as never, version));
       const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });
       const damaged = fc

@@ -16,6 +16,9 @@ export const releases: readonly Release[] = JSON.parse(
   readFileSync(join(folder, "releases.json"), "utf8"),
 );
 
+/** The only release whose programs run beside the current ones. */
+export const latestRelease = releases.at(-1) as Release;
+
 /** The directory of a release's recorded files. */
 export function folderOf(release: Release): string {
   return join(folder, release.commit.slice(0, 7));

@@ -1,47 +1,39 @@
-// Programs written against a release keep working: its SDK, command line, APIs, flags and
-// configuration still exist, and nothing new is required.
+// Programs written against the latest release keep working: its SDK, command line, APIs, flags and
+// configuration still exist, and nothing new is required. removals.ts lists the exceptions.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { defaultShardCount } from "../../src/model/first-shards.js";
+import { repoRoot } from "../tooling/scratch.js";
 import { type ConfigSample, configOf, configOfArgs } from "./configured.js";
-import { readFixture, releases } from "./releases.js";
+import { latestRelease } from "./releases.js";
+import { removals } from "./removals.js";
 import { breakingChanges, surfaces } from "./surfaces.js";
 
-const currentLines = new Map<string, readonly string[]>();
-/** The current release's lines, computed once for all comparisons. */
-async function linesOf(name: string): Promise<readonly string[]> {
-  const lines = currentLines.get(name) ?? (await surfaces[name]?.()) ?? [];
-  currentLines.set(name, lines);
-  return lines;
-}
+const readSnapshot = (name: string) =>
+  readFileSync(join(import.meta.dirname, "interfaces", name), "utf8");
 
-for (const release of releases) {
-  describe(`code written against ${release.commit.slice(0, 7)}`, () => {
-    for (const name of Object.keys(surfaces)) {
-      it(`finds all of ${name} unchanged`, async () => {
-        const old = readFixture(release, name).trimEnd().split("\n");
-        expect(breakingChanges(old, await linesOf(name))).toEqual([]);
-      });
-    }
-
-    it("yields the same node configuration", () => {
-      const configured: ConfigSample[] = JSON.parse(readFixture(release, "configured.json"));
-      for (const { file, words, config } of configured) {
-        const current = file === undefined ? configOfArgs(words ?? []) : configOf(file);
-        // The shard count applies only to a new cluster, which splits its shards as it grows.
-        const setsShards = JSON.stringify([file, words]).includes("shards");
-        const expected = setsShards
-          ? config
-          : { ...config, shards: defaultShardCount(Number(current["nodes"])) };
-        // The default stop timeout grows with the memory, and never shrinks.
-        const hasLongerStop =
-          !/stop-?timeout/i.test(JSON.stringify([file, words])) &&
-          Number(current["stopMsMax"]) > Number(config["stopMsMax"]);
-        const actual = hasLongerStop ? { ...current, stopMsMax: config["stopMsMax"] } : current;
-        expect({ file, words, config: actual }).toMatchObject({ file, words, config: expected });
-      }
+describe(`code written against ${latestRelease.commit.slice(0, 7)}`, () => {
+  for (const [name, linesOf] of Object.entries(surfaces)) {
+    it(`finds all of ${name} unchanged, apart from the listed removals`, async () => {
+      const old = readSnapshot(name).trimEnd().split("\n");
+      const listed = removals.filter(({ file }) => file === name).flatMap(({ breaks }) => breaks);
+      expect(breakingChanges(old, await linesOf()).sort()).toEqual(listed.sort());
     });
+  }
+
+  it("yields the same node configuration", () => {
+    const configured: ConfigSample[] = JSON.parse(readSnapshot("configured.json"));
+    for (const { file, words, config } of configured) {
+      const current = file === undefined ? configOfArgs(words ?? []) : configOf(file);
+      expect({ file, words, config: current }).toMatchObject({ file, words, config });
+    }
   });
-}
+
+  it.each(removals)("has an upgrade step for $step", ({ step }) => {
+    const [, comingRelease = ""] = readFileSync(join(repoRoot, "CHANGELOG.md"), "utf8").split(/^## /m);
+    expect(comingRelease.split(/^### /m).find((part) => part.startsWith("Upgrade"))).toContain(step);
+  });
+});
 
 describe("a public interface", () => {
   const old = [

@@ -1,5 +1,5 @@
-// A release's public interfaces: SDK, APIs, command line and configuration. Each is a list of lines
-// that may only grow.
+// A release's public interfaces: SDK, APIs, command line and configuration. Each is a list of
+// lines.
 import { repoRoot } from "../tooling/scratch.js";
 import { linesOfCachectl } from "./surfaces/cachectl.js";
 import { linesOfJson } from "./surfaces/json.js";

@@ -4,13 +4,13 @@ import { initialControlState } from "../../../src/core/control/commands/apply.js
 import { fourthSamples } from "./fourth.js";
 import { recordSamples } from "./records.js";
 import { secondSamples } from "./second.js";
-import { replies, requests } from "./service.js";
+import { requests } from "./service.js";
 import { thirdSamples } from "./third.js";
 
 const epoch = 2 ** 32 + 70;
 const policy = fourthSamples.command["apply-policy"];
 const miss = recordSamples.record["outcome of a miss"];
-const step = thirdSamples["forward-3"]["of a step that waits"].request;
+const step = thirdSamples.forward["of a step that waits"].request;
 
 /** By format and name; see formats.ts. */
 export const eighthSamples = {
@@ -37,11 +37,10 @@ export const eighthSamples = {
       result: new Uint8Array(4097),
     },
   },
-  "forward-8": {
+  forward: {
     "of a delete for links only": { epoch, request: { ...requests.delete, linksOnly: true } },
     "of a local step": { epoch, request: { ...step, local: true } },
   },
-  "forward-answer-8": { "of a hit": { ok: true, reply: replies.hit } },
   "step-call": {
     "with CLIENT NO-TOUCH": {
       version: 3,

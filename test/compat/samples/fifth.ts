@@ -75,7 +75,7 @@ export const fifthSamples = {
     "that may be skipped": { ...invalidation, maySkip: true, isBarrier: true },
     "after a gap": { ...invalidation, request: { ...invalidation.request, local: "gap" } },
   },
-  "invalidate-answer-5": {
+  "invalidate-answer": {
     "of every outcome": [
       { sequence, achieved: 2, isDelivered: true },
       { sequence: sequence + 1, achieved: 1, isDelivered: false },
@@ -83,7 +83,7 @@ export const fifthSamples = {
       "indeterminate",
     ],
   },
-  "status-5": {
+  status: {
     "with problems": {
       ...serviceSamples.status["leader"],
       delays: { eventLoopMs: 30, queueMs: 200, replicationMs: 4, isShedding: true },

@@ -1,6 +1,6 @@
 // Samples of what cluster version 4 added: new kinds, and the older ones with new fields.
 import { member } from "./control.js";
-import { replies, requests } from "./service.js";
+import { requests } from "./service.js";
 import { thirdSamples } from "./third.js";
 
 const by = member("n1", 5);
@@ -54,10 +54,8 @@ export const fourthSamples = {
     ]),
   ),
   "namespace-config": { "with the settings of version 4": config },
-  "forward-4": {
+  forward: {
     "of a set that ignores deletes": { epoch, request: { ...requests.set, ignoreDeletes: true } },
     "of a local delete": { epoch, request: { ...requests.delete, local: true } },
-    "of a step": thirdSamples["forward-3"]["of a step that waits"],
   },
-  "forward-answer-4": { "of a load": { ok: true, reply: replies.loading } },
 };

@@ -235,7 +235,7 @@ export const secondSamples = {
       ],
     },
   },
-  "forward-2": {
+  forward: {
     "with the trace of its caller": {
       epoch: 2 ** 32 + 70,
       request: requests.get,
@@ -249,7 +249,7 @@ export const secondSamples = {
       },
     },
   },
-  "forward-answer-2": {
+  "forward-answer": {
     "whose origin is busy": {
       ok: true,
       reply: { ...replies.loading, originBusy: true },

@@ -156,27 +156,11 @@ const reached = [
   { name: "n1", ms: 2 },
   { name: "n2", ms: undefined },
 ];
-const counts = {
-  items: 1000,
-  bytes: 2 ** 33,
-  shareBytes: 2 ** 34,
-  hits: 1,
-  misses: 2,
-  stale: 3,
-  negative: 4,
-  evictedForBytes: 5,
-  evictedForItems: 6,
-  evictedByShrinking: 7,
-  evictedDead: 8,
-  evictedAgeMs: 9,
-  expirations: 10,
-  invalidations: 11,
-};
 const { slots: _, ...sharedRequest } = requests.invalidate;
 const parts = [0, 256].map((lo) => ({ epoch: 2 ** 32 + lo, slots: { lo, hi: lo + 255 } }));
 const roles = ["follower", "preCandidate", "candidate", "leader", "learner"];
 const methods = [
-  "data",
+  "data-10",
   "submit",
   "read-index",
   "status",
@@ -185,8 +169,8 @@ const methods = [
   "voters",
   "reach",
   "receipt",
-  "namespace-stats",
-  "invalidate",
+  "namespace-stats-6",
+  "invalidate-6",
 ];
 
 /** By format and name; see formats.ts. */
@@ -221,12 +205,6 @@ export const serviceSamples = {
     refused: new CacheError("CONFLICT", "n4 is no learner"),
   },
   invalidate: { "two shards": { request: sharedRequest, parts } },
-  "invalidate-answer": {
-    "one done and one refused": [
-      { ok: true, reply: replies.invalidated },
-      { ...errors.indeterminate },
-    ],
-  },
   "position-question": { "a shard": 300 },
   position: { served: { epoch: 2 ** 32 + 70, last: 2 ** 34, time: 90_000 }, unserved: undefined },
   "read-index": { confirmed: 2 ** 32 + 70, "not the leader": undefined },
@@ -274,10 +252,4 @@ export const serviceSamples = {
     unknown: undefined,
   },
   "namespace-stats": { "of one": { namespace: "users", byShard: true } },
-  "namespace-stats-answer": {
-    "sum and shard": [
-      { namespace: "users", shard: undefined, counts },
-      { namespace: "users", shard: 300, counts },
-    ],
-  },
 };

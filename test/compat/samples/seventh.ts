@@ -41,7 +41,7 @@ function outcome(status: string) {
   return { ...record, dedupe: { ...record.dedupe, outcome: { status, value: 1, expiresAt: 0 } } };
 }
 
-const invalidation = sixthSamples["invalidate-6"]["in a round"];
+const invalidation = sixthSamples.invalidate["in a round"];
 
 /** By format and name; see formats.ts. */
 export const seventhSamples = {
@@ -58,16 +58,16 @@ export const seventhSamples = {
     },
   },
   record: { "outcome of a delete": outcome("DELETED"), "outcome of a claim": outcome("CLAIMED") },
-  "forward-7": Object.fromEntries(
+  forward: Object.fromEntries(
     Object.entries(forwarded).map(([name, request]) => [name, { epoch, request }]),
   ),
-  "forward-answer-7": Object.fromEntries(
+  "forward-answer": Object.fromEntries(
     Object.entries(responses).map(([name, reply]) => [name, { ok: true, reply }]),
   ),
-  "invalidate-6": {
+  invalidate: {
     "of copies": { ...invalidation, request: { ...invalidation.request, copyOnly: true } },
   },
-  "status-7": {
-    "with warnings": { ...sixthSamples["status-6"]["with cold starts"], warnings: ["slow disk"] },
+  status: {
+    "with warnings": { ...sixthSamples.status["with cold starts"], warnings: ["slow disk"] },
   },
 };

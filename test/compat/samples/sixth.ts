@@ -39,7 +39,7 @@ const forwarded = {
   "of a load of a base row": { ...requests.load, needsBase: true },
   "of a derived fill": { ...requests.fill, derived: true, fromOrigin: true },
   "of a step that holds its key": {
-    ...thirdSamples["forward-3"]["of a step that waits"].request,
+    ...thirdSamples.forward["of a step that waits"].request,
     hold: { owner: "n1-5/3", action: "prepare-delete" },
   },
   "of a write-behind row": {
@@ -70,19 +70,19 @@ export const sixthSamples = {
       records: [config, dirty].map((record, at) => [sequence + at, 80_000 + at, record]),
     },
   },
-  "forward-6": Object.fromEntries(
+  forward: Object.fromEntries(
     Object.entries(forwarded).map(([name, request]) => [name, { epoch, request }]),
   ),
-  "forward-answer-6": {
+  "forward-answer": {
     "of a partial row": { ok: true, reply: { ...replies.hit, partialId: "300/7" } },
   },
-  "invalidate-6": {
+  invalidate: {
     "in a round": { ...invalidation, request: { ...invalidation.request, round }, closed: [1, 2] },
   },
   "rounds-closed": { "two rounds": [round.id, round.id + 1] },
-  "status-6": {
+  status: {
     "with cold starts": {
-      ...fifthSamples["status-5"]["with problems"],
+      ...fifthSamples.status["with problems"],
       coldStarts: [{ shard: 300, inMs: 20_000 }],
     },
   },

@@ -158,7 +158,7 @@ export const thirdSamples = {
       records: [[sequence, 80_000, { ...recordSamples.record.config, config }]],
     },
   },
-  "forward-3": {
+  forward: {
     "of a get": { epoch, request: requests.get, trace: utf8("trace") },
     "of a step that waits": {
       epoch,
@@ -175,8 +175,7 @@ export const thirdSamples = {
       },
     },
   },
-  "forward-answer-3": { "of a load": { ok: true, reply: replies.loading } },
-  "reach-3": {
+  reach: {
     "with its namespace": {
       positions: [{ shard: 300, sequence }],
       region: undefined,
