@@ -32,7 +32,7 @@ export class ColdStartChecker {
 
   moved(state: ControlState, before: ControlState): void {
     const isSame = state.shards === before.shards && state.nodes === before.nodes;
-    if (isSame || state.clusterVersion < 3) return;
+    if (isSame) return;
     for (const shard of state.shards) {
       const last = before.shards[shard.id];
       const isNew = last !== undefined && last.epoch > 0 && last.epoch !== shard.epoch;

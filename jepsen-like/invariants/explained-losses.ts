@@ -1,7 +1,6 @@
 // Checks that a shard starts empty only after a fault that can explain it (invariant I57). Graceful
 // stops and resharding are no such faults, unless a node stays away for `return_wait`.
 
-import { introducedIn } from "../../src/model/feature-versions.js";
 import type { ShardId } from "../../src/model/ids.js";
 import type { SlotRange } from "../../src/model/shard-map.js";
 import type { FaultSpan } from "../scenarios/availability.js";
@@ -49,13 +48,12 @@ export class ExplainedLosses {
 
   #sample(): void {
     const cluster = this.#cluster;
-    const { shards, clusterVersion } = cluster.control.newest;
+    const { shards } = cluster.control.newest;
     for (const node of this.#crashed) {
       this.#lastCrashAt = cluster.now;
       if (node.running?.driver.member !== undefined) this.#crashed.delete(node);
     }
-    // Earlier versions do lose data in graceful stops.
-    for (const { id, slots } of clusterVersion < introducedIn.activation ? [] : shards) {
+    for (const { id, slots } of shards) {
       const running = cluster.primaryOf(id)?.running;
       if (running?.process.observe(() => running.driver.shard(id)?.mayServe()) !== true) continue;
       this.#served.set(`${slots.lo}-${slots.hi}`, { slots, at: cluster.now });

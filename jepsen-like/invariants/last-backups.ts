@@ -4,7 +4,6 @@
 import type { ControlState } from "../../src/core/control/state/control-state.js";
 import { hasItemsIn } from "../../src/core/control/state/durable-namespaces.js";
 import { isEligible } from "../../src/core/control/state/registry.js";
-import { introducedIn } from "../../src/model/feature-versions.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";
 import { hasMember, type Member, type Shard, sameMember } from "../../src/model/shard-map.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
@@ -122,7 +121,6 @@ function remains(
 
 function getsStandby({ slots }: Shard, state: ControlState): boolean {
   const { copies, home, onNoReplica } = state.settings;
-  if (state.clusterVersion < introducedIn.standbys) return false;
   if (copies < 2 || home !== "" || onNoReplica === "wait") return false;
   return [...state.namespaces.values()].every((namespace) => {
     const { durable, writePolicy } = namespace.config;

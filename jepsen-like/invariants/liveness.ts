@@ -25,9 +25,9 @@ function missingLeader(cluster: SimCluster): string | undefined {
     return "a joint configuration";
   }
   const { membership } = leader.running?.driver.raftStatus() ?? {};
-  const { settings, clusterVersion } = cluster.control.newest;
+  const { settings } = cluster.control.newest;
   const isHome = ({ id }: { readonly id: NodeId }) => cluster.regionOf(id) === settings.home;
-  const hasVoter = clusterVersion >= 3 && membership?.voters.some(isHome) === true;
+  const hasVoter = membership?.voters.some(isHome) === true;
   if (hasVoter && !isHome(leader)) return `${leader.id} leads from abroad`;
   for (const node of cluster.nodes.values()) {
     const { running } = node;

@@ -4,7 +4,6 @@
 import type { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
 import type { VerificationPace } from "../../src/driver/shard/verifier.js";
-import { introducedIn } from "../../src/model/feature-versions.js";
 import { allReplicasOf } from "../../src/model/shard-map.js";
 import type { ShardVerification } from "../../src/model/verification.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
@@ -40,7 +39,6 @@ export function beginVerification(
 
 /** Checks that every shard of a healthy cluster verifies as equal. */
 export function checkVerifiesAsEqual(cluster: SimCluster): void {
-  if (cluster.control.newest.clusterVersion < introducedIn.verification) return;
   for (let attempt = 1; ; attempt++) {
     const { shards } = cluster.control.newest;
     const pending = shards.map(({ id }) => {

@@ -263,13 +263,6 @@ const rewind: readonly Mutant[] = [
     test: "test/driver/shard/leader-requests.test.ts",
   },
   {
-    name: "memory-of-the-last-copy-only",
-    rule: "C2 a shard's size is limited by the replica with the least memory",
-    at: "least-memory-counts",
-    change: replaced("Math.min(min, this.#peers.get(node) ?? 1)", "this.#peers.get(node) ?? 1"),
-    test: "test/driver/allowances.test.ts",
-  },
-  {
     name: "sweep-above-acked",
     rule: "§5 a replica frees only items invalidated at or below ackedSequence",
     at: "sweep-below-acked",
@@ -452,12 +445,4 @@ export const replicationMutants: readonly Mutant[] = [
   ...rewind,
   ...replicas,
   ...tags,
-  {
-    name: "copies-memory-ignored",
-    rule: "§8 budgets: replicas keep up with their shards on nodes that are short of memory",
-    at: "memory-of-replicas",
-    change: dropped,
-    scenarios: ["one-old-node-short-of-memory"],
-    seedsMax: 5,
-  },
 ];

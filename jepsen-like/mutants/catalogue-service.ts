@@ -182,14 +182,6 @@ export const serviceMutants: readonly Mutant[] = [
     seedsMax: 2,
   },
   {
-    name: "fingerprint-before-upgrade",
-    rule: "§2 cluster version: fingerprints need version 6",
-    at: "fingerprint-needs-version",
-    change: alwaysTrue,
-    scenarios: ["unary-identity-before-upgrade"],
-    seedsMax: 2,
-  },
-  {
     name: "stamped-set-overwrites",
     rule: "§C4 a stamped set does not overwrite a newer value",
     at: "stamped-set-keeps-newer",

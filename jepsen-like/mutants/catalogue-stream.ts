@@ -1,7 +1,7 @@
 // Mutation tests for the replication stream between two nodes (PROTOCOL §5): which records a
 // cumulative acknowledgement covers.
 
-import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 const test = "test/driver/shard/pair-frames.test.ts";
@@ -66,13 +66,6 @@ export const streamMutants: readonly Mutant[] = [
     rule: "§5 stream: the acks of one process count only for the frames to that process",
     at: "ledger-is-of-one-process",
     change: valued("latest !== undefined"),
-    test,
-  },
-  {
-    name: "stream-numbered-too-early",
-    rule: "§5 stream: frames have numbers once every node understands them",
-    at: "frames-are-numbered-once-all-understand",
-    change: replaced("introducedIn.numberedFrames", "0"),
     test,
   },
 ];

@@ -16,8 +16,7 @@ const yearMs = 365 * 24 * 3_600_000;
 const requestsPerBurst = 10;
 const pauseMs = 250;
 
-/** @param isReleased whether the cluster begins with an old release, which counts removed nodes */
-export function drawAge(seed: number, isReleased = false): ClusterAge {
+export function drawAge(seed: number): ClusterAge {
   const random = new Random(seed ^ 0xa6ee);
   const justBelow = (limit: number): number => limit - random.between(5, 80);
   const { renew, rejectWrites } = counterThresholds;
@@ -27,7 +26,7 @@ export function drawAge(seed: number, isReleased = false): ClusterAge {
     lastIndex: justBelow(random.pick([2 ** 31, 2 ** 32])),
     lastTerm: random.pick([2 ** 31, 2 ** 32]) - 2,
     pastEpochs: random.pick([2 ** 14, 2 ** 16]) - 3,
-    removedNodes: seed % 5 === 0 && !isReleased ? limits.nodesMax : 40,
+    removedNodes: seed % 5 === 0 ? limits.nodesMax : 40,
     counters: Array.from({ length: 8 }, () => justBelow(random.pick(limitsAhead))),
     dedupeBytesMax: 32 * 1024,
   };

@@ -15,9 +15,8 @@ const otherFaults: readonly FaultName[] = [
 /** Adds gray failures to the swarm's seeds that are likely to have standbys, and to some others. */
 export function withGrayFaults(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x62a7);
-  const { settings, release } = plan.knobs;
-  const isLikely =
-    settings.copies === 2 && settings.onNoReplica === "cold" && !release && !plan.durable;
+  const { settings } = plan.knobs;
+  const isLikely = settings.copies === 2 && settings.onNoReplica === "cold" && !plan.durable;
   if (!isLikely && !random.chance(0.15)) return plan;
   const faults = [...plan.faults, ...drawGrayFaults(random, plan, 8000)];
   return { ...plan, faults: faults.sort((a, b) => a.at - b.at) };
@@ -28,7 +27,7 @@ export function standbyPlan(seed: number): Plan {
   const random = new Random(seed ^ 0x57a1);
   const faultsMs = 18_000;
   const drawn = planOf(seed, { only: otherFaults, faultsMs });
-  const { release: _, ...knobs } = drawn.knobs;
+  const { knobs } = drawn;
   const settings = {
     ...knobs.settings,
     copies: 2,

@@ -6,7 +6,7 @@ import { defaultRaftConfig, type RaftConfig } from "../../src/core/raft/config.j
 import { settingsForLease } from "../../src/model/settings.js";
 import { drawVerification } from "../invariants/verification.js";
 import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
-import { firstRelease } from "../world/sim/sim-network.js";
+import { previousRelease } from "../world/sim/sim-network.js";
 import { drawTuning } from "../world/sim/tuning.js";
 import { drawAge } from "./age-workload.js";
 import { drawNamespaces, durable as durableData, locks } from "./data/namespaces.js";
@@ -43,9 +43,9 @@ export type Plan = {
   readonly hasTracker?: boolean;
   /** Callers of getOrLoad; none when absent. */
   readonly loaders?: number;
-  /** Writers of the nested load workload, in clusters that begin with this release. */
+  /** Writers of the nested load workload. */
   readonly nestedWriters?: number;
-  /** Clients of the Redis workload, in clusters that begin with this release; none when absent. */
+  /** Clients of the Redis workload; none when absent. */
   readonly redisClients?: number;
   /** How long the cluster waits for stopped nodes; the setting's default when absent. */
   readonly returnWaitMs?: number;
@@ -53,7 +53,7 @@ export type Plan = {
   readonly recoveryTimeoutMs?: number;
   /** Whether the workload's namespaces all evict, and keep their policies. */
   readonly isCacheOnly?: boolean;
-  /** Clients of a durable namespace, in clusters that begin with this release; none when absent. */
+  /** Clients of a durable namespace; none when absent. */
   readonly durable?: DurablePlan;
   /** The namespaces that are preloaded with data of every kind; none when absent. */
   readonly data?: readonly string[];
@@ -77,7 +77,7 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
 /** The plan in a cluster that has been running for years. */
 export function withAge(plan: Plan): Plan {
   const { seed, knobs } = plan;
-  return { ...plan, knobs: { ...knobs, age: drawAge(seed, knobs.release !== undefined) } };
+  return { ...plan, knobs: { ...knobs, age: drawAge(seed) } };
 }
 
 function newClusterPlan(seed: number, overrides: PlanOverrides): Plan {
@@ -124,7 +124,7 @@ function newClusterPlan(seed: number, overrides: PlanOverrides): Plan {
   };
   let plan = overrides.only === undefined ? withMistakes(withMerges(drawn)) : drawn;
   // Some clusters begin with the older release, and are upgraded if the seed says so.
-  if (random.chance(0.2)) return { ...plan, knobs: { ...plan.knobs, release: firstRelease } };
+  if (random.chance(0.2)) return { ...plan, knobs: { ...plan.knobs, release: previousRelease } };
   if (overrides.only === undefined && new Random(seed ^ 0xf010).chance(0.2))
     plan = withFullNodes(plan);
   const isDurable = overrides.only === undefined && new Random(seed ^ 0xd07a).chance(0.4);
@@ -144,22 +144,21 @@ export function withDurable(plan: Plan): Plan {
     onLoss: random.chance(0.2) ? "empty" : "restore",
   };
   const { faultsMs, knobs } = plan;
-  const { release, ...current } = knobs;
   const names: FaultName[] = ["kill-all", ...journalFaultNames.filter(() => random.chance(0.5))];
   const drawn = drawFaults(random, { faultsMs, leaseMs: knobs.settings.leaseMs, names });
   const added = drawn.filter(() => random.chance(0.3));
   const faults = [...plan.faults, ...added].sort((a, b) => a.at - b.at);
-  return { ...plan, knobs: current, durable, faults };
+  return { ...plan, durable, faults };
 }
 
 /** The plan with drawn sizes and timers, and with data of every kind. Apply this last. */
 export function withData(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0xda7a);
-  const { release, nodeBytes } = plan.knobs;
-  const tuning = drawTuning(random, release === undefined);
+  const { nodeBytes } = plan.knobs;
+  const tuning = drawTuning(random);
   const knobs = { ...plan.knobs, tuning, ...drawVerification(new Random(plan.seed ^ 0x7e21f)) };
-  // The first release has no collections, and small nodes are full of other data.
-  if (release !== undefined || nodeBytes !== undefined) return { ...plan, knobs };
+  // Small nodes are full of other data.
+  if (nodeBytes !== undefined) return { ...plan, knobs };
   // Only a durable plan has the settings with which a recovery ends, and locks need a backup.
   const excluded = knobs.settings.copies < 2 ? [durableData, locks] : [durableData];
   const others = drawNamespaces(random).filter((name) => !excluded.includes(name));
@@ -170,9 +169,8 @@ export function withData(plan: Plan): Plan {
 /** The plan with small nodes, which the memory workload keeps full. */
 export function withFullNodes(plan: Plan): Plan {
   const lastNodeBytes = new Random(plan.seed ^ 0xf012).pick(fullNodeBytes.last);
-  const { release: _, ...knobs } = plan.knobs;
   const memory = { nodeBytes: fullNodeBytes.usual, lastNodeBytes, hasRealReserve: true };
-  return { ...plan, knobs: { ...knobs, ...memory } };
+  return { ...plan, knobs: { ...plan.knobs, ...memory } };
 }
 
 const mergeFaults: readonly FaultName[] = ["merge-shards", "merge-storm"];

@@ -25,9 +25,6 @@ export const redisNamespace = {
   config: { write_concern: "insync", eviction: "none", max_bytes: "16mb" },
 } as const;
 
-/** The first cluster version in which a transaction with scripts is one atomic operation. */
-export const redisVersionNeeded = 3;
-
 const tags = ["a", "b"];
 /** A dozen such elements are kept in pages, and a page holds about thirty. */
 const elementLength = 120;

@@ -39,8 +39,7 @@ export function withRegionLayout(plan: Plan): Plan {
     },
     witness: random.chance(0.3) ? "ap" : "",
   };
-  // Only version 2 has regions.
-  const { release: _, ...knobs } = plan.knobs;
+  const { knobs } = plan;
   return {
     ...plan,
     knobs: {

@@ -6,8 +6,6 @@ import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
 import type { HandOverRecord, Operations } from "../../src/core/control/state/operation.js";
 import type { SettingsChange } from "../../src/model/cluster-settings.js";
-import { supportedVersions } from "../../src/model/cluster-version.js";
-import { introducedIn } from "../../src/model/feature-versions.js";
 import { slotOf } from "../../src/model/slot.js";
 import { operationText } from "../history.js";
 import { checkAdminHistory } from "../invariants/admin-model.js";
@@ -32,7 +30,7 @@ import { Load } from "./load.js";
 import { MemoryLoad, memoryNamespaces } from "./memory-workload.js";
 import { NestedLoad, nestedNamespaces } from "./nested-workload.js";
 import type { Plan } from "./plan.js";
-import { RedisLoad, redisNamespace, redisVersionNeeded } from "./redis-workload.js";
+import { RedisLoad, redisNamespace } from "./redis-workload.js";
 import type { RunWatch, SeedReport } from "./seed-report.js";
 import { configOf, isInsync, MixedWorkload, workloadNamespaces } from "./workload.js";
 
@@ -122,9 +120,9 @@ class Run {
     this.#unacked = knobs.age && new UnackedLoad(this.#cluster, new Random(seed ^ 0xa6ef));
     this.#durable = new DurableLoad(this.#cluster, new Random(seed ^ 0xd07b));
     this.#data = plan.data && new DataLoad(this.#cluster, new Random(seed ^ 0xda7b), plan.data);
-    const isNested = (plan.nestedWriters ?? 0) > 0 && knobs.release === undefined;
+    const isNested = (plan.nestedWriters ?? 0) > 0;
     this.#nested = isNested ? new NestedLoad(this.#cluster, new Random(seed ^ 0x2e58)) : undefined;
-    const hasRedis = (plan.redisClients ?? 0) > 0 && knobs.release === undefined;
+    const hasRedis = (plan.redisClients ?? 0) > 0;
     this.#redis = hasRedis ? new RedisLoad(this.#cluster, new Random(seed ^ 0x7ed16)) : undefined;
   }
 
@@ -132,14 +130,11 @@ class Run {
     const cluster = this.#cluster;
     cluster.bootAll();
     this.#until("boot", bootMsMax, () => missingForLiveness(cluster));
-    if (this.#memory !== undefined) this.#awaitVersion(introducedIn.grants);
-    if (this.#data !== undefined) this.#awaitVersion(supportedVersions.newest);
     this.#createNamespaces();
     this.#setHome();
     const { returnWaitMs, recoveryTimeoutMs, isCacheOnly } = this.#plan;
-    if (recoveryTimeoutMs !== undefined) this.#changeSettings({ recoveryTimeoutMs }, 4);
-    if (returnWaitMs !== undefined) this.#changeSettings({ returnWaitMs }, 3);
-    if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
+    if (recoveryTimeoutMs !== undefined) this.#changeSettings({ recoveryTimeoutMs });
+    if (returnWaitMs !== undefined) this.#changeSettings({ returnWaitMs });
     this.#startDurable();
     this.#data?.start();
     if (!isCacheOnly) this.#data?.keepChanging();
@@ -246,7 +241,6 @@ class Run {
     if (this.#nested !== undefined) namespaces.push(...nestedNamespaces);
     if (this.#redis !== undefined) namespaces.push(redisNamespace);
     if (this.#plan.durable !== undefined) {
-      this.#awaitVersion(4);
       namespaces.push(durableNamespace(this.#plan.durable));
     }
     if (this.#memory !== undefined) namespaces.push(...memoryNamespaces);
@@ -270,7 +264,7 @@ class Run {
     const { durable, thinkMsMax } = this.#plan;
     if (durable === undefined) return;
     const { journal, recoveryTimeoutMs, clients } = durable;
-    this.#changeSettings({ journal, recoveryTimeoutMs }, 4);
+    this.#changeSettings({ journal, recoveryTimeoutMs });
     this.#durable.start(clients, thinkMsMax + 100);
   }
 
@@ -279,13 +273,8 @@ class Run {
     const cluster = this.#cluster;
     const { regions } = this.#plan.knobs;
     if (regions === undefined) return;
-    this.#changeSettings(regions.settings, 2);
+    this.#changeSettings(regions.settings);
     this.#until("home", regionsHealMsMax, () => missingForLiveness(cluster));
-  }
-
-  #awaitVersion(version: number): void {
-    const isOld = (): boolean => this.#cluster.control.newest.clusterVersion < version;
-    this.#until(`version ${version}`, bootMsMax, () => (isOld() ? "the older one" : undefined));
   }
 
   /** A lost data directory that a shard needs is awaited for `return_wait`; healing follows. */
@@ -301,10 +290,9 @@ class Run {
       this.#until("lost disk", returnWaitMs + calmMs, deferred);
   }
 
-  /** An operator changes settings, once the cluster has the version that supports them. */
-  #changeSettings(settings: Partial<SettingsChange>, version: number): void {
+  /** An operator changes settings. */
+  #changeSettings(settings: Partial<SettingsChange>): void {
     const cluster = this.#cluster;
-    this.#awaitVersion(version);
     const unchanged = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };
     const change = { ...unchanged, ...settings };
     let isDone = false;
@@ -319,15 +307,10 @@ class Run {
     this.#until("settings", 5000, () => (isDone ? undefined : "not set"));
   }
 
-  /** The namespace for loads. Its origin has a budget if all nodes support budgets. */
+  /** The namespace for loads, whose origin has a budget. */
   #loadedNamespace(): { readonly name: string; readonly config: Record<string, string> } {
     const { name, config, budget } = loadedNamespace;
-    if (this.#plan.knobs.release !== undefined) return { name, config };
-    const cluster = this.#cluster;
-    this.#until("version 2", 10_000, () => {
-      return cluster.control.newest.clusterVersion > 1 ? undefined : "the first version";
-    });
-    cluster.origin.budget = Number(budget.origin_concurrency);
+    this.#cluster.origin.budget = Number(budget.origin_concurrency);
     return { name, config: { ...config, ...budget } };
   }
 

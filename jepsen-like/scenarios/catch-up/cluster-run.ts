@@ -8,7 +8,6 @@ import { type Contents, differenceOf, lastingContentsOf } from "../../invariants
 import { drawVerification } from "../../invariants/verification.js";
 import { type Overlap, possibleOverlaps } from "../../world/sim/overlaps.js";
 import type { ClusterKnobs } from "../../world/sim/sim-cluster.js";
-import { thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { drawTuning } from "../../world/sim/tuning.js";
 import { DataLoad } from "../data/data-load.js";
@@ -38,12 +37,10 @@ function drawKnobs(random: Random, overlap: Overlap): Partial<ClusterKnobs> {
   // A failover needs a third replica. With one on every node, a merge needs no moves.
   const isEverywhere = overlap.event === "failover" || overlap.event === "merge";
   const copies = isEverywhere ? 3 : random.pick([2, 2, 3]);
-  const newest = thisRelease.versions.newest - (random.chance(0.15) ? 1 : 0);
   const knobs = {
     nodes: isEverywhere ? copies : copies + 1,
     shards: overlap.event === "merge" ? 2 : random.pick([1, 1, 2]),
     settings: { ...settingsForLease(1000), copies },
-    release: { ...thisRelease, versions: { ...thisRelease.versions, newest } },
     tuning: { ...drawTuning(random), ...(overlap.activity === "journal-base" && slowBases) },
     isWatched: false,
   };

@@ -65,7 +65,7 @@ export class DataLoad {
 
   changePolicy(): void {
     const name = this.#random.pick(this.traffic.namespaces);
-    const config = drawPolicy(this.#random, name, this.#cluster.control.newest.clusterVersion);
+    const config = drawPolicy(this.#random, name);
     this.#onLeader((admin, options) => {
       admin.setNamespace({ name, config, expectVersion: 0 }, options, () => undefined);
     });

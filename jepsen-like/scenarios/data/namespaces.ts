@@ -1,7 +1,6 @@
 // The namespaces of the mixed data, and the changes that operators make to their policies.
 
 import type { Random } from "../../../src/base/random.js";
-import { introducedIn } from "../../../src/model/feature-versions.js";
 import { behindNamespace } from "../../world/sim/sim-flush-workers.js";
 
 export type Assignments = Readonly<Record<string, string>>;
@@ -31,10 +30,8 @@ export function drawNamespaces(random: Random): readonly string[] {
   return random.chance(0.15) ? [behind] : someOf(random, Object.keys(dataNamespaces), 0.15);
 }
 
-export function drawPolicy(random: Random, name: string, clusterVersion: number): Assignments {
+export function drawPolicy(random: Random, name: string): Assignments {
   const budget = { max_bytes: random.pick(["64kb", "256kb", "16mb"]) };
-  // At earlier versions, turning eviction on and off is known to revive locks.
-  const isFixed = name === locks && clusterVersion < introducedIn.settledFlushes;
-  if (name === durable || name === behind || isFixed || random.chance(0.3)) return budget;
+  if (name === durable || name === behind || random.chance(0.3)) return budget;
   return { eviction: random.pick(["none", "none", "lru", "lfu", "volatile-lru"]) };
 }

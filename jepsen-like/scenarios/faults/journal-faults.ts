@@ -62,7 +62,7 @@ export function acceptDamage(cluster: SimCluster): void {
 
 export function changeJournalMode({ cluster, random }: FaultContext): Injected {
   const running = cluster.leader()?.running;
-  if (running === undefined || cluster.control.newest.clusterVersion < 4) return undefined;
+  if (running === undefined) return undefined;
   const journal = random.pick([...journalModes]);
   running.process.run("client", () => {
     const options = { requestId: "", basisIndex: 0, deadline: instant(running.clock.now() + 5000) };

@@ -2,7 +2,7 @@
 
 import { maxLeaseDuration } from "../../../src/model/settings.js";
 import type { PeerInfo } from "../../../src/ports/peer-transport.js";
-import { firstRelease, thisRelease } from "../../world/sim/sim-network.js";
+import { previousRelease, thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import {
   anyNode,
@@ -269,7 +269,7 @@ function restoreDisk(node: SimNode): void {
  */
 export function changeRelease({ cluster }: FaultContext, node: SimNode): Injected {
   const isOld = node.release.versions.newest < thisRelease.versions.newest;
-  const mayDowngrade = cluster.control.newest.clusterVersion === 1;
+  const mayDowngrade = cluster.control.newest.clusterVersion === previousRelease.versions.newest;
   if (node.running === undefined || node.isOnSpareDisk || !(isOld || mayDowngrade))
     return undefined;
   const install = (release: PeerInfo): void => {
@@ -277,7 +277,7 @@ export function changeRelease({ cluster }: FaultContext, node: SimNode): Injecte
     node.kill();
     node.boot();
   };
-  install(isOld ? thisRelease : firstRelease);
+  install(isOld ? thisRelease : previousRelease);
   const undo = isOld ? nothingToUndo : () => install(thisRelease);
   return { whom: `${node.id} ${isOld ? "to the newer" : "back to the older"} release`, undo };
 }

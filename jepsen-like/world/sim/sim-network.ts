@@ -2,7 +2,6 @@
 // priority class (lane) stay in order, and every fault that `PeerTransport` permits can occur.
 
 import type { Random } from "../../../src/base/random.js";
-import { firstReleaseVersions } from "../../../src/core/compat/first-release.js";
 import {
   type ClusterVersion,
   supportedVersions,
@@ -26,8 +25,11 @@ import type { SimProcess } from "./sim-process.js";
 /** The facts that nodes send about themselves by default. */
 export const thisRelease: PeerInfo = { versions: supportedVersions, holdsVersion: false };
 
-/** The facts about nodes of the first release. */
-export const firstRelease: PeerInfo = { versions: firstReleaseVersions, holdsVersion: false };
+/** The facts about nodes of the previous release, beside which this one runs during an upgrade. */
+export const previousRelease: PeerInfo = {
+  versions: { oldest: 1, newest: 10 },
+  holdsVersion: false,
+};
 
 /** How healthy links behave; milliseconds and probabilities. */
 export type NetworkConfig = {

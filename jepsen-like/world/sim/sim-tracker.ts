@@ -41,7 +41,6 @@ export class SimTracker {
 
   /** Describes a key that the client may not cache, if there is one. */
   describeUntracked(): string | undefined {
-    if (this.#cluster.control.newest.clusterVersion < 2) return undefined;
     const key = [...this.#keys.keys()].find((one) => !this.has(one));
     return key && `${key} is not tracked`;
   }

@@ -31,11 +31,8 @@ export const noVerification: VerificationPace = {
   intervalMs: 2 ** 50,
 };
 
-/**
- * A fifth of the seeds keep all production values.
- * @param hasRecordParts false if a node may be too old to receive a record in parts
- */
-export function drawTuning(random: Random, hasRecordParts = true): Tuning {
+/** A fifth of the seeds keep all production values. */
+export function drawTuning(random: Random): Tuning {
   if (random.chance(0.2)) return {};
   return {
     replication: {
@@ -45,7 +42,7 @@ export function drawTuning(random: Random, hasRecordParts = true): Tuning {
       rewindBytesMax: random.pick([32_768, limits.rewindBytesMax, limits.rewindBytesMax]),
       retryMs: random.pick([30, 80, 200]),
       heartbeatMs: random.pick([80, 200]),
-      ...(hasRecordParts && random.chance(0.5) && { wholeRecordBytesMax: 4096 }),
+      ...(random.chance(0.5) && { wholeRecordBytesMax: 4096 }),
     },
     journal: {
       slackBytes: random.pick([4096, 16_384, 131_072]),

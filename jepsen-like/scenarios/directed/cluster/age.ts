@@ -7,7 +7,6 @@ import { counterThresholds } from "../../../../src/model/sequence.js";
 import { settingsForLease } from "../../../../src/model/settings.js";
 import type { ClusterAge } from "../../../world/sim/old-cluster.js";
 import type { ClusterKnobs } from "../../../world/sim/sim-cluster.js";
-import { firstRelease } from "../../../world/sim/sim-network.js";
 import { drawAge } from "../../age-workload.js";
 import type { Directed } from "../directed.js";
 import { call, identityOf, send, setRequest, statusText } from "../fixture/parts.js";
@@ -86,7 +85,6 @@ const slowPair = {
 
 export const ageScenarios: readonly Directed[] = [
   renewal("epoch-renewal", {}),
-  renewal("epoch-renewal-first-release", { release: firstRelease }),
   renewal("epoch-renewal-without-backup", { settings: { ...settingsForLease(1000), copies: 1 } }),
   {
     name: "epoch-exhausted",

@@ -5,12 +5,14 @@ import { instant } from "../../../../src/base/time.js";
 import { decodeLoggedCommand } from "../../../../src/core/control/codec.js";
 import type { RaftMessage } from "../../../../src/core/raft/message.js";
 import type { PeerInfo } from "../../../../src/ports/peer-transport.js";
-import { firstRelease, thisRelease } from "../../../world/sim/sim-network.js";
+import { previousRelease, thisRelease } from "../../../world/sim/sim-network.js";
 import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import type { Stage } from "../fixture/stage.js";
 
 const holding: PeerInfo = { ...thisRelease, holdsVersion: true };
+const previous = previousRelease.versions.newest;
+const next = thisRelease.versions.newest;
 /** Longer than the leader waits once every node supports the next version. */
 const raisedMsMax = 8000;
 
@@ -32,7 +34,7 @@ function raise(stage: Stage): void {
   const { process, clock, admin } = stage.running(stage.leader());
   process.run("client", () => {
     const options = { requestId: "", basisIndex: 0, deadline: instant(clock.now() + 5000) };
-    const command = { kind: "raise-version", to: version(stage) + 1, reason: "asked" } as const;
+    const command = { kind: "raise-version", to: next, reason: "asked" } as const;
     admin.change(command, options, () => undefined);
   });
 }
@@ -50,18 +52,22 @@ function raises(message: RaftMessage): boolean {
 const oneByOne: Directed = {
   name: "upgrade-one-by-one",
   rule: "§2 cluster version: every node must support it",
-  knobs: { release: firstRelease },
+  knobs: { release: previousRelease },
   script(stage) {
     const nodes = [1, 2, 3].map((number) => stage.node(number));
     for (const node of nodes) {
       stage.runFor(raisedMsMax);
-      stage.demand(version(stage) === 1, "I4", `version 2 before ${node.id} supports it`);
+      stage.demand(
+        version(stage) === previous,
+        "I4",
+        `version ${next} before ${node.id} supports it`,
+      );
       const key = stage.keyIn(0, `at-${node.id}`);
       const value = stage.set(key);
       install(stage, node, thisRelease);
       stage.demand(stage.get(key) === value, "linearizability", `${key} survives the upgrade`);
     }
-    stage.eventually("the newest version", () => version(stage) === thisRelease.versions.newest);
+    stage.eventually("the newest version", () => version(stage) === next);
   },
 };
 
@@ -69,7 +75,7 @@ const oneByOne: Directed = {
 const missing: Directed = {
   name: "upgrade-waits-for-who-is-down",
   rule: "§2 cluster version: a missing node blocks the upgrade",
-  knobs: { release: firstRelease },
+  knobs: { release: previousRelease },
   script(stage) {
     const [first, second, third] = [stage.node(1), stage.node(2), stage.node(3)];
     install(stage, first, thisRelease);
@@ -78,13 +84,13 @@ const missing: Directed = {
     stage.runFor(2 * raisedMsMax);
     third.boot();
     stage.eventually("the old release among them", () => stage.isHealthy());
-    stage.demand(version(stage) === 1, "I4", "the version rose without a node");
+    stage.demand(version(stage) === previous, "I4", "the version rose without a node");
   },
 };
 
 /**
- * While the entry that raises the version is in flight, a node downgrades to the first release. It
- * must not get the entry, which it would skip; the others continue without it.
+ * While the entry that raises the version is in flight, a node downgrades to the previous release.
+ * It must not get the entry, which it would skip; the others continue without it.
  */
 const downgrade: Directed = {
   name: "upgrade-meets-who-goes-back",
@@ -97,12 +103,12 @@ const downgrade: Directed = {
     const held = stage.hold({ from: leader, raft: raises });
     raise(stage);
     stage.until("the entry in flight", () => held.held.length >= 2);
-    back.release = firstRelease;
+    back.release = previousRelease;
     stage.kill(back);
     back.boot();
     stage.runFor(200);
     held.release();
-    stage.eventually("version 2", () => version(stage) === 2);
+    stage.eventually("the next version", () => version(stage) === next);
     stage.runFor(1000);
     back.release = thisRelease;
     stage.kill(back);
@@ -122,13 +128,13 @@ const withdrawn: Directed = {
     raise(stage);
     stage.until("the entry in flight", () => held.seen >= 2);
     for (const node of others) {
-      node.release = firstRelease;
+      node.release = previousRelease;
       stage.kill(node);
     }
     held.stop();
     for (const node of others) node.boot();
-    stage.eventually("a healthy cluster of version 1", () => stage.isHealthy());
-    stage.demand(version(stage) === 1, "I4", "the version rose without a majority");
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
+    stage.demand(version(stage) === previous, "I4", "the version rose without a majority");
   },
 };
 

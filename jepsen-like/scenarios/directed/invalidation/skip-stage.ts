@@ -2,7 +2,6 @@
 // far from the namespace's home shard.
 
 import type { SetRequest } from "../../../../src/model/data-request.js";
-import { introducedIn } from "../../../../src/model/feature-versions.js";
 import { shardId } from "../../../../src/model/ids.js";
 import { slotCount, slotOfText } from "../../../../src/model/slot.js";
 import { tagLogSlotOf } from "../../../../src/model/tag-skips.js";
@@ -30,10 +29,6 @@ export class SkipStage {
 
   constructor(stage: Stage, settings: Record<string, string> | "durable" = {}) {
     this.#stage = stage;
-    stage.until(
-      "version 5",
-      () => stage.cluster.control.newest.clusterVersion >= introducedIn.tagSkips,
-    );
     if (settings === "durable") createDurable(stage, namespace);
     else {
       const config = { write_concern: "insync", max_bytes: "1mb", ...settings };

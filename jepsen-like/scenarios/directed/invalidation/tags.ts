@@ -1,7 +1,8 @@
 // Scenarios in which replicas have discarded an old tag invalidation to save memory (ADR 20). Its
 // items must stay invalid, and a load that began before it must be rejected, even by a new primary.
 
-import { thisRelease } from "../../../world/sim/sim-network.js";
+import type { SetRequest } from "../../../../src/model/data-request.js";
+import { shardId, shardTime } from "../../../../src/model/ids.js";
 import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import {
@@ -19,13 +20,6 @@ import {
 import type { Stage } from "../fixture/stage.js";
 
 const namespace = "tagged";
-
-/** From cluster version 5 on, a new primary rejects all earlier tagged loads, whatever it knows. */
-export const withoutSkips = { release: { ...thisRelease, versions: { oldest: 1, newest: 4 } } };
-
-export function awaitVersion4(stage: Stage): void {
-  stage.until("version 4", () => stage.cluster.control.newest.clusterVersion === 4);
-}
 
 /** Invalidates tags, one after the other. */
 function invalidate(stage: Stage, shard: number, node: SimNode, tags: readonly string[]): void {
@@ -51,30 +45,50 @@ function beginLoad(stage: Stage, node: SimNode, key: string): number {
   return miss.kind === "reply" && miss.reply.kind === "get" ? miss.reply.loadStamp : 0;
 }
 
-/** Ends the load of a value with a tag that was invalidated meanwhile. */
-function endLoad(stage: Stage, node: SimNode, key: string, loadStamp: number, tag = "red"): void {
-  const late = setRequest(key, `${tag}:0`, { namespace, tags: [tag], loadStamp });
+/** The end of a load whose value has a tag. */
+function fill(key: string, loadStamp: number, tag = "red"): SetRequest {
+  return setRequest(key, `${tag}:0`, { namespace, tags: [tag], loadStamp });
+}
+
+/** Ends a load whose value was invalidated meanwhile. */
+export function demandRejected(stage: Stage, node: SimNode, late: SetRequest): void {
   const status = statusText(call(stage, node, late));
-  const isRefused = status === "CONDITION_NOT_MET";
-  stage.demand(isRefused, "I23", `a load of before ${tag} was invalidated: ${status}`);
+  const text = `a late fill of ${late.namespace} with the tag ${late.tags}: ${status}`;
+  stage.demand(status === "CONDITION_NOT_MET", "I23", text);
+}
+
+/**
+ * Asks a backup's store what it would do with a late fill. A client cannot tell: a new primary also
+ * rejects all earlier tagged loads, because its predecessor may have skipped an invalidation.
+ */
+export function demandKnown(stage: Stage, shard: number, node: SimNode, late: SetRequest): void {
+  const replicaOf = () => stage.running(node).driver.shard(shardId(shard));
+  stage.until(`a backup on ${node.id}`, () => replicaOf()?.replica.role() === "backup");
+  const backup = replicaOf();
+  if (backup === undefined) throw new Error("unreachable: it is a backup");
+  const last = backup.replica.last();
+  const isStored = (request: SetRequest): boolean =>
+    backup.store.evaluate(request, { now: shardTime(0), last }).kind === "apply";
+  stage.assume(isStored({ ...late, loadStamp: last }), `${node.id} would store a current fill`);
+  const text = `${node.id} would store a late fill of ${late.namespace} with the tag ${late.tags}`;
+  stage.demand(!isStored(late), "I23", text);
 }
 
 const loads: Directed = {
   name: "tags-forgotten-load",
   rule: "C3 a load that began before a pruned invalidation is rejected",
-  knobs: withoutSkips,
   script(stage) {
-    awaitVersion4(stage);
     const { shard, primary, backups } = pickRoles(stage);
     const [successor] = backups;
     const key = stage.keyIn(shard);
-    const stamp = beginLoad(stage, primary, key);
+    const late = fill(key, beginLoad(stage, primary, key));
     invalidate(stage, shard, primary, ["red"]);
     invalidateOthers(stage, shard, primary);
-    endLoad(stage, primary, key, stamp);
+    demandRejected(stage, primary, late);
     restart(stage, shard, successor);
+    demandKnown(stage, shard, successor, late);
     handTo(stage, shard, successor);
-    endLoad(stage, successor, key, stamp);
+    demandRejected(stage, successor, late);
   },
 };
 
@@ -101,17 +115,15 @@ const retention: Directed = {
 const rolledBack: Directed = {
   name: "tags-taken-back",
   rule: "§6.5 a rewind restores the invalidations that preceded the lost records",
-  knobs: withoutSkips,
   script(stage) {
-    awaitVersion4(stage);
     const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard);
     const kept = stage.keyIn(shard, "kept");
-    const beforeBlue = beginLoad(stage, primary, key);
+    const beforeBlue = fill(key, beginLoad(stage, primary, key), "blue");
     invalidate(stage, shard, primary, ["blue"]);
     invalidateOthers(stage, shard, primary);
-    const beforeRed = beginLoad(stage, primary, key);
+    const beforeRed = fill(key, beginLoad(stage, primary, key));
     invalidate(stage, shard, primary, ["red"]);
     const fresh = { f: "set", value: "red:1" } as const;
     stage.perform({ namespace, key: kept, action: fresh, tags: ["red"] });
@@ -122,9 +134,9 @@ const rolledBack: Directed = {
     invalidateOthers(stage, shard, next);
     rejoin(stage, cast, next);
     stage.eventually("a healthy cluster", () => stage.isHealthy());
+    for (const late of [beforeBlue, beforeRed]) demandKnown(stage, shard, primary, late);
     handTo(stage, shard, primary);
-    endLoad(stage, primary, key, beforeBlue, "blue");
-    endLoad(stage, primary, key, beforeRed);
+    for (const late of [beforeBlue, beforeRed]) demandRejected(stage, primary, late);
     invalidate(stage, shard, primary, ["z"]);
     stage.runFor(50);
     stage.cluster.checkCluster();

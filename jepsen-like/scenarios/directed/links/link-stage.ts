@@ -77,9 +77,7 @@ export class LinkStage {
       return { name: `r${at}`, stage: its, cluster, replicas: servers, isPartitioned: false };
     });
     this.world = new LinkedWorld([this.region(0), ...this.regions.slice(1)]);
-    this.#eventually("version 5 everywhere", (one) => {
-      return one.stage.isHealthy() && one.cluster.control.newest.clusterVersion >= 5;
-    });
+    this.#eventually("healthy clusters", (one) => one.stage.isHealthy());
     for (const region of this.regions) {
       const worker = new SimLinkWorker(this.world, region, bytesMax);
       this.#workers.set(region, worker);

@@ -179,9 +179,7 @@ const scripts: readonly Directed[] = [
     script(stage) {
       const hasShards = (count: number) => stage.cluster.shardCount === count && stage.isHealthy();
       stage.cluster.bootAll();
-      stage.eventually("version 4", () => {
-        return hasShards(3) && stage.cluster.control.newest.clusterVersion >= 4;
-      });
+      stage.eventually("a healthy cluster", () => hasShards(3));
       stage.merge(1, 2);
       stage.eventually("a merge", () => hasShards(2));
       const { links, source, target, worker } = pair(stage);

@@ -55,7 +55,6 @@ export const boundedLoads: Directed = {
         stage.demand(found === expected, "I18", `${JSON.stringify(terms)} gives ${found}`);
       }
     };
-    stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     configure({ max_staleness_ms: "2000" });
     expect({ bounded: { onlyIfDefault: true } }, "HIT from the primary");
     configure({ read_mode: "bounded", stale_if_cut_off: "true" });

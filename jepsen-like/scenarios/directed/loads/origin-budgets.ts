@@ -15,7 +15,6 @@ const namespace = "behind";
 /** Creates the namespace and waits until every node has its permits. */
 function open(stage: Stage, config: Readonly<Record<string, string>>): void {
   const { cluster } = stage;
-  stage.eventually("cluster version 2", () => cluster.control.newest.clusterVersion > 1);
   const request = { name: namespace, config: { max_bytes: "16mb", ...config } };
   stage.admin(stage.leader(), "the namespace", (admin, options, done) => {
     admin.createNamespace(request, options, done);

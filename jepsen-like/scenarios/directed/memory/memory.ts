@@ -1,7 +1,6 @@
 // Scenarios for memory pressure. After other nodes fail, a node may host more replicas than it has
 // memory for. Only primaries may evict, even if the full node is another one.
 
-import { firstRelease } from "../../../world/sim/sim-network.js";
 import type { Directed } from "../directed.js";
 import { pickRoles, recordsOf } from "../fixture/parts.js";
 import type { Stage } from "../fixture/stage.js";
@@ -58,13 +57,6 @@ const oneNodeShort: Directed = {
   },
 };
 
-/** The same before cluster version 4, where allowances take the place of grants. */
-const oneOldNodeShort: Directed = {
-  ...oneNodeShort,
-  name: "one-old-node-short-of-memory",
-  knobs: { ...oneNodeShort.knobs, release: firstRelease },
-};
-
 /** The coldest items of a node belong to a shard that it hands over, and then backs up. */
 const evictionInHandOver: Directed = {
   name: "eviction-in-hand-over",
@@ -100,7 +92,6 @@ const evictionInHandOver: Directed = {
 
 export const memoryScenarios: readonly Directed[] = [
   oneNodeShort,
-  oneOldNodeShort,
   evictionInHandOver,
   ...fullCacheScenarios,
 ];

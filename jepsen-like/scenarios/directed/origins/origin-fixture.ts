@@ -21,7 +21,6 @@ export class OriginFixture extends SimFlushWorkers {
     super(stage.cluster, mapping);
     this.isConnecting = isConnecting;
     this.#stage = stage;
-    stage.until("version 2", () => stage.cluster.control.newest.clusterVersion >= 2);
     const isCreated = stage.admin(stage.node(1), "a namespace", (admin, options, done) => {
       admin.createNamespace(behindNamespace, options, done);
     });

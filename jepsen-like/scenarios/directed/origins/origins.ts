@@ -39,7 +39,6 @@ class OriginFixture {
   /** Enables write-through for the namespace. */
   writeThrough(): this {
     const stage = this.#stage;
-    stage.until("version 2", () => stage.cluster.control.newest.clusterVersion >= 2);
     const config = { write_policy: "write_through" };
     const isSet = stage.admin(stage.leader(), "write_through", (admin, options, done) => {
       admin.setNamespace({ name: namespace, config, expectVersion: 0 }, options, done);

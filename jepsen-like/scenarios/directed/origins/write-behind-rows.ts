@@ -3,7 +3,6 @@
 
 import { fromUtf8, utf8 } from "../../../../src/base/bytes.js";
 import type { DataRequest } from "../../../../src/model/data-request.js";
-import { introducedIn } from "../../../../src/model/feature-versions.js";
 import type { TableMapping } from "../../../../src/model/flush.js";
 import { SimTable } from "../../../world/sim/sim-table.js";
 import type { Directed } from "../directed.js";
@@ -13,16 +12,6 @@ import { loadRequest } from "../loads/load-leases.js";
 import { namespace, OriginFixture, outcomeText } from "./origin-fixture.js";
 
 const columns = ["a", "b", "c"];
-
-function awaitVersion(stage: Stage): void {
-  stage.until("the cluster version", () =>
-    stage
-      .others()
-      .every(
-        ({ running }) => (running?.driver.state.clusterVersion ?? 0) >= introducedIn.pendingChanges,
-      ),
-  );
-}
 
 function increment(key: string): DataRequest {
   const defaults = { ttl: "default", writeConcern: undefined, identity: undefined } as const;
@@ -147,7 +136,6 @@ function comparison(name: string, mappings: readonly (TableMapping | undefined)[
     name: `behind-equals-through-${name}`,
     rule: "PROTOCOL §14 write-behind ends with the same rows as write-through",
     script(stage) {
-      awaitVersion(stage);
       const { mapping } = stage.cluster.random.pick(mappings.map((one) => ({ mapping: one })));
       new Comparison(stage, mapping).run();
     },
@@ -158,7 +146,6 @@ const policyChanges: Directed = {
   name: "behind-policy-changes",
   rule: "PROTOCOL §14 a policy change neither reverts a write nor flushes a cache-only value",
   script(stage) {
-    awaitVersion(stage);
     const db = new OriginFixture(stage);
     const key = stage.keyIn(0);
     db.table.lateMs = 1000;

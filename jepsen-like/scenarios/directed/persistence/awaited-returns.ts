@@ -17,7 +17,6 @@ function nonVoter(stage: Stage, number = 5): SimNode {
 }
 
 function setUp(stage: Stage): void {
-  stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   stage.changeSettings({ copies: 2, returnWaitMs: waitMs });
   stage.eventually("two replicas of each shard", () => {
     return stage.cluster.control.newest.shards.every((shard) => replicasOf(shard).length === 2);
@@ -187,7 +186,6 @@ function staggered(stopMs: readonly number[], startMs: readonly number[]): Direc
     rule: "§12 after a stop and start of all nodes, each has its share of the replicas",
     knobs: { shards: 24, settings: { ...settingsForLease(1000), copies: 2 } },
     script(stage) {
-      stage.until("version 9", () => stage.cluster.control.newest.clusterVersion >= 9);
       const nodes = stage.others();
       const inTurn = (pausesMs: readonly number[], act: (node: SimNode) => void): void => {
         for (const [at, node] of nodes.entries()) {

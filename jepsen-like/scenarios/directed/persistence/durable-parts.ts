@@ -26,7 +26,6 @@ export function knobsWith(copies: number) {
 }
 
 export function createDurable(stage: Stage, name = jobs, more: Record<string, string> = {}): void {
-  stage.until("version 4", () => stage.cluster.control.newest.clusterVersion >= 4);
   const { config } = durableNamespace({ oneSlot: false, onLoss: "restore" });
   const isCreated = stage.admin(stage.leader(), "a namespace", (admin, options, done) => {
     admin.createNamespace({ name, config: { ...config, ...more } }, options, done);

@@ -12,7 +12,6 @@ import type { Stage } from "../fixture/stage.js";
 const knobs = { shards: 1, settings: { ...settingsForLease(1000), copies: 3 } };
 
 function create(stage: Stage, name: string, config: Readonly<Record<string, string>>): void {
-  stage.until("version 4", () => stage.cluster.control.newest.clusterVersion >= 4);
   stage.admin(stage.leader(), "a namespace", (admin, options, done) => {
     const settings = { max_bytes: "1mb", write_concern: "insync", ...config };
     admin.createNamespace({ name, config: settings }, options, done);

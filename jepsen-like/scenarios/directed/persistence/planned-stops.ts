@@ -3,7 +3,6 @@
 
 import { settingsForLease } from "../../../../src/model/settings.js";
 import { shardWaits } from "../../../../src/service/admin/shard-waits.js";
-import { thisRelease } from "../../../world/sim/sim-network.js";
 import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import { call, getRequest, setRequest, statusText } from "../fixture/parts.js";
@@ -105,34 +104,6 @@ const stopInActivation: Directed = {
       startAll(stage);
       stage.demand(stage.get("key") === value, "I57", `lost after reading ${phase} of the file`);
     }
-  },
-};
-
-const olderVersion: Directed = {
-  name: "restart-before-activation-version",
-  rule: "§12 below version 9 a registration uses up the checkpoint, so a stop saves it again",
-  knobs: { ...single, release: { ...thisRelease, versions: { oldest: 1, newest: 8 } } },
-  script(stage) {
-    const node = stage.node(1);
-    const value = stage.set("key");
-    stop(stage, node);
-    node.disk.partMsMax = 200;
-    startLoading(stage, node);
-    stop(stage, node);
-    const putBack = node.disk.copyCheckpoint();
-    node.release = thisRelease;
-    node.disk.partMsMax = 5000;
-    startLoading(stage, node);
-    stage.until("version 9", () => stage.cluster.control.newest.clusterVersion >= 9);
-    stage.assume(stage.running(node).driver.isLoading, "the version rises during the load");
-    node.disk.partMsMax = 3;
-    startAll(stage);
-    stage.demand(stage.get("key") === value, "I57", "a stop during the load lost the item");
-    stage.set("key");
-    stage.kill(node);
-    putBack();
-    startAll(stage);
-    stage.demand(stage.get("key") === undefined, "I57", "an old value is back");
   },
 };
 
@@ -320,7 +291,6 @@ export const plannedStopScenarios: readonly Directed[] = [
   crashLoop,
   slowLoad,
   stopInActivation,
-  olderVersion,
   smallMemory,
   readErrors,
   fullDisk,

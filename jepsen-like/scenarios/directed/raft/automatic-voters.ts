@@ -66,7 +66,6 @@ function isServing(stage: Stage): boolean {
 }
 
 function untilFiveVote(stage: Stage): void {
-  stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   stage.eventually("five voters", () => voters(stage).length === 5);
 }
 

@@ -2,7 +2,6 @@
 // whole renames run in the `redis-clients` scenarios.
 
 import { utf8 } from "../../../../src/base/bytes.js";
-import { introducedIn } from "../../../../src/model/feature-versions.js";
 import { holdMs, type KeyHold } from "../../../../src/model/key-hold.js";
 import type { SimNode } from "../../../world/sim/sim-node.js";
 import { simSlice } from "../../../world/sim/sim-step-runner.js";
@@ -20,7 +19,6 @@ type HeldKey = ReturnType<typeof pickRoles> & {
 
 /** Sets a key to 1, and holds it from another node. */
 function holdKey(stage: Stage): HeldKey {
-  stage.until("holds", () => stage.cluster.control.newest.clusterVersion >= introducedIn.keyHolds);
   // A new cluster balances its primaries, and a handover would end the hold.
   stage.runFor(10_000);
   const roles = pickRoles(stage);

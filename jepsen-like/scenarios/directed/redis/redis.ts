@@ -3,7 +3,7 @@
 
 import { utf8 } from "../../../../src/base/bytes.js";
 import { slotOf } from "../../../../src/model/slot.js";
-import { RedisLoad, redisNamespace, redisVersionNeeded } from "../../redis-workload.js";
+import { RedisLoad, redisNamespace } from "../../redis-workload.js";
 import type { Directed } from "../directed.js";
 import { awaitSuccessor, handTo, rolesOfShard } from "../fixture/parts.js";
 import type { Stage } from "../fixture/stage.js";
@@ -20,7 +20,6 @@ const throughChanges: Directed = {
   rule: "I29 Redis transactions, scripts, waits and stream groups are linearizable",
   script(stage) {
     const { cluster } = stage;
-    stage.until("version 3", () => cluster.control.newest.clusterVersion >= redisVersionNeeded);
     const isCreated = stage.admin(stage.leader(), "a namespace", (admin, options, done) => {
       admin.createNamespace(redisNamespace, options, done);
     });

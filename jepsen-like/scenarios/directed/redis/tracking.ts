@@ -24,7 +24,6 @@ const latency: Directed = {
   script(stage) {
     const { shard, primary, backups } = pickRoles(stage);
     const key = stage.keyIn(shard);
-    stage.until("version 4", () => stage.cluster.control.newest.clusterVersion >= 4);
     for (const node of [primary, backups[0]]) {
       const tracker = track(stage, node, key);
       const { flushes } = tracker;

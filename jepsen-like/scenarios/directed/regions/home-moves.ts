@@ -51,7 +51,6 @@ function requestHome(stage: Stage, node: SimNode, home: string): { ok: boolean |
 }
 
 function setUp(stage: Stage): void {
-  stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   stage.until("voters in the home region", () => problem(stage) === undefined);
 }
 

@@ -125,7 +125,6 @@ const regionExcluded: Directed = {
   rule: "§13 after region_patience in-sync writes stop waiting for lost regions",
   knobs: threeRegions({ survive: "region", regionPatienceMs: 4000 }),
   script(stage) {
-    stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     const key = stage.keyIn(0);
     // Asia votes, but cannot host a replica.
     for (const to of stage.region("ap")) stage.drop({ to, kind: "replication" });
@@ -310,7 +309,6 @@ const defaultReadMode: Directed = {
   rule: "§13 reads default to their namespace's mode, with read-your-writes consistency",
   knobs: threeRegions(),
   script(stage) {
-    stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     const config = { read_mode: "bounded", max_staleness_ms: "5000" };
     stage.admin(stage.leader(), "a read mode", (admin, options, done) => {
       admin.setNamespace({ name: "strict", config, expectVersion: 0 }, options, done);
@@ -494,7 +492,6 @@ const timeouts: Directed = {
 /** The leader is in America, and only its link to Europe is cut. Asia reaches both. */
 function cutLeaderFromHome(stage: Stage, key: string): { readonly value: string } {
   const [home, us] = [stage.region("eu"), stage.region("us")];
-  stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   const value = stage.set(key);
   const lead = (us[0] ?? stage.node(2)).id;
   const isRemote = () => {

@@ -27,7 +27,6 @@ const untilBound = "local in `us`, up to the staleness bound";
 
 /** Writes one key in each shard, and returns the values. */
 function fill(stage: Stage): ReadonlyMap<string, string> {
-  stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   const values = new Map([0, 1].map((shard) => [stage.keyIn(shard), ""]));
   for (const key of values.keys()) values.set(key, stage.set(key));
   stage.runFor(1000);

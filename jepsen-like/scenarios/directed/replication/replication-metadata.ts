@@ -4,17 +4,9 @@
 import { utf8 } from "../../../../src/base/bytes.js";
 import type { DataRequest } from "../../../../src/model/data-request.js";
 import type { Directed } from "../directed.js";
-import {
-  call,
-  getRequest,
-  handTo,
-  pickRoles,
-  restart,
-  setRequest,
-  statusText,
-} from "../fixture/parts.js";
+import { call, getRequest, handTo, pickRoles, restart, setRequest } from "../fixture/parts.js";
 import type { Stage } from "../fixture/stage.js";
-import { awaitVersion4, withoutSkips } from "../invalidation/tags.js";
+import { demandKnown, demandRejected } from "../invalidation/tags.js";
 
 const expiringSet = (stage: Stage, key: string, ttlMs: number) =>
   ({ namespace: "mortal", key, action: { f: "set", value: stage.value(), ttlMs } }) as const;
@@ -83,9 +75,7 @@ const timeAhead: Directed = {
 const tables: Directed = {
   name: "replication-tables-caught-up",
   rule: "§6.5 a replica that caught up in full knows what was invalidated before it joined",
-  knobs: withoutSkips,
   script(stage) {
-    awaitVersion4(stage);
     const { shard, primary, backups } = pickRoles(stage);
     const [successor] = backups;
     const { slots } = stage.shard(shard);
@@ -96,18 +86,17 @@ const tables: Directed = {
       { ...invalidate, namespace: "tagged", tags: ["red"] },
       { ...invalidate, namespace: "loose", tags: [] },
     ];
-    const stamps = invalidations.map(({ namespace }) => {
+    const fills = invalidations.map(({ namespace }) => {
       const miss = call(stage, primary, getRequest(key, "linearizable", namespace));
-      return miss.kind === "reply" && miss.reply.kind === "get" ? miss.reply.loadStamp : 0;
+      const loadStamp =
+        miss.kind === "reply" && miss.reply.kind === "get" ? miss.reply.loadStamp : 0;
+      return setRequest(key, "x", { namespace, tags: ["red"], loadStamp });
     });
     for (const request of invalidations) call(stage, primary, request);
     restart(stage, shard, successor);
+    for (const late of fills) demandKnown(stage, shard, successor, late);
     handTo(stage, shard, successor);
-    for (const [at, { namespace }] of invalidations.entries()) {
-      const late = setRequest(key, "x", { namespace, tags: ["red"], loadStamp: stamps[at] });
-      const answer = statusText(call(stage, successor, late));
-      stage.demand(answer === "CONDITION_NOT_MET", "I23", `a late fill in ${namespace}: ${answer}`);
-    }
+    for (const late of fills) demandRejected(stage, successor, late);
   },
 };
 

@@ -2,7 +2,6 @@
 
 import { instant } from "../../../../src/base/time.js";
 import { defaultPace } from "../../../../src/driver/shard/verifier.js";
-import { introducedIn } from "../../../../src/model/feature-versions.js";
 import { settingsForLease } from "../../../../src/model/settings.js";
 import type { ShardStore } from "../../../../src/model/shard-store.js";
 import type { ShardVerification } from "../../../../src/model/verification.js";
@@ -29,8 +28,6 @@ const knobs = {
 
 /** Fills the evictable namespace `pages`, and the unevictable `sessions`. */
 function fill(stage: Stage): void {
-  const { control } = stage.cluster;
-  stage.until("version 9", () => control.newest.clusterVersion >= introducedIn.verification);
   for (const [name, eviction] of [
     ["pages", "lru"],
     ["sessions", "none"],

@@ -3,7 +3,6 @@
 import type { DataRequest } from "../../../../src/model/data-request.js";
 import { limits } from "../../../../src/model/limits.js";
 import { ConnectionQueue } from "../../../../src/service/request-context.js";
-import { thisRelease } from "../../../world/sim/sim-network.js";
 import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import { awaitOldLeases, pickRoles, recordsOf } from "../fixture/parts.js";
@@ -16,8 +15,6 @@ import { pairIn, run, step } from "../redis/steps.js";
 /** The ways in which a node forwards an atomic operation. */
 const paths = ["batched", "blocking", "queued"] as const;
 const jobCount = 3;
-/** Its nodes do not report lost replies. */
-const fourthRelease = { ...thisRelease, versions: { oldest: 1, newest: 4 } };
 
 type Fault = {
   readonly action: "hold" | "drop";
@@ -25,6 +22,8 @@ type Fault = {
   readonly ms: number;
   readonly jobBytes: number;
   readonly handsOver?: boolean;
+  /** Whether the results that the handover transfers are lost. */
+  readonly losesResults?: boolean;
   /** The timeout of queued requests, if it is not the usual one. */
   readonly timeoutMs?: number;
 };
@@ -51,11 +50,13 @@ function popDuring(stage: Stage, path: (typeof paths)[number], fault: Fault): nu
   const rule = stage[fault.action]({ from, to, kind: fault.kind });
   first.release();
   replies ??= start(stage, proxy, requests);
+  const transfers = fault.losesResults && stage.drop({ from: primary, to: proxy, kind: "call" });
   if (fault.handsOver) {
     stage.runFor(100);
     stage.handOver(shard, proxy);
   }
   stage.runFor(fault.ms);
+  if (transfers) transfers.release();
   rule.release();
   const seen = replies();
   const received = jobs.filter((job) => seen.includes(job)).length;
@@ -102,25 +103,10 @@ const slowWithLongTimeout: Directed = {
   },
 };
 
-const slowOlderPeer: Directed = {
-  name: "forward-slow-older-peer",
-  rule: "§C1 a late reply replaces one that cannot be replayed",
-  knobs: { release: fourthRelease },
-  script(stage) {
-    stage.eventually("version 4", () => stage.cluster.control.newest.clusterVersion === 4);
-    for (const path of paths) {
-      popDuring(stage, path, { action: "hold", kind: "answer", ms: 2500, jobBytes: large });
-    }
-  },
-};
-
 const slowAcrossHandover: Directed = {
   name: "forward-slow-across-handover",
   rule: "§C1 the former primary's late reply replaces one that the new primary cannot replay",
-  // Later versions transfer the results, which would hide this rule.
-  knobs: { release: fourthRelease },
   script(stage) {
-    stage.eventually("version 4", () => stage.cluster.control.newest.clusterVersion === 4);
     for (const path of paths) {
       popDuring(stage, path, {
         action: "hold",
@@ -128,6 +114,7 @@ const slowAcrossHandover: Directed = {
         ms: 1500,
         jobBytes: large,
         handsOver: true,
+        losesResults: true,
       });
     }
   },
@@ -299,26 +286,12 @@ const largeJob: Directed = {
   },
 };
 
-const largeJobOlderPeer: Directed = {
-  name: "large-job-older-peer",
-  rule: "§16 a record has no result that an older replica cannot decode",
-  knobs: { release: { ...thisRelease, versions: { oldest: 1, newest: 7 } } },
-  script(stage) {
-    stage.eventually("version 7", () => stage.cluster.control.newest.clusterVersion === 7);
-    createQueue(stage, "none");
-    const seen = popAcrossFailover(stage, "none", large);
-    stage.demand(seen === "INDETERMINATE, 1 left", "I16", seen);
-  },
-};
-
 export const resendScenarios: readonly Directed[] = [
   largeJob,
-  largeJobOlderPeer,
   stalledNode,
   silentNode,
   slow,
   slowWithLongTimeout,
-  slowOlderPeer,
   slowAcrossHandover,
   lostAcrossHandover,
   stillBlocked,

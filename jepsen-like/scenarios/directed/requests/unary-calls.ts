@@ -5,7 +5,6 @@ import { after } from "../../../../src/base/time.js";
 import { withFingerprint } from "../../../../src/model/write-fingerprint.js";
 import type { Invalidation } from "../../../../src/service/invalidation/invalidation.js";
 import type { WaitOptions } from "../../../../src/service/request-context.js";
-import { thisRelease } from "../../../world/sim/sim-network.js";
 import type { RunningNode, SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import {
@@ -113,17 +112,6 @@ export const unaryCallScenarios: readonly Directed[] = [
       restart(stage, shard, primary);
       handTo(stage, shard, primary);
       check("after a full sync");
-    },
-  },
-  {
-    name: "unary-identity-before-upgrade",
-    rule: "§2 cluster version: records have no fingerprints that older nodes would reject",
-    knobs: { release: { ...thisRelease, versions: { oldest: 1, newest: 5 } } },
-    script(stage) {
-      const { shard, primary } = pickRoles(stage);
-      const key = stage.keyIn(shard, "bare");
-      const results = ["a", "b"].map((value) => setAsFirstRequest(stage, primary, key, value));
-      stage.demand(`${results}` === "STORED,STORED", "I4", "version 5 stored a fingerprint");
     },
   },
   {

@@ -54,7 +54,6 @@ const operationOf = (stage: Stage) => activeMerge(stage.cluster.control.newest.i
 
 /** Asks for the merge of shards 0 and 1, and waits until it is in the log. */
 function beginMerge(stage: Stage): void {
-  stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   stage.merge(0, 1);
   stage.until("a merge", () => operationOf(stage) !== undefined);
 }
@@ -356,7 +355,6 @@ const automatic: Directed = {
   name: "merge-by-itself",
   rule: "§7 small halves of an automatic split merge again; manual splits stay",
   script(stage) {
-    stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     const { driver: node, admin, resharding } = stage.running(stage.leader());
     const key = stage.keyIn(1);
     const value = stage.set(key);

@@ -233,7 +233,6 @@ const handsOverAtOnce: Directed = {
   rule: "§7 the entry that makes a move's target in sync begins the handover to it",
   knobs,
   script(stage) {
-    stage.until("version 2", () => stage.cluster.control.newest.clusterVersion >= 2);
     const cast = setUp(stage);
     const { shard, target } = cast;
     stage.move(shard, target);

@@ -20,7 +20,6 @@ function replicasOn(stage: Stage, node: SimNode): number {
 
 /** Lets the fourth node leave and join as a new one, while every shard has a value. */
 function join(stage: Stage, meanwhile: (node: SimNode) => void): void {
-  stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   const node = stage.node(4);
   remove(stage, node);
   const keys = Array.from({ length: knobs.shards }, (_, shard) => stage.keyIn(shard));
@@ -87,7 +86,6 @@ const splitsFew: Directed = {
   knobs: { shards: 16 },
   script(stage) {
     const { control } = stage.cluster;
-    stage.until("version 3", () => control.newest.clusterVersion >= 3);
     const keys = control.newest.shards.map(({ id }) => stage.keyIn(id));
     const values = keys.map((key) => stage.set(key));
     const newcomers = [stage.cluster.addNode(), stage.cluster.addNode()];

@@ -18,7 +18,6 @@ const paused: Directed = {
   script(stage) {
     const [node] = stage.others(stage.leader());
     if (node === undefined) return;
-    stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     stage.pause(node);
     stage.runFor(1600);
     stage.resume(node);
@@ -34,7 +33,6 @@ const chosen: Directed = {
   script(stage) {
     const [node] = stage.others(stage.leader());
     if (node === undefined) return;
-    stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     // With surplus primaries already on it, the balancer could move those instead of the chosen
     // ones.
     const isBalanced = () => stage.others().every((one) => ledBy(stage, one) === 1);

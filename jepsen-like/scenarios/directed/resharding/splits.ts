@@ -398,7 +398,6 @@ const hotShard: Directed = {
   rule: "§7 a hot shard on a busy node is split, and another node leads one half",
   knobs: { ...knobs, shards: 8 },
   script(stage) {
-    stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     const { shard, leader, primary } = pickRoles(stage);
     const { driver: node, admin, resharding } = stage.running(leader);
     const keys = Array.from({ length: 8 }, (_, at) => stage.keyIn(shard, `hot-${at}`));
