@@ -30,8 +30,12 @@ describe(`code written against ${latestRelease.commit.slice(0, 7)}`, () => {
   });
 
   it.each(removals)("has an upgrade step for $step", ({ step }) => {
-    const [, comingRelease = ""] = readFileSync(join(repoRoot, "CHANGELOG.md"), "utf8").split(/^## /m);
-    expect(comingRelease.split(/^### /m).find((part) => part.startsWith("Upgrade"))).toContain(step);
+    const [, comingRelease = ""] = readFileSync(join(repoRoot, "CHANGELOG.md"), "utf8").split(
+      /^## /m,
+    );
+    expect(comingRelease.split(/^### /m).find((part) => part.startsWith("Upgrade"))).toContain(
+      step,
+    );
   });
 });
 

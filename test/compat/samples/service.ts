@@ -238,7 +238,7 @@ export const serviceSamples = {
       region: undefined,
       isAwaited: true,
     },
-    "in a region": { positions: [], region: "eu", isAwaited: false },
+    "in a region": { positions: [{ shard: 1, sequence: 900 }], region: "eu", isAwaited: false },
   },
   "reach-answer": { some: { shards: [{ shard: 300, copies: reached }], nearCaches: reached } },
   "receipt-question": { "of a node": "n1.0123abcd.12" },
