@@ -120,8 +120,8 @@ function remains(
 }
 
 function getsStandby({ slots }: Shard, state: ControlState): boolean {
-  const { copies, home, onNoReplica } = state.settings;
-  if (copies < 2 || home !== "" || onNoReplica === "wait") return false;
+  const { copies, home } = state.settings;
+  if (copies < 2 || home !== "") return false;
   return [...state.namespaces.values()].every((namespace) => {
     const { durable, writePolicy } = namespace.config;
     const isJournaled = durable || writePolicy === "write_behind" || namespace.mayHaveBacklog;

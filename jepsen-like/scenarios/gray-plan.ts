@@ -16,7 +16,7 @@ const otherFaults: readonly FaultName[] = [
 export function withGrayFaults(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x62a7);
   const { settings } = plan.knobs;
-  const isLikely = settings.copies === 2 && settings.onNoReplica === "cold" && !plan.durable;
+  const isLikely = settings.copies === 2 && !plan.durable;
   if (!isLikely && !random.chance(0.15)) return plan;
   const faults = [...plan.faults, ...drawGrayFaults(random, plan, 8000)];
   return { ...plan, faults: faults.sort((a, b) => a.at - b.at) };
@@ -28,12 +28,7 @@ export function standbyPlan(seed: number): Plan {
   const faultsMs = 18_000;
   const drawn = planOf(seed, { only: otherFaults, faultsMs });
   const { knobs } = drawn;
-  const settings = {
-    ...knobs.settings,
-    copies: 2,
-    onNoReplica: "cold",
-    coldAfterMs: 2000,
-  } as const;
+  const settings = { ...knobs.settings, copies: 2, coldAfterMs: 2000 };
   const shards = random.pick([2, 4, 6]);
   const base = withData({ ...drawn, knobs: { ...knobs, settings, shards } });
   const faults = [

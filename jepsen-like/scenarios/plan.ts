@@ -87,14 +87,13 @@ function newClusterPlan(seed: number, overrides: PlanOverrides): Plan {
   const nodes = random.pick([3, 3, 3, 3, 3, 3, 3, 4, 5]);
   const voters = nodes === 4 ? 3 : random.pick([3, nodes]);
   const copies = random.pick([2, 2, 2, 2, 3, 3, 1]);
-  const onNoReplica = random.chance(0.2) ? "wait" : "cold";
   const drawn: Plan = {
     seed,
     knobs: {
       nodes,
       voters,
       shards: random.pick([1, 1, 1, 2, 2, 3, 4, 4, 6, 16]),
-      settings: { ...settingsForLease(leaseMs), copies, onNoReplica },
+      settings: { ...settingsForLease(leaseMs), copies },
       raftConfig: raftConfigFor(leaseMs),
       compaction: {
         everyEntries: random.pick([15, 40, 150]),

@@ -41,9 +41,9 @@ export const settings = struct({
   inSyncTimeoutMs: double(),
   /** Replicas of each shard, the primary included. */
   copies: counter(),
-  /** The rule for a shard when no in-sync replica can be promoted, but one may still return. */
+  /** Unused, and always `cold`. It is part of the stored format and of the state hash. */
   onNoReplica: enumOf(["wait", "cold"]),
-  /** With onNoReplica = cold: how long to wait for a replica to return. */
+  /** How long a shard without a usable in-sync replica waits for one to return. */
   coldAfterMs: double(),
   /** How long to wait for a fenced node's replicas before rebuilding them elsewhere. */
   restoreAfterMs: double(),

@@ -5,8 +5,7 @@ import { shardWaits } from "../../../src/service/admin/shard-waits.js";
 import { World } from "../../core/control/leader/coordinator-world.js";
 
 it("advises a region failover only if all of home is lost, and a leader responds", () => {
-  const settings = { onNoReplica: "wait" } as const;
-  const world = World.serving({ regions: ["eu", "eu", "eu", "us", "ap"], shards: 1, settings });
+  const world = World.serving({ regions: ["eu", "eu", "eu", "us", "ap"], shards: 1 });
   const config = { ...defaultNamespaceConfig, eviction: "none" } as const;
   world.commit({ kind: "create-namespace", name: "sessions", config });
 

@@ -79,18 +79,14 @@ function canReplacePrimary(draft: Draft, shard: Shard, to: Member): boolean {
 }
 
 /**
- * A cold start discards the data of the in-sync replicas. Refused while one is on a live node; with
- * one on a fenced node, the settings must allow it (the leader waited `coldAfterMs`).
+ * A cold start discards the data of the in-sync replicas. Refused while one is on a live node. For
+ * one on a fenced node, the leader has waited `coldAfterMs`.
  */
 function coldRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefined {
   if (!isActive(draft.nodes, to)) return conflict(`${memberText(to)} is not active`);
   const alive = shard.inSync.find((member) => isEligible(draft.nodes, member));
   if (alive !== undefined) {
     return conflict(`${memberText(alive)} is in sync in shard ${shard.id} and not fenced`);
-  }
-  const fencedReplica = shard.inSync.find((member) => isCurrent(draft.nodes, member));
-  if (fencedReplica !== undefined && draft.settings.onNoReplica === "wait") {
-    return conflict(`${memberText(fencedReplica)} may return to shard ${shard.id}`);
   }
   return undefined;
 }

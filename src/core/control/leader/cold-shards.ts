@@ -161,13 +161,12 @@ export class ColdStarts {
 
   #isDue(shard: Shard, cluster: LeaderView, { isNewLeader, probe }: ReachabilityEvidence): boolean {
     const { state, roster, time } = cluster;
-    const { givenUp, onNoReplica, coldAfterMs, regionPatienceMs } = state.settings;
+    const { givenUp, coldAfterMs, regionPatienceMs } = state.settings;
     if (shard.epoch === 0) return true;
     if (isNewLeader || shard.inSync.some((member) => isEligible(state.nodes, member))) return false;
     const absent = shard.inSync.filter((member) => roster.mayReturn(member));
     if (absent.length === 0) return true;
     if (givenUp !== "" && isInUnreachableRegions(new Set([givenUp]), shard, cluster)) return true;
-    if (onNoReplica === "wait") return false;
     // The shard may hold unflushed write-behind changes, which only an operator may discard ⚑.
     // ⚑ dirty-never-starts-cold
     if (mayHoldDirtyItems(state)) return false;

@@ -282,9 +282,8 @@ export class Leadership {
     if (!awaitsReplicas && !this.#leaderChoice.isRemote(cluster, this.#voters)) return [];
     if (!this.#probe.isRoundOver(cluster)) return [];
     this.#successor = this.#leaderChoice.chooseSuccessor(cluster, this.#probe, this.#voters);
-    const probesAll = awaitsReplicas && cluster.state.settings.onNoReplica === "cold";
     const isProbed = ({ live, returned, record }: RosterEntry): boolean =>
-      (live || returned) && (probesAll || this.#voters.ids.includes(record.id));
+      (live || returned) && (awaitsReplicas || this.#voters.ids.includes(record.id));
     return this.#probe.beginRound(roster.all.filter(isProbed), cluster);
   }
 

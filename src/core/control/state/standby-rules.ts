@@ -19,10 +19,10 @@ export function mayHoldDirtyItems({ namespaces }: Policies): boolean {
 
 /** A promotion loses acknowledged writes, so it must be permitted to lose them. */
 export function mayHaveStandby(state: Policies, shard: Shard): boolean {
-  const { copies, home, onNoReplica } = state.settings;
+  const { copies, home } = state.settings;
   if (state.clusterVersion < introducedIn.standbys) return false;
   // A cluster with a home region promotes its read replicas instead.
-  if (copies < 2 || home !== "" || onNoReplica === "wait") return false;
+  if (copies < 2 || home !== "") return false;
   // ⚑ journaled-shard-has-no-standby
   return shard.recoverySet === undefined && !mayHoldDirtyItems(state);
 }

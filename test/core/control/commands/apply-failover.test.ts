@@ -254,7 +254,7 @@ describe("a cold start", () => {
   const cold = { cold: true };
 
   it("is allowed at once when every in-sync member is superseded", () => {
-    const machine = threeNodes(4, { onNoReplica: "wait" }).serve(0, "n1", "n2");
+    const machine = threeNodes(4).serve(0, "n1", "n2");
     machine.register("n1");
     machine.register("n2");
     expect(machine.shard(0)).toMatchObject({ primary: undefined, inSync: [], backups: [] });
@@ -271,17 +271,8 @@ describe("a cold start", () => {
     expect(machine.rows("cold-start")).toMatchObject([{ shards: shards(0), to: "n3" }]);
   });
 
-  it("waits for a fenced in-sync member under the wait policy", () => {
-    const machine = threeNodes(4, { onNoReplica: "wait" }).serve(0, "n1");
-    const item = machine.item(0, machine.member("n2"), cold);
-    machine.must(machine.failover([], machine.member("n1")));
-    expect(machine.conflicts(machine.failover([item]))).toContain("may return");
-    machine.must(machine.setState("n1", "GONE"));
-    machine.must(machine.failover([machine.item(0, machine.member("n2"), cold)]));
-  });
-
-  it("abandons a fenced in-sync member under the cold policy, and clears other replicas", () => {
-    const machine = threeNodes(4, { onNoReplica: "cold" }).serve(0, "n1", "n2");
+  it("abandons a fenced in-sync member, and clears other replicas", () => {
+    const machine = threeNodes(4).serve(0, "n1", "n2");
     machine.inSync(0, "n1");
     const failed = machine.member("n1");
     machine.must(machine.failover([machine.item(0, machine.member("n3"), cold)], failed));
@@ -290,7 +281,7 @@ describe("a cold start", () => {
   });
 
   it("never throws away an in-sync replica on a node that is not fenced", () => {
-    const machine = threeNodes(4, { onNoReplica: "cold" }).serve(0, "n1", "n2");
+    const machine = threeNodes(4).serve(0, "n1", "n2");
     const failed = machine.member("n1");
     machine.must(machine.failover([], failed));
     const item = machine.item(0, machine.member("n3"), cold);

@@ -24,7 +24,7 @@ const parameters = { seed: 20_250_101, numRuns: 100, endOnFailure: true };
 
 /** Three nodes and four served shards, from which a sequence continues. */
 const servingCluster = (): Machine =>
-  threeNodes(4, { onNoReplica: "cold" })
+  threeNodes(4)
     .serve(0, "n1", "n2")
     .serve(1, "n2", "n3")
     .serve(2, "n3", "n1")

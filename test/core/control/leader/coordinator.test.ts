@@ -145,8 +145,8 @@ describe("a shard whose replicas are all down", () => {
     expect(world.allShardsServing()).toBe(true);
   });
 
-  it("waits indefinitely if configured to, and resumes with its data", () => {
-    const world = World.serving({ shards: 6, settings: { copies: 1, onNoReplica: "wait" } });
+  it("resumes with its data if the replica returns before the timeout", () => {
+    const world = World.serving({ shards: 6, settings: { copies: 1, coldAfterMs: 30_000 } });
     world.node("n1").canSend = false;
     world.run(20_000);
     expect(world.state.losses).toEqual([]);
