@@ -15,8 +15,8 @@ import type { LeaseMessage } from "../core/control/lease/message.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { allMembers, type Membership } from "../core/raft/membership.js";
 import type { Raft } from "../core/raft/raft.js";
+import { supportedVersions } from "../model/cluster-version.js";
 import { newStoreProblem } from "../model/disk-health.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { LogIndex, NodeId, ShardId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
@@ -133,8 +133,17 @@ export class LeaderDriver {
 
   /** Handles a newly applied state. */
   onApplied(state: ControlState, before: ControlState, now: Instant): void {
-    if (this.#isLeader) logDecisions(state, before, this.#options.logger);
+    if (this.#isCoordinating) logDecisions(state, before, this.#options.logger);
     this.#coordinator.onApplied(state, now);
+    // The coordinator's timeouts begin only now, since no node could register earlier.
+    if (this.#term !== undefined && awaitsMigration(before) && !awaitsMigration(state)) {
+      this.#coordinator.becomeLeader(this.#term, now, this.#voters());
+    }
+  }
+
+  get #isCoordinating(): boolean {
+    // ⚑ coordinator-awaits-migration
+    return this.#isLeader && !awaitsMigration(this.#options.machine.state);
   }
 
   /** Whether this node is the leader and the process may still be alive. */
@@ -165,7 +174,7 @@ export class LeaderDriver {
 
   /** Handles deadlines. */
   tick(now: Instant): void {
-    if (!this.#isLeader) return;
+    if (!this.#isCoordinating) return;
     this.#held.release();
     this.#coordinator.tick(now, this.#voters());
     this.settle(now);
@@ -174,16 +183,27 @@ export class LeaderDriver {
   /** Starts due membership changes and cluster version upgrades. */
   maintain(now: Instant): void {
     if (!this.#isLeader) return;
-    this.#bootstrapOnce(now);
+    const { voters, machine } = this.#options;
+    if (machine.version < supportedVersions.oldest) {
+      this.#reachSupportedVersion(now);
+      return;
+    }
     this.#recordChanges(now);
     this.#raiseVersion(now);
-    const { voters, machine } = this.#options;
     if (!voters.maintain(machine.state, now)) this.#addLearners(now);
+  }
+
+  /** Creates or migrates the cluster, unless an entry of an earlier term has done so. */
+  #reachSupportedVersion(now: Instant): void {
+    const { appliedIndex, clusterId } = this.#options.machine.state;
+    if (appliedIndex < this.#termStart) return;
+    if (clusterId === undefined) this.#bootstrapOnce(now);
+    else this.#raiseVersion(now);
   }
 
   /** Carries out the coordinator's effects. Returns whether there were any. */
   settle(now: Instant): boolean {
-    if (!this.#isLeader) return false;
+    if (!this.#isCoordinating) return false;
     const ready = this.#coordinator.ready();
     if (ready === undefined) return false;
     const { readIndex, proposals, messages, successor, divergences, ...rest } = ready;
@@ -236,18 +256,12 @@ export class LeaderDriver {
   }
 
   #bootstrapOnce(now: Instant): void {
-    const { machine, bootstrap, upgrade } = this.#options;
-    if (machine.state.clusterId !== undefined || this.#isBootstrapping) return;
-    const first = upgrade.firstVersion(now);
-    if (first === undefined) return;
-    const command = bootstrap();
-    // An earlier version could not store the setting, and it cannot be added later.
-    const version = Math.max(
-      first,
-      command.settings.oneSlotDatabases ? introducedIn.oneSlotDatabases : 1,
-    );
+    if (this.#isBootstrapping) return;
+    const { bootstrap, upgrade } = this.#options;
+    const version = upgrade.firstVersion(now);
+    if (version === undefined) return;
     this.#isBootstrapping = true;
-    this.#propose(version === 1 ? command : { ...command, version }, now, () => {
+    this.#propose({ ...bootstrap(), version }, now, () => {
       this.#isBootstrapping = false;
     });
   }
@@ -326,6 +340,10 @@ export class LeaderDriver {
     if (proposed.ok) index = proposed.firstIndex;
     else done("lost");
   }
+}
+
+function awaitsMigration({ clusterId, clusterVersion }: ControlState): boolean {
+  return clusterId !== undefined && clusterVersion < supportedVersions.oldest;
 }
 
 function isSame(one: StateAndMembership | undefined, other: StateAndMembership): boolean {

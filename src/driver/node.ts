@@ -9,10 +9,12 @@ import type { ControlState } from "../core/control/state/control-state.js";
 import { isCurrent } from "../core/control/state/registry.js";
 import { shardMapOf } from "../core/control/state/shard-map-view.js";
 import type { LogEntry } from "../core/raft/log-entry.js";
+import { allMembers } from "../core/raft/membership.js";
 import { Raft } from "../core/raft/raft.js";
 import type { RoleState } from "../core/raft/ready.js";
 import type { Snapshot } from "../core/raft/snapshot.js";
 import type { RaftStatus } from "../core/raft/status.js";
+import { outdatedClusterAdvice, supportedVersions } from "../model/cluster-version.js";
 import type { LogIndex, NodeId, Sequence, ShardId } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
@@ -139,7 +141,7 @@ export class NodeDriver {
       membership: () => raft.membership(),
       onSuperseded: () => this.#withdraw(),
     });
-    this.upgrade = new ClusterUpgrade({ ...options, self, raft, machine, transport });
+    this.upgrade = new ClusterUpgrade({ self, raft, machine, transport });
     this.#leaderDriver = this.#newLeaderDriver();
     this.#submitter = new Submitter({
       ...common,
@@ -262,12 +264,27 @@ export class NodeDriver {
     this.calls.serve("end-load", (call) => this.#process?.loadEnds.onLoadEnded(call));
     this.calls.serve("present", ({ reply }) => this.#process?.probe.identify(reply));
     this.machine.listen((state, before) => this.#onApplied(state, before));
+    this.options.ports.transport.onOutdatedPeer?.((peer) => this.#stopBeside(peer));
     this.options.ports.transport.onMessage((from, message, process) => {
       // Before bootstrap, a node accepts messages only from peers that it has dialed (R10).
       const isKnown =
         !this.#bootstrap.isBootstrappingWith(from) || this.#duplicates.hasDialed(from, process);
       if (isKnown) this.#router.receive(from, message);
     });
+  }
+
+  /** Ends a rolling upgrade from an unsupported version while the old release can still resume. */
+  #stopBeside(peer: NodeId): void {
+    const isMember = allMembers(this.#raft.membership()).some(({ id }) => id === peer);
+    // A new directory has nothing to migrate, and the peer may only be starting.
+    if (this.options.start.kind === "new" || this.#stopped) return;
+    // ⚑ old-member-stops-migration
+    if (isMember) this.#failOutdated(`${peer} still runs`);
+  }
+
+  #failOutdated(subject: string): void {
+    const problem = `${subject} below cluster version ${supportedVersions.oldest}`;
+    this.#fail(`${problem}, and this data directory was not migrated: ${outdatedClusterAdvice}`);
   }
 
   /** Stops serving until the next start. The replicas stay, for a shutdown checkpoint. */
@@ -285,7 +302,7 @@ export class NodeDriver {
 
   /** Starts the node: it connects to its peers, ticks and registers. */
   start(): void {
-    this.#directory.start(this.machine.state);
+    this.#directory.start(this.machine.state, this.#raftDriver.version);
     this.#ticker.start();
   }
 
@@ -644,6 +661,11 @@ export class NodeDriver {
     this.#process?.shards.stop();
     this.#process = undefined;
     if (incarnation === undefined) return;
+    // A leader of the previous release may have accepted the registration.
+    if (state.clusterVersion < supportedVersions.oldest) {
+      this.#failOutdated("the cluster runs");
+      return;
+    }
     const member: Member = { node: this.self, incarnation };
     this.#process = openProcess(member, {
       options: this.options,

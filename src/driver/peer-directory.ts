@@ -4,7 +4,7 @@
 
 import { type ControlState, initialControlState } from "../core/control/state/control-state.js";
 import type { Membership } from "../core/raft/membership.js";
-import { introducedIn } from "../model/feature-versions.js";
+import { type ClusterVersion, supportedVersions } from "../model/cluster-version.js";
 import type { NodeId } from "../model/ids.js";
 import type { NodeOptions } from "./node-options.js";
 
@@ -23,12 +23,13 @@ export class PeerDirectory {
   }
 
   /** Sets the known addresses before any message arrives. */
-  start(state: ControlState): void {
+  start(state: ControlState, logVersion: ClusterVersion): void {
     const { peers, firstAddresses, ports, start } = this.#options;
     const { transport } = ports;
     // The log is not applied yet, and the flags may point at another cluster.
     if (start.clusterId !== undefined) transport.setCluster(start.clusterId);
-    transport.setVersion(state.clusterVersion);
+    // Only a log that has yet to be migrated keeps the previous release out.
+    transport.setVersion(Math.min(logVersion, supportedVersions.oldest));
     this.update(state);
     for (const node of new Set([...peers.keys(), ...firstAddresses.keys()]))
       this.#updateTransport(node);
@@ -46,7 +47,7 @@ export class PeerDirectory {
       transport.setCluster(state.clusterId);
     }
     transport.setLease?.(state.settings.leaseMs);
-    if (state.nodes === before.nodes && state.clusterVersion === before.clusterVersion) return;
+    if (state.nodes === before.nodes) return;
     this.#updateRemotePeers(state);
     this.#gone = [...state.nodes.values()]
       .filter((one) => one.state === "GONE")
@@ -68,13 +69,12 @@ export class PeerDirectory {
     this.#options.ports.transport.setRemoved?.(removed);
   }
 
-  /** Nodes of the first release cannot read compressed messages. */
-  #updateRemotePeers({ nodes, clusterVersion }: ControlState): void {
+  #updateRemotePeers({ nodes }: ControlState): void {
     const { self, ports } = this.#options;
     const own = nodes.get(self.id)?.region;
     if (own === undefined) return;
     for (const { id, region } of nodes.values()) {
-      ports.transport.setRemote?.(id, clusterVersion >= introducedIn.regions && region !== own);
+      ports.transport.setRemote?.(id, region !== own);
     }
   }
 

@@ -1,7 +1,8 @@
 // The cluster version: which formats and rules the whole cluster uses. It is part of the control
-// state. A new cluster starts at the newest version. In an older one, the leader raises it once all
-// nodes support that. Until then, an older release may be started again on any node. It decodes
-// strictly and hashes its state, so no format or rule unknown to it may be used. To add something:
+// state. A release runs at its own version, and at that of the previous release, for a rolling
+// upgrade. Until the leader raises it, the previous release may be started again on any node. That
+// one decodes strictly and hashes its state, so no format or rule unknown to it may be used. To add
+// something:
 //
 // - a field or a kind described by base/schema.ts: `since(11, …)`, `kindSince(11, …)`;
 // - another outcome of `apply` for a known command: compare `draft.clusterVersion` with a new entry
@@ -20,9 +21,15 @@ export type SupportedVersions = {
 };
 
 /**
- * The versions that this release supports. Clusters at version 1 can still be upgraded directly.
+ * The versions at which this release runs. It reads the files of all earlier ones, and migrates
+ * such a cluster to `oldest` before any node registers.
  */
-export const supportedVersions: SupportedVersions = { oldest: 1, newest: 11 };
+export const supportedVersions: SupportedVersions = { oldest: 10, newest: 11 };
+
+/** The upgrade step for a cluster that runs at an unsupported version. */
+export const outdatedClusterAdvice =
+  "stop all nodes before you start this release on any, or first upgrade all to 1.0.0-rc.3 " +
+  "and run `cachectl cluster upgrade`; see docs/operations/upgrades.md";
 
 export function supportsVersion(supported: SupportedVersions, version: ClusterVersion): boolean {
   return supported.oldest <= version && version <= supported.newest;

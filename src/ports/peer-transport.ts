@@ -118,8 +118,9 @@ export type PeerTransport = {
    */
   peerInfo(node: NodeId): PeerInfo | undefined;
   /**
-   * Sets the version of this node's cluster, which is initially the oldest supported one. Processes
-   * that do not support it are disconnected.
+   * Sets the version of this node's cluster, unless a higher one was set before. Processes that do
+   * not support it are disconnected. While it is below the supported ones, so are processes that
+   * run at such a version.
    */
   setVersion(version: ClusterVersion): void;
   /**
@@ -129,4 +130,9 @@ export type PeerTransport = {
   setCluster(id: ClusterId): void;
   /** Sets the listener for each handshake with another cluster. Call this once. */
   onForeignPeer(listener: (peer: ForeignPeer) => void): void;
+  /**
+   * Sets the listener for each caller that is refused because neither its cluster version nor this
+   * node's is supported. Call this once.
+   */
+  onOutdatedPeer?(listener: (peer: NodeId) => void): void;
 };

@@ -2,7 +2,7 @@
 // snapshot. Each begins with its format number.
 
 import { DecodeError } from "../../base/binary.js";
-import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
 import { VersionedFormat } from "../../model/versioned-format.js";
 import {
   commandResult,
@@ -20,17 +20,14 @@ const stateFormat = new VersionedFormat("a control state", 1, storedState);
 
 /** The cluster version needed to read an entry's data or a snapshot's state. */
 export function versionNeeded(bytes: Uint8Array): ClusterVersion {
-  return bytes[0] ?? supportedVersions.oldest;
+  return bytes[0] ?? 1;
 }
 
 /**
  * Encodes the data of a log entry.
- * @param version the cluster version applied on the proposing node
+ * @param version the cluster version at the end of the log
  */
-export function encodeLoggedCommand(
-  logged: LoggedCommand,
-  version: ClusterVersion = supportedVersions.oldest,
-): Uint8Array {
+export function encodeLoggedCommand(logged: LoggedCommand, version: ClusterVersion): Uint8Array {
   return commandFormat.encode(logged, versionToWrite(logged.command, version));
 }
 

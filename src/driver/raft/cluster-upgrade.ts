@@ -24,8 +24,6 @@ export type ClusterUpgradeOptions = {
   readonly raft: Raft;
   readonly machine: ControlMachine;
   readonly transport: PeerTransport;
-  /** The number of nodes that a new cluster waits for. */
-  readonly expectedNodes: number;
 };
 
 export class ClusterUpgrade {
@@ -43,10 +41,7 @@ export class ClusterUpgrade {
 
   /** Call this when the node gains or loses leadership. */
   changeRole(leading: boolean): void {
-    const { machine, expectedNodes } = this.#options;
-    const isNewCluster = machine.state.clusterId === undefined;
-    const initialNodes = isNewCluster ? expectedNodes : 0;
-    this.#upgrader = leading ? new AutoUpgrader(this.#newest(), initialNodes) : undefined;
+    this.#upgrader = leading ? new AutoUpgrader(this.#newest()) : undefined;
   }
 
   /** The version at which this leader starts a new cluster; undefined means not known yet. */
@@ -56,7 +51,10 @@ export class ClusterUpgrade {
 
   /** The command that raises the version, if it is due and this node is the leader. */
   dueCommand(now: Instant): RaiseVersion | undefined {
-    return this.#upgrader?.check(this.#inputs(), now);
+    const inputs = this.#inputs();
+    return inputs.state.clusterVersion < supportedVersions.oldest
+      ? this.#upgrader?.migration(inputs, now)
+      : this.#upgrader?.check(inputs, now);
   }
 
   /**

@@ -18,8 +18,7 @@ import {
 } from "../../core/control/commands/command.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { ClusterVersion } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
+import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
@@ -88,7 +87,7 @@ export class Submitter {
     options.calls.serve("submit", ({ from, payload, reply }) => {
       const logged = decodeLoggedCommand(payload);
       const settle: AttemptCallback = (code, result) =>
-        reply(encodeResponse({ code, result }, options.machine.version));
+        reply(encodeResponse({ code, result }, this.#version));
       const leader = options.leader();
       // A registering node may know only the initial voters, none of which may be the leader now.
       const isRegistering = logged.command.kind === "register" && logged.command.node === from;
@@ -127,13 +126,7 @@ export class Submitter {
       this.#inFlightCount--;
     };
     if (to === self) this.#proposeLocally(logged, this.#withDeadline(deadline, settle));
-    else
-      this.#forward(
-        to,
-        encodeLoggedCommand(logged, this.#options.machine.version),
-        deadline,
-        settle,
-      );
+    else this.#forward(to, encodeLoggedCommand(logged, this.#version), deadline, settle);
   }
 
   #attempt(
@@ -174,16 +167,12 @@ export class Submitter {
     }
     const timeout = leaderless ? searchMs : attemptMs;
     const deadline = earlier(submission.deadline, after(now, timeout));
-    this.#forward(target, encodeLoggedCommand(logged, this.#versionFor(logged)), deadline, settle);
+    this.#forward(target, encodeLoggedCommand(logged, this.#version), deadline, settle);
   }
 
-  /** The version to send a command in. */
-  #versionFor({ command }: LoggedCommand): ClusterVersion {
-    const { version } = this.#options.machine;
-    // A process that has just started may have applied nothing yet. But checkpoints exist only from
-    // this version on, and the cluster version never decreases.
-    const keepsReplicas = command.kind === "register" && command.sealed !== undefined;
-    return keepsReplicas ? Math.max(version, introducedIn.checkpoints) : version;
+  /** The version of requests and responses. A starting node has not applied the current one yet. */
+  get #version(): ClusterVersion {
+    return Math.max(this.#options.machine.version, supportedVersions.oldest);
   }
 
   #forward(to: NodeId, payload: Uint8Array, deadline: Instant, settle: AttemptCallback): void {
@@ -238,6 +227,12 @@ export class Submitter {
 
   #proposeLocally(logged: LoggedCommand, settle: AttemptCallback): void {
     const { raft, machine, clock, refusal, leader, self } = this.#options;
+    // No command may precede the bootstrap or the migration. The sender will retry.
+    // ⚑ commands-await-migration
+    if (machine.version < supportedVersions.oldest) {
+      settle("not-leader", undefined);
+      return;
+    }
     const registration =
       leader() === self ? appliedRegistration(logged.command, machine.state) : undefined;
     const response = refusal(logged.command) ?? registration;

@@ -1,10 +1,10 @@
 // The peer handshake. Each node sends its supported and current cluster versions, and rejects an
 // incompatible peer.
 
-import { firstReleaseVersions } from "../../core/compat/first-release.js";
 import { cache } from "../../gen/messages.js";
 import {
   type ClusterVersion,
+  outdatedClusterAdvice,
   type SupportedVersions,
   supportsVersion,
 } from "../../model/cluster-version.js";
@@ -24,7 +24,8 @@ export class Handshake {
   readonly #self: NodeId;
   readonly #address: string;
   readonly #info: PeerInfo;
-  #version: ClusterVersion;
+  /** The highest cluster version that this node knows of; 0 if none. */
+  #known: ClusterVersion = 0;
   /** This node's cluster; empty while it belongs to none. */
   cluster = "";
 
@@ -32,12 +33,15 @@ export class Handshake {
     this.#self = self;
     this.#address = address;
     this.#info = info;
-    this.#version = info.versions.oldest;
   }
 
-  /** The cluster version as this node knows it, but at least the oldest that it supports. */
   set version(version: ClusterVersion) {
-    this.#version = Math.max(version, this.#info.versions.oldest);
+    this.#known = Math.max(this.#known, version);
+  }
+
+  /** The version to advertise. */
+  get #version(): ClusterVersion {
+    return Math.max(this.#known, this.#info.versions.oldest);
   }
 
   /** The first message to a peer. */
@@ -65,6 +69,15 @@ export class Handshake {
   }
 
   /**
+   * Whether the peer may be serving a cluster at a version that this release only migrates from. A
+   * low version alone proves nothing: the previous release reports one until it has applied its log.
+   */
+  isOutdated({ version, cluster }: HelloInfo): boolean {
+    const hasCluster = cluster !== "" || this.cluster !== "";
+    return hasCluster && Math.max(this.#known, version) < this.#info.versions.oldest;
+  }
+
+  /**
    * Why the connection must be rejected: the nodes belong to different clusters ⚑, or one does not
    * support the other's cluster version. A new node has none yet, so the higher version applies.
    */
@@ -72,6 +85,10 @@ export class Handshake {
     const { cluster } = remote;
     if (this.isForeign(cluster)) {
       return foreignPeerText({ node: peer, cluster }, { node: this.#self, cluster: this.cluster });
+    }
+    if (this.isOutdated(remote)) {
+      const problem = `${peer} runs below cluster version ${this.#info.versions.oldest}`;
+      return `${problem}: ${outdatedClusterAdvice}`;
     }
     const version = Math.max(this.#version, remote.version);
     const tooOld = [
@@ -89,8 +106,7 @@ export class Handshake {
 
 export function peerInfoOf(hello: cache.v1.PeerHello): HelloInfo {
   const { protocol, oldestVersion, newestVersion, holdsVersion, process, storeId } = hello;
-  const versions =
-    newestVersion === 0 ? firstReleaseVersions : { oldest: oldestVersion, newest: newestVersion };
+  const versions = { oldest: oldestVersion || 1, newest: newestVersion || 1 };
   return { version: protocol, versions, holdsVersion, cluster: hello.clusterId, process, storeId };
 }
 

@@ -75,6 +75,7 @@ export class TcpPeerTransport implements PeerTransport {
   #admissionListener: ((by: NodeId, admission: Admission) => void) | undefined;
   #lossListener: ((peer: NodeId) => void) | undefined;
   #foreignListener: ((peer: ForeignPeer) => void) | undefined;
+  #outdatedListener: ((peer: NodeId) => void) | undefined;
   #closed = false;
   #leaseMs = 0;
 
@@ -170,6 +171,10 @@ export class TcpPeerTransport implements PeerTransport {
 
   onForeignPeer(listener: (peer: ForeignPeer) => void): void {
     this.#foreignListener = listener;
+  }
+
+  onOutdatedPeer(listener: (peer: NodeId) => void): void {
+    this.#outdatedListener = listener;
   }
 
   /** Disconnects peers whose cluster or version is no longer compatible. */
@@ -351,7 +356,9 @@ export class TcpPeerTransport implements PeerTransport {
     if (isForeign && hello.to === self) {
       this.#foreignListener?.({ node: hello.from, cluster: hello.clusterId });
     }
-    return this.#handshake.rejectionReason(hello.from, peerInfoOf(hello));
+    const remote = peerInfoOf(hello);
+    if (!isForeign && this.#handshake.isOutdated(remote)) this.#outdatedListener?.(hello.from);
+    return this.#handshake.rejectionReason(hello.from, remote);
   }
 
   #messagesOf(from: NodeId, frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {

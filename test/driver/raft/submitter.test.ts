@@ -13,6 +13,7 @@ import { PeerCalls } from "../../../src/driver/peer-calls.js";
 import { ControlMachine } from "../../../src/driver/raft/control-machine.js";
 import type { RaftDriver } from "../../../src/driver/raft/raft-driver.js";
 import { type SubmitResult, Submitter } from "../../../src/driver/raft/submitter.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { logIndex, type NodeId, nodeId, slot } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type { PeerTransport } from "../../../src/ports/peer-transport.js";
@@ -37,7 +38,7 @@ function isolatedNode(voters: readonly NodeId[], leader?: NodeId, state?: Contro
   if (state !== undefined) machine.restore(encodeControlState(state), logIndex(state.appliedIndex));
   const submitter = new Submitter({
     self: nodeId("n9"),
-    raft: { version: 1, propose: () => ({ ok: false }) } as unknown as RaftDriver,
+    raft: { version: machine.version, propose: () => ({ ok: false }) } as unknown as RaftDriver,
     machine,
     calls,
     clock,
@@ -109,6 +110,7 @@ it("does not flood a slow leader with retries", () => {
 
 it("confirms an existing registration without a new log entry", () => {
   const cluster = threeNodes();
+  cluster.must({ kind: "raise-version", to: supportedVersions.oldest, reason: "" });
   const self = nodeId("n9");
   const { submitter, clock, run } = isolatedNode([], self, cluster.state);
   const record = cluster.state.nodes.get(nodeId("n1"));

@@ -15,7 +15,10 @@ const bootstrap: Command = {
 };
 
 function entry(index: number, command: Command, format = 1) {
-  const data = encodeLoggedCommand({ requestId: undefined, basisIndex: 0, at: 1, command }).slice();
+  const data = encodeLoggedCommand(
+    { requestId: undefined, basisIndex: 0, at: 1, command },
+    1,
+  ).slice();
   data[0] = format;
   return { index: logIndex(index), term: term(1), kind: "command" as const, data };
 }

@@ -20,25 +20,53 @@ function handshakeOf(self: NodeId, oldest: number, newest: number, version = old
 const helloInfo = (from: Handshake, to: NodeId) =>
   peerInfoOf(cache.v1.PeerHello.decode(cache.v1.PeerHello.encode(from.helloFor(to)).finish()));
 
-/** The hello of the first release. */
-const firstHello = cache.v1.PeerHello.create({ protocol: 1, from: "n2", to: "n1", lane: 1 });
+describe("a node of this release", () => {
+  const rc3 = { oldest: 1, newest: 10 };
+  const peerOf = (versions: typeof rc3, version: number, cluster: string) => ({
+    versions,
+    version,
+    cluster,
+    holdsVersion: false,
+  });
+  const firstRelease = peerInfoOf(cache.v1.PeerHello.create({ protocol: 1, from: "n2", to: "n1" }));
+  const nodeAt = (version: number, cluster: string): Handshake => {
+    const handshake = handshakeOf(n1, 10, 11, version);
+    handshake.cluster = cluster;
+    return handshake;
+  };
+  const advice = "n2 runs below cluster version 10: stop all nodes before you start this release";
 
-describe("a node of the first release", () => {
-  it("is assumed to support only version 1", () => {
-    expect(peerInfoOf(firstHello)).toMatchObject({
-      version: 1,
-      versions: { oldest: 1, newest: 1 },
-    });
+  it.each([
+    ["the first release", firstRelease],
+    ["1.0.0-rc.2", peerOf({ oldest: 1, newest: 9 }, 9, "c")],
+    ["1.0.0-rc.3 held at version 9", peerOf(rc3, 9, "c")],
+    ["1.0.0-rc.3 held at version 1", peerOf(rc3, 1, "c")],
+  ])("refuses %s before its migration, with the upgrade step", (_, peer) => {
+    expect(nodeAt(9, "c").rejectionReason(n2, peer)).toContain(advice);
   });
 
-  it("is sent its own protocol number until the version is raised", () => {
-    const local = handshakeOf(n1, 1, 2);
-    expect(local.helloFor(n2).protocol).toBe(1);
-    expect(local.rejectionReason(n2, peerInfoOf(firstHello))).toBeUndefined();
-    local.version = 2;
-    expect(local.helloFor(n2).protocol).toBe(2);
-    expect(local.rejectionReason(n2, peerInfoOf(firstHello))).toBe(
-      "the cluster has version 2, but the release on n2 supports only 1: install a compatible release",
+  it("does not join a cluster below version 10", () => {
+    expect(nodeAt(1, "").rejectionReason(n2, peerOf(rc3, 9, "c"))).toContain(advice);
+  });
+
+  it.each([
+    ["another node that has yet to migrate", nodeAt(9, "c"), helloInfo(nodeAt(1, "c"), n1)],
+    ["1.0.0-rc.3 at version 10, when it lags", nodeAt(9, "c"), peerOf(rc3, 10, "c")],
+    ["1.0.0-rc.3 that has not applied its log", nodeAt(10, "c"), peerOf(rc3, 1, "c")],
+    ["1.0.0-rc.3 as a founder of a new cluster", nodeAt(1, ""), peerOf(rc3, 1, "")],
+  ])("accepts %s", (_, node, peer) => {
+    expect(node.rejectionReason(n2, peer)).toBeUndefined();
+  });
+
+  it("keeps its version while it replays old entries", () => {
+    const node = nodeAt(10, "c");
+    node.version = 4;
+    expect(node.rejectionReason(n2, peerOf(rc3, 1, "c"))).toBeUndefined();
+  });
+
+  it("refuses an older release after its migration", () => {
+    expect(nodeAt(10, "c").rejectionReason(n2, firstRelease)).toBe(
+      "the cluster has version 10, but the release on n2 supports only 1: install a compatible release",
     );
   });
 });

@@ -1,9 +1,13 @@
 // Decides when to raise the cluster version. Every node must have supported the next one for a
-// while, so that a node that was just rolled back is not locked out.
+// while, so that a node that was just rolled back is not locked out. Only a migration from an
+// unsupported version makes do with a quorum.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
-import type { ClusterVersion, SupportedVersions } from "../../../model/cluster-version.js";
-import { introducedIn } from "../../../model/feature-versions.js";
+import {
+  type ClusterVersion,
+  type SupportedVersions,
+  supportedVersions,
+} from "../../../model/cluster-version.js";
 import type { NodeId } from "../../../model/ids.js";
 import type { RaiseVersion } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
@@ -40,19 +44,16 @@ export type NextVersion = {
 export const upgradePauseMs: Duration = 5000;
 /** How long a new cluster waits to learn the releases of voters that are not connected yet. */
 const bootstrapWaitMs: Duration = 2000;
+/** How long a migration waits for absent nodes. A running one dials at least once a second. */
+export const migrationWaitMs: Duration = 3000;
 
 /** The next version and its obstacles; undefined if this release supports no later version. */
 export function nextVersion(
   inputs: UpgradeInputs,
   newest: ClusterVersion,
 ): NextVersion | undefined {
-  const following = inputs.state.clusterVersion + 1;
-  if (following > newest) return undefined;
-  const obstacles = findBlockers(newest, inputs);
-  if (newest >= introducedIn.directVersions && !obstacles.some(({ why }) => why === "old")) {
-    return { version: newest, obstacles };
-  }
-  return { version: following, obstacles: findBlockers(following, inputs) };
+  if (inputs.state.clusterVersion >= newest) return undefined;
+  return { version: newest, obstacles: findBlockers(newest, inputs) };
 }
 
 export function findBlockers(
@@ -91,25 +92,40 @@ export function blockerText({ node, why }: UpgradeBlocker): string {
 /** Raises the version automatically during one leader term. */
 export class AutoUpgrader {
   readonly #newest: ClusterVersion;
-  /** The node count of a new cluster; 0 if this leader did not bootstrap it. */
-  readonly #expectedNodes: number;
   /** When the last obstacle to the upgrade cleared. */
   #unblockedSince: Instant | undefined;
-  #bootstrapDeadline: Instant | undefined;
+  /** When this leader began to wait for absent nodes, before a bootstrap or a migration. */
+  #waitingSince: Instant | undefined;
 
-  /** @param expectedNodes the number of nodes of a cluster that this leader bootstraps; else 0 */
-  constructor(newest: ClusterVersion, expectedNodes: number) {
+  constructor(newest: ClusterVersion) {
     this.#newest = newest;
-    this.#expectedNodes = expectedNodes;
   }
 
   /** The version at which to start a new cluster; undefined means not known yet. */
   firstVersion(inputs: UpgradeInputs, now: Instant): ClusterVersion | undefined {
     const blockers = findBlockers(this.#newest, inputs);
-    if (this.#newest < introducedIn.directVersions || blockers.some(({ why }) => why !== "down"))
-      return 1;
-    this.#bootstrapDeadline ??= after(now, bootstrapWaitMs);
-    return blockers.length === 0 || now >= this.#bootstrapDeadline ? this.#newest : undefined;
+    if (blockers.some(({ why }) => why !== "down")) return supportedVersions.oldest;
+    return blockers.length === 0 || this.#hasWaited(bootstrapWaitMs, now)
+      ? this.#newest
+      : undefined;
+  }
+
+  /**
+   * The command that migrates a cluster from an unsupported version, once it is due. No node can
+   * register before it, so nobody could remove a dead node or change `auto_upgrade`. It cannot be
+   * undone, so a node that still runs an old release first gets the time to make itself known.
+   */
+  migration(inputs: UpgradeInputs, now: Instant): RaiseVersion | undefined {
+    const { oldest } = supportedVersions;
+    const isComplete = findBlockers(oldest, inputs).every(({ why }) => why === "held");
+    // ⚑ migration-awaits-old-nodes
+    if (!isComplete && !this.#hasWaited(migrationWaitMs, now)) return undefined;
+    return { kind: "raise-version", to: oldest, reason: "the data directories were migrated" };
+  }
+
+  #hasWaited(waitMs: Duration, now: Instant): boolean {
+    this.#waitingSince ??= now;
+    return now >= after(this.#waitingSince, waitMs);
   }
 
   /** The command that is due now. */
@@ -122,9 +138,7 @@ export class AutoUpgrader {
       return undefined;
     }
     this.#unblockedSince ??= now;
-    // A new cluster has no older release to return to.
-    const isNew = this.#expectedNodes > 0 && state.nodes.size >= this.#expectedNodes;
-    if (!isNew && now < after(this.#unblockedSince, upgradePauseMs)) return undefined;
+    if (now < after(this.#unblockedSince, upgradePauseMs)) return undefined;
     return { kind: "raise-version", to: next.version, reason: "every node supports it" };
   }
 }

@@ -55,7 +55,7 @@ it("is raised by an entry that the first release cannot read", () => {
 });
 
 it("is named in the error for data from a later release", () => {
-  const bytes = encodeLoggedCommand(logged({ kind: "flush-namespace", name: "a" })).slice();
+  const bytes = encodeLoggedCommand(logged({ kind: "flush-namespace", name: "a" }), 1).slice();
   bytes[0] = supportedVersions.newest + 1;
   expect(() => decodeLoggedCommand(bytes)).toThrow(NewerFormatError);
   expect(() => decodeLoggedCommand(bytes)).toThrow(
