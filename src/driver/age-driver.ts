@@ -14,7 +14,6 @@ import {
   ageOf,
   type RequestTime,
 } from "../core/replication/staleness-bounds.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { allReplicasOf, type Member, sameMember } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
@@ -70,7 +69,6 @@ export class AgeDriver {
 
   /** Polls the primaries that are due. */
   tick(now: Instant): void {
-    if (this.#options.state().clusterVersion < introducedIn.replicaAges) return;
     if (!this.#isDue(now)) {
       for (const node of this.#expedited) this.#poll(node);
     } else {

@@ -4,7 +4,6 @@
 import type { Instant } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { recordBytesMax } from "../core/replication/sealed-replica.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { ClusterId } from "../model/ids.js";
 import { hasMember } from "../model/shard-map.js";
 import type { CheckpointContents } from "../ports/checkpoints.js";
@@ -32,7 +31,6 @@ export class CheckpointWriter implements CheckpointContents {
   shortage: string | undefined;
   readonly #options: CheckpointWriterOptions;
   readonly #sealed: readonly SealedShard[];
-  readonly #isOrdered: boolean;
   readonly #wall: number;
   /** For each replica, the number of parts after which it is usable, and complete. */
   readonly #usableAfter: number[] = [];
@@ -43,7 +41,6 @@ export class CheckpointWriter implements CheckpointContents {
   constructor(options: CheckpointWriterOptions) {
     const { sealed, state, shards, clock } = options;
     this.#options = options;
-    this.#isOrdered = state.clusterVersion >= introducedIn.unevictableFirst;
     this.#wall = clock.wall();
     // A shard's last replica comes first, and replicas that are not in sync come last.
     const rankOf = ({ summary }: SealedShard): number => {
@@ -64,12 +61,11 @@ export class CheckpointWriter implements CheckpointContents {
     const neededBytes = sealed.reduce((sum, one) => sum + one.unevictableBytes + recordBytesMax, 0);
     const essential = neededBytes <= roomBytes ? "essential" : "essentialWithoutLog";
     for (const { parts } of sealed) {
-      if (!(yield* this.#whileFitting(parts[this.#isOrdered ? essential : "whole"], roomBytes)))
-        return;
+      if (!(yield* this.#whileFitting(parts[essential], roomBytes))) return;
       this.#usableAfter.push(this.#partCount);
     }
     const limitBytes = roomBytes - this.#options.shards.journals.reservedBytes;
-    for (const { parts } of this.#isOrdered ? sealed : []) {
+    for (const { parts } of sealed) {
       if (!(yield* this.#whileFitting(parts.evictable, limitBytes))) return;
       this.#completeAfter.push(this.#partCount);
     }
@@ -81,10 +77,10 @@ export class CheckpointWriter implements CheckpointContents {
     // ⚑ node-saves-what-fits
     const savedCount = countWritten(this.#usableAfter);
     this.saved = this.#sealed.slice(0, savedCount);
-    this.completeCount = this.#isOrdered ? countWritten(this.#completeAfter) : savedCount;
+    this.completeCount = countWritten(this.#completeAfter);
     if (partCount < this.#partCount) this.shortage = "the disk accepted no more data";
     return checkpointSummary.encode({
-      format: this.#isOrdered ? checkpointFormats.unevictableFirst : checkpointFormats.byShard,
+      format: checkpointFormats.unevictableFirst,
       clusterId,
       wall: this.#wall,
       copies: {

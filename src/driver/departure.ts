@@ -9,7 +9,6 @@ import { holdsItems } from "../core/control/state/registry.js";
 import { majority } from "../core/raft/quorum.js";
 import type { Raft } from "../core/raft/raft.js";
 import type { ReplicaProgressStatus } from "../core/replication/ready.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";
 
@@ -71,8 +70,6 @@ export class Departure {
 
   /** Whether remaining primaries list this node as in sync, and its exit ends the quorum. */
   leavesBackupsInSync(): boolean {
-    // In earlier versions, other stopping nodes are awaited only if a quorum records their stops.
-    if (this.#options.state().clusterVersion < introducedIn.activation) return false;
     return this.#endsQuorum() && dependentShards(this.#options).backups.length > 0;
   }
 
@@ -124,19 +121,12 @@ function isShutdownUnrecorded(
   { self, state }: DepartureOptions,
   leader: NodeId | undefined,
 ): boolean {
-  const { nodes, clusterVersion } = state();
+  const { nodes } = state();
   const own = nodes.get(self);
   if (own === undefined || own.state === "GONE") return false;
   const hasOthers = [...nodes.values()].some(({ id, state }) => id !== self && state !== "GONE");
-  const isRecorded =
-    clusterVersion >= introducedIn.activation ? own.isAwaited === true : own.state !== "ACTIVE";
   // ⚑ announced-before-the-end
-  return (
-    (hasOthers || own.checkpoint !== undefined) &&
-    clusterVersion >= introducedIn.restartNotices &&
-    leader !== undefined &&
-    !isRecorded
-  );
+  return (hasOthers || own.checkpoint !== undefined) && leader !== undefined && !own.isAwaited;
 }
 
 /**
@@ -164,17 +154,12 @@ function dependentShards(
  * it.
  */
 function isVoteNeeded({ raft, self, state }: DepartureOptions): boolean {
-  const { nodes, settings, clusterVersion } = state();
+  const { nodes, settings } = state();
   const { voters, votersOutgoing } = raft.membership();
   const isVoter = (id: NodeId): boolean => voters.some((one) => one.id === id);
   // ⚑ leaves-after-the-change
   if (votersOutgoing !== undefined) return true;
-  if (
-    clusterVersion < introducedIn.restartNotices ||
-    settings.autoVoters !== true ||
-    !isVoter(self)
-  )
-    return false;
+  if (settings.autoVoters !== true || !isVoter(self)) return false;
   const staying = [...nodes.values()].filter(({ id, state }) => id !== self && state === "ACTIVE");
   const remainingVoters = staying.filter(({ id }) => isVoter(id)).length;
   // ⚑ vote-is-passed-on-first

@@ -7,14 +7,13 @@ import { flag, message, struct } from "../base/schema.js";
 import { after, type Duration, distantPast, type Instant } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { isEligible } from "../core/control/state/registry.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import { hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";
 import type { DiskWatch } from "./disk-watch.js";
 import type { NodePorts } from "./node-options.js";
 import type { PeerCalls } from "./peer-calls.js";
 
-export type DiskFailoverOptions = Pick<NodePorts, "logger" | "transport"> & {
+export type DiskFailoverOptions = Pick<NodePorts, "logger"> & {
   readonly self: Member;
   readonly disk: DiskWatch;
   readonly calls: PeerCalls;
@@ -89,23 +88,18 @@ export class DiskFailover {
 
   #testPeers(peers: ReadonlySet<NodeId>, now: Instant): void {
     if (now < this.#nextRoundAt) return;
-    const { self, calls, transport } = this.#options;
+    const { self, calls } = this.#options;
     const round = ++this.#round;
     const deadline = after(now, testIntervalMs);
     this.#nextRoundAt = deadline;
     const request = { payload: new Uint8Array(), deadline, decode: testResult.decode };
     for (const to of peers) {
       if (to === self.node) continue;
-      const newest = transport.peerInfo(to)?.versions.newest ?? introducedIn.diskReports;
-      // An older release cannot be asked, and a single hung disk is the more common fault.
-      if (newest < introducedIn.diskReports) this.#passedIn.set(to, round);
-      else {
-        calls.call({ to, method: "test-disk", ...request }, (outcome) => {
-          if (outcome.kind !== "answered") return;
-          if (outcome.answer.isWorking) this.#passedIn.set(to, round);
-          else this.#passedIn.delete(to);
-        });
-      }
+      calls.call({ to, method: "test-disk", ...request }, (outcome) => {
+        if (outcome.kind !== "answered") return;
+        if (outcome.answer.isWorking) this.#passedIn.set(to, round);
+        else this.#passedIn.delete(to);
+      });
     }
   }
 

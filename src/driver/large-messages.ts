@@ -1,5 +1,5 @@
 // Splits a request or response that exceeds the peer message size limit into a series of small
-// calls (cluster version 4). Only a few are in flight, so replication and other requests are not
+// calls. Only a few are in flight, so replication and other requests are not
 // blocked. If one fails, the whole message counts as lost.
 
 import { emptyBytes } from "../base/bytes.js";

@@ -8,7 +8,6 @@ import { TakeoverWaits } from "../core/control/lease/takeover.js";
 import type { Origins } from "../core/control/origin/origins.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { stateHash } from "../core/control/state/state-hash.js";
-import { introducedIn } from "../model/feature-versions.js";
 import { idRanges } from "../model/id-ranges.js";
 import type { Epoch, MapVersion, NodeId, ShardId, Term } from "../model/ids.js";
 import { isShardIdReused, type Member, type Shard, sameMember } from "../model/shard-map.js";
@@ -199,9 +198,7 @@ export class LeaseDriver {
         raftTerm: this.#options.raftTerm(),
         memory,
         silentBackups: this.#options.silentBackups.poll(now),
-        hasBadDisk:
-          state.clusterVersion >= introducedIn.diskReports &&
-          this.#options.shards().journals.hasBadDisk,
+        hasBadDisk: this.#options.shards().journals.hasBadDisk,
         hasFailedVerification: this.#options.hasFailedVerification() || undefined,
       },
     });

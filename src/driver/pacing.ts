@@ -3,9 +3,8 @@
 
 import { after, type Duration, distantPast, earlier, type Instant } from "../base/time.js";
 import type { ControlState } from "../core/control/state/control-state.js";
-import { idleTimingFor, timingForLease } from "../core/raft/config.js";
+import { idleTimingFor } from "../core/raft/config.js";
 import type { Raft } from "../core/raft/raft.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
@@ -39,7 +38,9 @@ export class Pacing {
   #hasPendingWork = false;
   #lateMs: Duration = 0;
   /** The settings from which Raft's current timing was derived. */
-  #timingInputs: Pick<Settings, "leaseMs" | "home"> & { readonly mayIdle: boolean };
+  #timingInputs: Pick<Settings, "leaseMs" | "home">;
+  /** Raft starts without an idle timing, and gets one once the cluster's settings are known. */
+  #hasInitialTiming = true;
   /** Whether that timing allows Raft heartbeats to slow to the lease heartbeat interval. */
   #mayBeQuiet = false;
 
@@ -47,7 +48,7 @@ export class Pacing {
   constructor(node: PacedNode, raft: Pick<Raft, "dueAt" | "setTiming">, settings: Settings) {
     this.#node = node;
     this.#raft = raft;
-    this.#timingInputs = { leaseMs: settings.leaseMs, home: settings.home, mayIdle: false };
+    this.#timingInputs = settings;
   }
 
   listen(listener: TickListener, isWaiting: (() => boolean) | undefined): void {
@@ -69,13 +70,13 @@ export class Pacing {
   }
 
   /** Adjusts Raft's timing, since an election must be shorter than a lease. */
-  retime({ clusterId, clusterVersion, settings }: ControlState): void {
+  retime({ clusterId, settings }: ControlState): void {
     const { leaseMs, home } = settings;
-    const [before, mayIdle] = [this.#timingInputs, clusterVersion >= introducedIn.idleTiming];
-    const isSame = leaseMs === before.leaseMs && home === before.home && mayIdle === before.mayIdle;
-    if (clusterId === undefined || isSame) return;
-    this.#timingInputs = { leaseMs, home, mayIdle };
-    const timing = (mayIdle ? idleTimingFor : timingForLease)(leaseMs, home !== "");
+    const isSame = leaseMs === this.#timingInputs.leaseMs && home === this.#timingInputs.home;
+    if (clusterId === undefined || (isSame && !this.#hasInitialTiming)) return;
+    this.#hasInitialTiming = false;
+    this.#timingInputs = settings;
+    const timing = idleTimingFor(leaseMs, home !== "");
     this.#mayBeQuiet = timing.idleHeartbeatMs !== undefined;
     this.#raft.setTiming(timing);
   }

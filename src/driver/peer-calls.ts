@@ -4,7 +4,6 @@
 
 import { Reader, Writer } from "../base/binary.js";
 import { after, type Duration, type Instant } from "../base/time.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
@@ -222,9 +221,7 @@ export class PeerCalls {
   }
 
   #sendNotice(to: NodeId, lastCall: number): boolean {
-    const info = this.#transport.peerInfo(to);
-    if (info === undefined) return false;
-    if (info.versions.newest < introducedIn.lossNotices) return true;
+    if (this.#transport.peerInfo(to) === undefined) return false;
     return this.notify(to, "answers-lost", new Writer(8).varint(lastCall).finish());
   }
 

@@ -138,7 +138,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   });
   const results = new ResultTransfer(shards.retained, calls, clock);
   const requests = new LeaderRequests({
-    onRelease: (shard) => results.send(shard, state().clusterVersion),
+    onRelease: (shard) => results.send(shard),
     shard: (id) => shards.get(id),
     isTakeoverWaitOver: (shard, epoch) => leases.isTakeoverWaitOver(shard, epoch),
   });
@@ -169,7 +169,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     verifier,
     notes,
     new EpochRenewals(shards, (command) => submit(command, false)),
-    new OutcomeExpiry(shards, () => state().clusterVersion, options.dedupeBytesMax),
+    new OutcomeExpiry(shards, options.dedupeBytesMax),
   ];
   const interruptions = new Interruptions({ ...own, clock, state, shards, trustsOutages });
   return {

@@ -23,7 +23,7 @@ import type { NodeOptions } from "./node-options.js";
 import { assignedReplicas, assignReplicas, type LoadedReplica } from "./shard/loaded-replicas.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
-/** From cluster version 4, the unevictable items of all replicas precede the evictable ones. */
+/** `byShard` is only read. In the other, all unevictable items precede the evictable ones. */
 export const checkpointFormats = { byShard: 1, unevictableFirst: 2 };
 export const checkpointSummary = message(
   struct({
@@ -57,8 +57,7 @@ type Restore = {
   readonly shards: ShardTable;
   /** The replicas that the registration took over. */
   readonly registered: readonly SealedReplica[];
-  /** Undefined if the registration used up the checkpoint, as before cluster version 9. */
-  readonly checkpoint: NodeRecord["checkpoint"];
+  readonly checkpoint: NonNullable<NodeRecord["checkpoint"]>;
   readonly startedAt: Instant;
   readonly downtime: Downtime;
   load: CheckpointLoad;
@@ -116,26 +115,22 @@ export class WarmRestart {
     return obstacle && `cannot load the shutdown checkpoint: ${obstacle}`;
   }
 
-  /** Whether stopping now would lose replicas, because their checkpoint is used up. */
-  get mustFinishLoad(): boolean {
-    return this.#restore !== undefined && this.#restore.checkpoint === undefined;
-  }
-
   /** Starts to load the replicas that a newly registered process has taken over. */
   begin(shards: ShardTable, state: ControlState, before: ControlState): void {
     const { clock, logger } = this.#options.ports;
     const summary = this.#summary;
     if (summary === undefined) return;
     const { self } = shards;
-    const saved = this.replicasOf(state.clusterId)?.copies ?? [];
-    const held = state.shards.filter(({ joining }) => !hasMember(joining, self));
-    const registered = assignedReplicas(assignReplicas(saved, held, self));
     const checkpoint = currentRecord(state.nodes, self)?.checkpoint;
-    if (registered.length === 0) this.#logIgnored(summary, self, state, before);
-    if (registered.length === 0 && checkpoint === undefined) {
+    if (checkpoint === undefined) {
+      this.#logIgnored(summary, self, state, before);
       this.#summary = undefined;
       return;
     }
+    const saved = this.replicasOf(state.clusterId)?.copies ?? [];
+    const held = state.shards.filter(({ joining }) => !hasMember(joining, self));
+    const registered = assignedReplicas(assignReplicas(saved, held, self));
+    if (registered.length === 0) this.#logIgnored(summary, self, state, before);
     const downtime = measureDowntime(summary.wall, clock.wall(), logger);
     shards.isLoading = true;
     const times = { startedAt: clock.now(), downtime, submittedAt: distantPast };
@@ -149,11 +144,6 @@ export class WarmRestart {
     if (restore === undefined) return;
     if (restore.phase !== "activating" && !this.#isLoaded(restore, now)) return;
     const { load, shards } = restore;
-    if (restore.checkpoint === undefined) {
-      if (load.loaded.length === restore.registered.length) this.#activate(restore, now);
-      else this.#abandon(load.shortage);
-      return;
-    }
     const record = currentRecord(this.#options.state().nodes, shards.self);
     // ⚑ activation-is-recorded-first
     const isRecorded = record !== undefined && record.checkpoint === undefined;
@@ -186,7 +176,7 @@ export class WarmRestart {
     const restore = this.#restore;
     if (restore === undefined) return "used-up";
     // ⚑ submitted-activation-may-commit
-    const mayBeUsedUp = restore.checkpoint === undefined || restore.phase === "activating";
+    const mayBeUsedUp = restore.phase === "activating";
     restore.load.end();
     if (!mayBeUsedUp) return "still-usable";
     const loaded = new Set(restore.load.loaded.map(({ shard }) => shard));
@@ -212,8 +202,8 @@ export class WarmRestart {
       if (failedRead === undefined) restore.phase = "loading";
       return false;
     }
-    const waitMs = this.#options.state().settings.returnWaitMs - (checkpoint?.blockedMs ?? 0);
-    const leftMs = checkpoint === undefined ? 0 : after(waitingSince(restore), waitMs) - now;
+    const waitMs = this.#options.state().settings.returnWaitMs - checkpoint.blockedMs;
+    const leftMs = after(waitingSince(restore), waitMs) - now;
     // ⚑ last-replica-awaits-memory
     const waits = leftMs > 0 && this.#awaitLastReplicas(restore, now, leftMs);
     if (!waits) load.end(obstacleOf(load));
@@ -282,14 +272,6 @@ export class WarmRestart {
     if (partial > 0)
       logger.warn("some evictable items were not restored", { shards: partial, reason });
     if (missing === 0 && load.error === undefined) checkpoints?.discard?.();
-  }
-
-  /** Before cluster version 9, only another registration can take back the replicas. */
-  #abandon(reason: string): void {
-    this.interrupt();
-    this.#summary = undefined;
-    this.#options.ports.logger.warn(unreadableMessage, { reason });
-    this.#options.registerEmpty();
   }
 
   #logIgnored(summary: Summary, self: Member, state: ControlState, before: ControlState): void {

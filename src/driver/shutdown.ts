@@ -3,7 +3,6 @@
 
 import { after, type Duration, earlier, type Instant } from "../base/time.js";
 import { checkpointSourcesOf } from "../core/control/state/checkpoint-sources.js";
-import { introducedIn } from "../model/feature-versions.js";
 import { rangesText } from "../model/id-ranges.js";
 import { hasMember } from "../model/shard-map.js";
 import { CheckpointWriter } from "./checkpoint-writer.js";
@@ -87,13 +86,12 @@ export class Shutdown {
   }
 
   #handOver(): void {
-    const { node, restart, process } = this.#options;
+    const { node, process } = this.#options;
     const { handsOver } = this.#request;
     const now = node.ports.clock.now();
     // A stop during a load is announced in any case, or it would count as a failed start.
     const departs = handsOver || process()?.shards.isLoading === true;
-    const isWaiting =
-      (departs && this.#departure.step(now) === "waiting") || restart.mustFinishLoad;
+    const isWaiting = departs && this.#departure.step(now) === "waiting";
     if (isWaiting && now < this.#deadlines.seal) {
       node.ports.timers.after(pollMs, () => this.#handOver());
       return;
@@ -158,8 +156,7 @@ export class Shutdown {
       timer.cancel();
       this.#finish(result);
     };
-    // Before this cluster version, peers cannot decode a registration that lists replicas.
-    if (!checkpoints || !clusterId || state.clusterVersion < introducedIn.checkpoints) {
+    if (!checkpoints || !clusterId) {
       result = { savedReplicas: 0, failure: undefined };
     } else {
       const times = { clock, startBy: this.#deadlines.seal, deadline: this.#deadlines.lastPart };

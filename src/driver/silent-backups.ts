@@ -6,7 +6,6 @@ import { after, type Instant } from "../base/time.js";
 import type { SilentBackup } from "../core/control/lease/message.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import { isEligible } from "../core/control/state/registry.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import { type Member, type Shard, sameMember } from "../model/shard-map.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
@@ -35,8 +34,7 @@ export class SilentBackups {
 
   /** Sends the next pings, and returns the report for a heartbeat; undefined if it is empty. */
   poll(now: Instant): SilentBackup[] | undefined {
-    const { shards, nodes, settings, clusterVersion } = this.#options.state();
-    if (clusterVersion < introducedIn.silentBackups) return undefined;
+    const { shards, nodes, settings } = this.#options.state();
     const backups = this.#missingBackups(shards);
     if (backups.length + this.#silences.size === 0) return undefined;
     const watched = new Set(backups.flatMap((one) => (isEligible(nodes, one) ? one.node : [])));

@@ -19,6 +19,7 @@ function stoppingNode() {
     shard,
     copy: { member: member("n2"), bytesScanned: 0, inSync: false, awaitsJournal: false },
     states: { n2: "ACTIVE", n3: "ACTIVE" } as Record<string, string>,
+    isAwaited: false,
     successors: [] as string[],
     hasExited: false,
   };
@@ -39,11 +40,13 @@ function stoppingNode() {
     member: () => member("n1"),
     replicas: () => [world.copy],
     state: () => ({
-      clusterVersion: 3,
       settings: { autoVoters: true },
       shards: [world.shard],
       nodes: new Map(
-        Object.entries(world.states).map(([id, state]) => [id, { id, state, memoryBytes: 1 }]),
+        Object.entries(world.states).map(([id, state]) => [
+          id,
+          { id, state, memoryBytes: 1, isAwaited: id === "n1" && world.isAwaited },
+        ]),
       ),
     }),
     wake: () => undefined,
@@ -135,6 +138,9 @@ it("exits only after its planned return is logged, even if all nodes stop", () =
   step();
   expect(world.hasExited).toBe(false);
   world.states = { n1: "DRAINING", n2: "DRAINING" };
+  step();
+  expect(world.hasExited).toBe(false);
+  world.isAwaited = true;
   step();
   expect(world.hasExited).toBe(true);
 });

@@ -13,7 +13,6 @@ import {
 } from "../../core/control/state/recovery-source.js";
 import { isEligible } from "../../core/control/state/registry.js";
 import { unevictableWaitMs } from "../../core/control/state/unevictable-wait.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
@@ -196,8 +195,7 @@ export class Recoveries {
     const { since, phase, survey, seenAt, waitedMs } = attempt;
     const isFailed = phase === "failed";
     if (recovery === undefined || (survey === undefined && !isFailed)) return undefined;
-    const { settings, clusterVersion } = this.#deps.state();
-    const { recoveryTimeoutMs } = settings;
+    const { recoveryTimeoutMs } = this.#deps.state().settings;
     // Live nodes still need time to read their journals.
     const remainingMs = Math.max(
       recoveryTimeoutMs - waitedMs,
@@ -206,9 +204,8 @@ export class Recoveries {
     // ⚑ recovery-waits-for-timeout
     const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, remainingMs);
     const known = offersOf(shard).find(({ by }) => sameMember(by, this.#deps.self));
-    const isChecked = clusterVersion >= introducedIn.checkedRecovery;
-    const isComparisonOver = (isChecked && now >= after(seenAt, comparisonMs)) || undefined;
-    const problem = isChecked ? problemOf(attempt) : undefined;
+    const isComparisonOver = now >= after(seenAt, comparisonMs) || undefined;
+    const problem = problemOf(attempt);
     const hasNewTimeout =
       (isOverdue && !recovery.isOverdue) ||
       (isComparisonOver && !recoveryNotesOf(shard)?.isComparisonOver);

@@ -2,10 +2,8 @@
 
 import { distantPast, type Instant } from "../../base/time.js";
 import type { RoomPlan } from "../../core/cache/budget/room-plan.js";
-import { Allowances } from "../../core/compat/allowances.js";
 import type { MemoryReport } from "../../core/control/lease/message.js";
 import { type ControlState, initialControlState } from "../../core/control/state/control-state.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { poolFractionAt, unevictableBytesOf } from "../../model/memory/room.js";
 import {
@@ -49,8 +47,6 @@ export type MemoryDriverOptions = {
 
 export class MemoryDriver {
   readonly accounts: RoomAccounts;
-  /** Used instead of grants before cluster version 4. */
-  readonly allowances = new Allowances();
   /** Whether a grant has arrived since the waiting writes were last tried. */
   hasNewGrant = false;
   /** See {@link RoomPlan.isShort}. */
@@ -69,8 +65,6 @@ export class MemoryDriver {
   #checkedAt: Instant = distantPast;
   #allowance = 1;
   #unevictableRatio = 0;
-  /** Whether any shard is limited to a fraction of its share. */
-  #hasLimitedShards = false;
 
   constructor(options: MemoryDriverOptions, drivers: ReadonlyMap<ShardId, ShardDriver>) {
     const { self, engine, memoryBytes } = options;
@@ -88,19 +82,14 @@ export class MemoryDriver {
   configure(state: ControlState, isRestored = false): void {
     const before = this.#state;
     this.#state = state;
-    if (state.clusterVersion < introducedIn.grants) return;
-    const isNew = before.clusterVersion < introducedIn.grants;
-    if (isNew || state.namespaces !== before.namespaces) {
+    if (state.namespaces !== before.namespaces) {
       const pool = [...state.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
       this.#options.engine.setPool(new Map(pool.map(({ id, config }) => [id, config.maxBytesPct])));
       this.#reserved = new WeakMap();
     }
-    if (!isNew && !isRestored && state.shards === before.shards) return;
+    if (!isRestored && state.shards === before.shards) return;
     this.accounts.configure(this.#drivers.values());
     this.#grants.isStale = true;
-    if (!isNew) return;
-    this.allowances.own = 1;
-    for (const { store } of this.#drivers.values()) store.setAllowance(1);
   }
 
   /** Whether a journal's replay should wait for evictions. */
@@ -116,27 +105,19 @@ export class MemoryDriver {
   }
 
   tick(now: Instant): void {
-    const hasGrants = this.#state.clusterVersion >= introducedIn.grants;
-    if (hasGrants) {
-      this.#reads.tick(now);
-      this.accounts.tick(now);
-    }
+    this.#reads.tick(now);
+    this.accounts.tick(now);
     if (now - this.#checkedAt < checkMs) return;
     const elapsedMs = this.#checkedAt === distantPast ? 0 : now - this.#checkedAt;
     this.#checkedAt = now;
-    this.#unevictableRatio = this.#options.engine.unevictableRatio();
-    if (!hasGrants) {
-      this.#applyAllowances();
-      return;
-    }
     const { engine, memoryBytes } = this.#options;
+    this.#unevictableRatio = engine.unevictableRatio();
     this.#capacity = engine.capacity(elapsedMs, memoryBytes);
     this.#grants.isStale = true;
   }
 
   /** Sends the reports and grants that are due. */
   settle(now: Instant): void {
-    if (this.#state.clusterVersion < introducedIn.grants) return;
     this.accounts.settle(now);
     this.#receiveLocal(now);
     if (!this.#grants.isStale) return;
@@ -260,7 +241,7 @@ export class MemoryDriver {
     return bytes;
   }
 
-  #publishMetrics({ allowance, pinnedFill }: Pick<RoomPlan, "allowance" | "pinnedFill">): void {
+  #publishMetrics({ allowance, pinnedFill }: RoomPlan): void {
     const { logger, metrics } = this.#options;
     if (this.#allowance === 1 && allowance < 1) {
       logger.warn("memory is low; lowering the memory limits of shards", { part: allowance });
@@ -268,20 +249,5 @@ export class MemoryDriver {
     this.#allowance = allowance;
     metrics.gauge("holdfast_memory_allowance", allowance);
     metrics.gauge("holdfast_unevictable_ratio", Math.max(pinnedFill, this.#unevictableRatio));
-  }
-
-  /**
-   * Limits the shards' contents to the memory available here and on the nodes of their replicas.
-   */
-  #applyAllowances(): void {
-    const { allowances } = this;
-    const isOutOfMemory = [...this.#drivers.values()].some(({ replica }) => replica.isOutOfMemory);
-    allowances.own = this.#options.engine.allowance(isOutOfMemory);
-    this.#publishMetrics({ allowance: allowances.own, pinnedFill: 0 });
-    if (!allowances.isAnyReduced && !this.#hasLimitedShards) return;
-    this.#hasLimitedShards = allowances.isAnyReduced;
-    for (const { record, store } of this.#drivers.values()) {
-      store.setAllowance(record === undefined ? allowances.own : allowances.of(replicasOf(record)));
-    }
   }
 }

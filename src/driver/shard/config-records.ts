@@ -5,7 +5,6 @@ import { getOrCreate } from "../../base/maps.js";
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { type NamespaceConfig, toStoredConfig } from "../../model/namespace-config.js";
 import { shareOf } from "../../model/namespace-schema.js";
@@ -15,7 +14,7 @@ import type { StoreNamespaces } from "../../model/shard-store.js";
 
 type Namespaces = ControlState["namespaces"];
 
-export type ConfigSource = Pick<ControlState, "namespaces" | "appliedIndex" | "clusterVersion">;
+export type ConfigSource = Pick<ControlState, "namespaces" | "appliedIndex">;
 
 /** The difference between the namespaces of two control states. */
 export type NamespaceUpdate = {
@@ -102,7 +101,7 @@ function missingConfigs(
   update: NamespaceUpdate,
   slots: SlotRange,
   store: StoreNamespaces,
-  { appliedIndex, clusterVersion }: ConfigSource,
+  { appliedIndex }: ConfigSource,
 ): readonly DataRecord[] {
   const records: DataRecord[] = [];
   for (const record of update.changed) {
@@ -117,9 +116,7 @@ function missingConfigs(
     const { eviction } = existing?.config ?? config;
     const togglesEviction = (eviction === "none") !== (config.eviction === "none");
     // ⚑ policy-change-settles-flushes
-    if (togglesEviction && clusterVersion >= introducedIn.settledFlushes) {
-      records.push({ kind: "settle-flushes", namespace });
-    }
+    if (togglesEviction) records.push({ kind: "settle-flushes", namespace });
     const shares = { shareBytes, shareItems };
     const streamed = { config: storedConfigOf(config), ...shares };
     records.push({ kind: "config", namespace, name, version, generation, ...streamed });

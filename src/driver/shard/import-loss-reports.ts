@@ -8,7 +8,6 @@ import type { Command } from "../../core/control/commands/command.js";
 import { clientSlotsOf } from "../../core/control/commands/import-losses.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { isImporting } from "../../model/import-losses.js";
 import { isWithin, type SlotRange } from "../../model/shard-map.js";
 import type { StoreReports } from "../../model/shard-store.js";
@@ -83,8 +82,7 @@ export class ImportLossReports {
   }
 
   #importing(): NamespaceRecord[] {
-    const { namespaces, clusterVersion } = this.#deps.state();
-    if (clusterVersion < introducedIn.importLosses) return [];
+    const { namespaces } = this.#deps.state();
     return [...namespaces.values()].filter(({ config }) => isImporting(config.import));
   }
 

@@ -2,7 +2,6 @@
 // appends each frame's acknowledgement covers (PROTOCOL §5). Hot path: `npm run bench -- sdk`.
 
 import type { Instant } from "../../base/time.js";
-import type { Allowances } from "../../core/compat/allowances.js";
 import { decodeFrame, type OnDropped } from "../../core/replication/codec.js";
 import type { ReplicationMessage } from "../../core/replication/message.js";
 import type { PlainItem } from "../../model/fast-path-item.js";
@@ -19,7 +18,6 @@ export type IncomingFramesDeps = {
   readonly self: Incarnation;
   readonly drivers: ReadonlyMap<ShardId, ShardDriver>;
   readonly frames: PairFrames;
-  readonly allowances: Allowances;
   /** Performs a replica's effects immediately, or at the end of the turn. */
   readonly drain: (driver: ShardDriver) => void;
   readonly drainSoon: (driver: ShardDriver) => void;
@@ -51,13 +49,11 @@ export class IncomingFrames {
 
   /** @throws {DecodeError} when the payload is malformed */
   receive(node: NodeId, payload: Uint8Array, now: Instant): void {
-    const { self, frames, allowances, onDropped } = this.#deps;
+    const { self, frames, onDropped } = this.#deps;
     const frame = decodeFrame(payload, this.#plainItems, onDropped);
     // The message is for an earlier process of this node (I15).
     if (frame.to !== self) return;
     const from: Member = { node, incarnation: frame.from };
-    // ⚑ memory-of-replicas
-    allowances.update(node, frame.allowance);
     const { number, answer, messages } = frame;
     if (answer !== undefined)
       frames.expandAck(from, answer, (ack) => this.#dispatch(from, ack, now));

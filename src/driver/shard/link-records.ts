@@ -13,7 +13,6 @@ import {
   type LinkRecord,
   type SetRecord,
 } from "../../model/data-record.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";
 import {
   announcementEntry,
@@ -77,8 +76,6 @@ export class LinkRecords {
   readonly #shardTime: (now: Instant) => ShardTime;
   #linked: LinkedNamespaces = new Map();
   #retainedBytes = retainedBytesMin;
-  #hasLinkState = false;
-  #hasCauses = false;
   #logsLocalUntil: Instant = distantPast;
 
   constructor(
@@ -90,10 +87,8 @@ export class LinkRecords {
   }
 
   /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
-  reconfigure({ namespaces, clusterVersion }: ControlState, { lo, hi }: SlotRange): void {
+  reconfigure({ namespaces }: ControlState, { lo, hi }: SlotRange): void {
     this.#linked = linkedNamespaces(namespaces);
-    this.#hasLinkState = clusterVersion >= introducedIn.linkState;
-    this.#hasCauses = clusterVersion >= introducedIn.linkRepeats;
     const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));
     this.#retainedBytes = Math.min(retainedBytesMax, Math.max(retainedBytesMin, share));
   }
@@ -124,7 +119,7 @@ export class LinkRecords {
     if (targets.length === 0) return records;
     const all = [...this.#recordsOf(targets), ...records];
     // From this record on, the link log tracks the namespaces of the entries that it drops.
-    const isFirst = this.#hasLinkState && this.#store.links.positions === undefined;
+    const isFirst = this.#store.links.positions === undefined;
     return isFirst ? [{ kind: "link-positions", positions: [] }, ...all] : all;
   }
 
@@ -133,7 +128,7 @@ export class LinkRecords {
    * invalidate during the outage. It flushes them if acknowledged deletes may have been lost.
    */
   forOutage(namespaces: readonly NamespaceId[], hasLostWrites: boolean): readonly LinkRecord[] {
-    const gap = { soft: !hasLostWrites, tags: this.#hasLinkState ? [gapTag] : [] };
+    const gap = { soft: !hasLostWrites, tags: [gapTag] };
     return this.#recordsOf(namespaces.flatMap((id) => this.#targets(id, gap)));
   }
 
@@ -170,7 +165,6 @@ export class LinkRecords {
     records: readonly DataRecord[],
     now: Instant,
   ): LinkInvalidation[] {
-    if (!this.#hasCauses) return [];
     if (request.kind !== "delete" && request.kind !== "invalidate") return [];
     // ⚑ link-repeat-is-not-logged
     if (request.local !== true || request.copyOnly) return [];
@@ -204,7 +198,7 @@ export class LinkRecords {
   }
 
   #targetsOfWritten({ namespace, key }: Pick<SetRecord, "namespace" | "key">): LinkInvalidation[] {
-    return this.#targets(namespace, { keys: [key], cause: this.#hasCauses ? "write" : undefined });
+    return this.#targets(namespace, { keys: [key], cause: "write" });
   }
 
   #targetsOfRecord(record: DataRecord): LinkInvalidation[] {

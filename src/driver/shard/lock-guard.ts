@@ -7,7 +7,6 @@ import type { Command } from "../../core/control/commands/command.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { lockHeldProgram, lockToGrant } from "../../model/coordination/coordinate.js";
 import type { StepRequest } from "../../model/data-request.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch } from "../../model/ids.js";
 import { maxLeaseDuration, withClockDrift } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
@@ -42,9 +41,8 @@ export class LockGuard {
 
   /** The request to run in place of this one; undefined if it must wait for the control state. */
   admit(request: StepRequest, shard: Shard, now: Instant): StepRequest | undefined {
-    const state = this.#options.state();
-    const namespace = state.namespaces.get(request.namespace);
-    if (namespace === undefined || state.clusterVersion < introducedIn.lockWaits) return request;
+    const namespace = this.#options.state().namespaces.get(request.namespace);
+    if (namespace === undefined) return request;
     const lock = lockToGrant(request.call, namespace);
     if (lock === undefined) return request;
     const { lockWait } = shard;

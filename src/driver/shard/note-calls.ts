@@ -9,7 +9,6 @@ import type { OutgoingNotes } from "../../core/replication/ready.js";
 import type { ReplicationTuning } from "../../core/replication/settings.js";
 import { NoteStore, type StandbyName } from "../../core/replication/standby/note-store.js";
 import { type NotePage, noteBatch, notePage } from "../../core/replication/standby/notes.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { streamSequence } from "../../model/sequence.js";
@@ -19,7 +18,8 @@ import type { Clock } from "../../ports/clock.js";
 import type { CallMethod, PeerCalls } from "../peer-calls.js";
 import type { ShardDriver } from "./shard-driver.js";
 
-const version = introducedIn.standbys;
+/** The cluster version whose fields these messages have. */
+const version = 10;
 const address = { shard: counter<ShardId>(), since: counter(), keeper: member };
 const addRequest = message(struct({ ...address, batch: noteBatch }), undefined, version);
 const addResponse = message(optional(streamSequence), undefined, version);

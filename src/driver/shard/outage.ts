@@ -3,9 +3,7 @@
 
 import type { Command } from "../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
-import type { ClusterVersion } from "../../model/cluster-version.js";
 import type { DataRecord } from "../../model/data-record.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import {
   initialNamespaceConfig,
@@ -29,7 +27,7 @@ type StaleRecord = Extract<DataRecord, { kind: `distrust${string}` }>;
 export function outageRecords(state: ControlState, outage: Outage): StaleRecord[] {
   const stale: Record<Scope, NamespaceId[]> = { none: [], loaded: [], expiring: [], all: [] };
   for (const { id, config } of state.namespaces.values()) {
-    stale[scopeOf(config, outage, state.clusterVersion)].push(id);
+    stale[scopeOf(config, outage)].push(id);
   }
   const records: StaleRecord[] = [{ kind: "distrust", namespaces: stale.all }];
   if (stale.loaded.length > 0) records.push({ kind: "distrust-loaded", namespaces: stale.loaded });
@@ -44,7 +42,6 @@ export function outageRecords(state: ControlState, outage: Outage): StaleRecord[
  * values of no other.
  */
 export function interruptionRecords(state: ControlState, durationMs: number): StaleRecord[] {
-  if (state.clusterVersion < introducedIn.interruptions) return [];
   return [...state.namespaces.values()]
     .filter(({ config }) => countsInterruptions(config) && durationMs > config.trustedOutageMs)
     .map(({ id }) => ({ kind: "distrust-loaded", namespaces: [id] }));
@@ -61,18 +58,13 @@ function countsInterruptions(config: NamespaceConfig): boolean {
  * The loss record for unevictable items that those records made stale; undefined if there are none.
  */
 export function staleReport(
-  { namespaces, clusterVersion }: ControlState,
+  { namespaces }: ControlState,
   outage: Outage,
   { store, shard }: { readonly store: StoreReports; readonly shard: Shard },
 ): Command | undefined {
-  const { beganStale } = outage;
-  const version = beganStale ? introducedIn.lostRegions : introducedIn.staleItemLosses;
-  if (clusterVersion < version) return undefined;
   const populated = new Set(store.populatedNamespaces());
   const isAffected = ({ id, config }: NamespaceRecord): boolean =>
-    isUnevictable(config) &&
-    scopeOf(config, outage, clusterVersion) !== "none" &&
-    populated.has(id);
+    isUnevictable(config) && scopeOf(config, outage) !== "none" && populated.has(id);
   const affected = [...namespaces.values()].filter(isAffected);
   if (affected.length === 0) return undefined;
   const counts = store.countStale(new Set(affected.map(({ id }) => id)));
@@ -80,7 +72,7 @@ export function staleReport(
   if (names.length === 0) return undefined;
   const items = [...counts.values()].reduce((sum, count) => sum + count, 0);
   const report = { shard: shard.id, epoch: shard.epoch, namespaces: names, items };
-  return { kind: "report-stale", ...report, ...(beganStale && { isPromotion: true }) };
+  return { kind: "report-stale", ...report, ...(outage.beganStale && { isPromotion: true }) };
 }
 
 /**
@@ -89,7 +81,7 @@ export function staleReport(
  */
 type Scope = "none" | "loaded" | "expiring" | "all";
 
-function scopeOf(config: NamespaceConfig, outage: Outage, version: ClusterVersion): Scope {
+function scopeOf(config: NamespaceConfig, outage: Outage): Scope {
   const { outageMs, beganStale } = outage;
   // The promotion's loss record indicates that durable items may be older.
   if (beganStale) return config.durable && config.onLoss === "restore" ? "none" : "all";
@@ -99,5 +91,5 @@ function scopeOf(config: NamespaceConfig, outage: Outage, version: ClusterVersio
   if (hasWorker || !isPrimaryData) return "all";
   if (!isVolatile(config.eviction)) return "loaded";
   // ⚑ outage-spares-permanent-keys
-  return version >= introducedIn.volatileOutages ? "expiring" : "all";
+  return "expiring";
 }

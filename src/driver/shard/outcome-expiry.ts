@@ -6,7 +6,6 @@
 // replicas stay equal (I21) and a late retry is rejected instead of running again (I16).
 
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { noSequence } from "../../model/sequence.js";
@@ -31,7 +30,6 @@ type ShardCut = { readonly driver: ShardDriver; readonly cut: OutcomeCut };
 
 export class OutcomeExpiry {
   readonly #shards: Pick<ShardTable, "all">;
-  readonly #clusterVersion: () => number;
   readonly #bytesMax: number;
   /** Oldest first. Backups keep marks too, so that a failover does not reset the ages. */
   readonly #marks = new WeakMap<ShardDriver, Mark[]>();
@@ -39,12 +37,7 @@ export class OutcomeExpiry {
   #markAt: Instant = distantPast;
   #cutsLeft = 0;
 
-  constructor(
-    shards: Pick<ShardTable, "all">,
-    clusterVersion: () => number,
-    bytesMax: number = limits.dedupeBytesMax,
-  ) {
-    this.#clusterVersion = clusterVersion;
+  constructor(shards: Pick<ShardTable, "all">, bytesMax: number = limits.dedupeBytesMax) {
     this.#shards = shards;
     this.#bytesMax = bytesMax;
   }
@@ -95,9 +88,7 @@ export class OutcomeExpiry {
       driver.store.outcomes.cutsThrough(this.#lastOlderThan(driver, limits.retryWindowMs, now));
     if (this.#cutToTarget(primaries, cutsIn(primaries, oldCuts), now) <= this.#bytesMax) return;
     // A client with few outcomes keeps them while others have many, even if that takes more passes.
-    const halves = cutsIn(primaries, ({ store }) =>
-      store.outcomes.halvingCuts().filter((cut) => this.#isSupported(cut)),
-    );
+    const halves = cutsIn(primaries, ({ store }) => store.outcomes.halvingCuts());
     const bytesMin = (halves[0]?.cut.clientBytes ?? 0) / 8;
     const large = halves.filter(({ cut }) => cut.clientBytes >= bytesMin);
     this.#cutToTarget(primaries, large, now);
@@ -119,13 +110,7 @@ export class OutcomeExpiry {
     return this.#marks.get(driver)?.findLast(({ at }) => now - at >= ageMs)?.last ?? noSequence;
   }
 
-  /** Older replicas ignore a cut that does not raise the floor. */
-  #isSupported({ raisesFloor }: OutcomeCut): boolean {
-    return raisesFloor || this.#clusterVersion() >= introducedIn.mergedOutcomeCuts;
-  }
-
   #log(driver: ShardDriver, cut: OutcomeCut, now: Instant): void {
-    if (!this.#isSupported(cut)) return;
     this.#cutsLeft--;
     driver.logOutcomeCut(cut, now);
   }

@@ -1,12 +1,9 @@
 // Batches the replication messages of all shards by peer, so that each event loop iteration sends
 // one frame per peer and gets one acknowledgement. Hot path: `npm run bench -- sdk`.
 
-import type { Allowances } from "../../core/compat/allowances.js";
 import { FrameEncoder } from "../../core/replication/codec.js";
 import { Ledger, PendingAck } from "../../core/replication/frame-acks.js";
 import type { Ack, FrameAck, ReplicationMessage } from "../../core/replication/message.js";
-import type { ClusterVersion } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
@@ -28,31 +25,16 @@ type Pair = {
 export class PairFrames {
   readonly #self: Member;
   readonly #transport: Pick<PeerTransport, "send">;
-  readonly #allowances: Pick<Allowances, "own">;
   /** Replication streams to the latest process of each node. */
   readonly #pairs = new Map<NodeId, Pair>();
   /** Pairs with a pending frame. An array, since refilling a Set every turn creates garbage. */
   readonly #sending: Pair[] = [];
   readonly #encoderPool: FrameEncoder[] = [];
-  #isNumbered = false;
   #mayHavePendingAcks = false;
 
-  constructor(
-    self: Member,
-    transport: Pick<PeerTransport, "send">,
-    allowances: Pick<Allowances, "own">,
-  ) {
+  constructor(self: Member, transport: Pick<PeerTransport, "send">) {
     this.#self = self;
     this.#transport = transport;
-    this.#allowances = allowances;
-  }
-
-  setClusterVersion(version: ClusterVersion): void {
-    // ⚑ frames-are-numbered-once-all-understand
-    const isNumbered = version >= introducedIn.numberedFrames;
-    // The ledger must have all appends of a frame, or none.
-    if (isNumbered !== this.#isNumbered) this.send();
-    this.#isNumbered = isNumbered;
   }
 
   /** Encodes the message immediately, while its borrowed records and items are still valid. */
@@ -60,7 +42,7 @@ export class PairFrames {
     const pair = this.#pairWith(to);
     const frame = pair.frame ?? this.#beginFrame(pair);
     frame.add(message);
-    if (message.kind === "append" && this.#isNumbered) pair.ledger.record(message);
+    if (message.kind === "append") pair.ledger.record(message);
     if (frame.length >= frameBytes) this.#send(pair, frame);
   };
 
@@ -127,7 +109,7 @@ export class PairFrames {
     const payload = frame.finish({
       from: this.#self.incarnation,
       to: peer.incarnation,
-      allowance: this.#allowances.own,
+      allowance: 1,
       number: ledger.endFrame(),
       answer: pendingAcks.take(),
     });

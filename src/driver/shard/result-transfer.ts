@@ -5,7 +5,6 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { bytes, counter, message, struct, text } from "../../base/schema.js";
 import { after } from "../../base/time.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { ClientId, Sequence, ShardId } from "../../model/ids.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
@@ -43,8 +42,7 @@ export class ResultTransfer {
     });
   }
 
-  send({ id, primary, inSync }: Shard, clusterVersion: number): void {
-    if (clusterVersion < introducedIn.resultTransfers) return;
+  send({ id, primary, inSync }: Shard): void {
     let sent = 0;
     for (const { deadline, ...one } of this.#results.listForShard(id)) {
       if (sent + one.result.length > bytesMax) continue;

@@ -66,8 +66,6 @@ export type ShardLoadsOptions = {
   /** The result of the last read, for {@link reply}. */
   readonly read: ReadResult;
   readonly mayServe: () => boolean;
-  /** Whether all nodes know how to pause a load. */
-  readonly canPause: () => boolean;
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
   /** The reply to the last read. */
   readonly reply: (request: LoadRequest, hit: boolean, now: Instant) => GetReply;
@@ -371,7 +369,7 @@ export class ShardLoads {
       const until = after(now, 2 * limits.loadLeaseMsMax);
       const load = this.#loadIdOf(request, stamp);
       origin?.begin(load, this.#addressOf(request), until, now, request.depth);
-      const isPausable = (origin?.limitsConcurrency && this.#options.canPause()) || undefined;
+      const isPausable = origin?.limitsConcurrency || undefined;
       const leased = { lease: { stamp, leaseMs, isPausable }, ...reply, loadStamp: stamp };
       return {
         kind: "answer",

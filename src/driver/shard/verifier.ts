@@ -5,7 +5,6 @@ import type { Random } from "../../base/random.js";
 import { after, type Duration, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { Pass } from "../../core/replication/verify/pass.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
@@ -164,11 +163,6 @@ export class Verifier implements Job {
     return this.#deps.shards.get(driver.shard) === driver && driver.replica.role() === "primary";
   }
 
-  #isAutomatic(): boolean {
-    const { clusterVersion, settings } = this.#deps.state();
-    return settings.autoVerify && clusterVersion >= introducedIn.verification;
-  }
-
   #scheduleOf(driver: ShardDriver, now: Instant): Schedule {
     const { replica } = driver;
     const generation = `${replica.epoch()}.${replica.backups?.replicaChanges}`;
@@ -191,7 +185,7 @@ export class Verifier implements Job {
 
   /** Starts the automatic pass that has waited longest, unless another pass is running. */
   #beginDue(now: Instant): void {
-    if (this.#running.size > 0 || !this.#isAutomatic()) return;
+    if (this.#running.size > 0 || !this.#deps.state().settings.autoVerify) return;
     let next: { readonly driver: ShardDriver; readonly dueAt: Instant } | undefined;
     for (const [driver, { dueAt }] of this.#schedules) {
       if (dueAt < (next?.dueAt ?? now) && this.#isPrimary(driver)) next = { driver, dueAt };
@@ -231,7 +225,9 @@ export class Verifier implements Job {
   /** Reports a pass's findings, and ends it if it cannot continue. Returns whether it runs. */
   #review(driver: ShardDriver, { pass, requestedAt, onEnd }: RunningPass, now: Instant): boolean {
     const isWanted =
-      requestedAt === undefined ? this.#isAutomatic() : now - requestedAt < abandonedMs;
+      requestedAt === undefined
+        ? this.#deps.state().settings.autoVerify
+        : now - requestedAt < abandonedMs;
     const isCurrent =
       this.#isPrimary(driver) && driver.replica.backups?.pass === pass && !pass.isOutdated;
     if (!isWanted || !isCurrent) pass.abort("changed");

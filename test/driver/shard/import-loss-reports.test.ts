@@ -19,7 +19,7 @@ function afterLostWrite(phase: "switched" | "none") {
   const loose = state.namespaces.get("loose") ?? expect.unreachable();
   const moved: NamespaceRecord = { ...loose, config: { ...loose.config, import: phase } };
   const namespaces = new Map([["loose", moved]]);
-  const current = { ...state, clusterVersion: 10, namespaces };
+  const current = { ...state, namespaces };
   const submitted: Command[] = [];
   const time = { now: instant(0) };
   const clock = { ...systemClock, now: () => time.now };

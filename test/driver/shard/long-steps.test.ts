@@ -7,7 +7,6 @@ import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { LogMemory } from "../../../src/core/replication/log-memory.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
 import type { StepProgram } from "../../../src/model/atomic-operation.js";
-import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { IdentitySource } from "../../../src/model/identity-source.js";
 import { clientId, shardId } from "../../../src/model/ids.js";
@@ -56,7 +55,6 @@ it("holds a large reply until the lease that lapsed during its commit is renewed
     return new Uint8Array(limits.stepResultBytesMax + 1);
   };
   const engine = createCacheEngine({ steps });
-  engine.setClusterVersion(supportedVersions.newest);
   const driver = standaloneDriver({ store: engine.open(shardId(0)), hasLease: () => hasLease });
   driver.configure(shard(5, [self, backup]), state, instant(0));
   const responses: boolean[] = [];

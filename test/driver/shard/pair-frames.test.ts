@@ -21,12 +21,11 @@ const process = (node: string, number: number): Member => ({
 });
 const [sender, receiver] = [process("n1", 1), process("n2", 2)];
 
-function createEndpoint(self: Member, version = 3) {
+function createEndpoint(self: Member) {
   const payloads: Uint8Array[] = [];
   const send = (_to: unknown, _lane: unknown, { payload }: { payload: Uint8Array }) =>
     payloads.push(payload.slice()) > 0;
-  const frames = new PairFrames(self, { send }, { own: 1 });
-  frames.setClusterVersion(version);
+  const frames = new PairFrames(self, { send });
   const sent = () => {
     frames.send();
     return payloads.splice(0).map((payload) => decodeFrame(payload));
@@ -107,17 +106,6 @@ describe("a cumulative acknowledgement", () => {
     expect(acks).toHaveLength(327 * 100 - 1);
     expect([acks[0]?.shard, acks.at(-1)?.shard, acks.at(-1)?.sequence]).toEqual([0, 98, 500]);
   });
-});
-
-it("is not used while a node of an earlier release may be present", () => {
-  const { frames, sent } = createEndpoint(sender, 2);
-  frames.add(receiver, heartbeat(0, 1));
-  frames.setClusterVersion(3);
-  frames.add(receiver, heartbeat(0, 2));
-  expect(sent().map(({ number, messages }) => [number, messages.length])).toEqual([
-    [0, 1],
-    [1, 1],
-  ]);
 });
 
 /** Each append has a unique sequence number. Returns the applied and the acknowledged ones. */
