@@ -451,9 +451,7 @@ export class Backup {
     if (tables !== undefined) this.#beginScan(tables, now);
     // A part was lost. The new round makes the primary start again.
     else if (received !== message.offset + message.bytes.length) this.#resume(now);
-    else if (this.#data.store.acknowledgesTableParts) {
-      this.#send({ kind: "part-ack", ...this.#header(), sequence: message.at, received });
-    }
+    else this.#send({ kind: "part-ack", ...this.#header(), sequence: message.at, received });
   }
 
   /** Clears the replica and starts the scan at the tables' sequence. */

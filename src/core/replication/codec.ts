@@ -33,11 +33,9 @@ export type ReplicationFrame = {
   readonly from: Incarnation;
   /** The receiver's incarnation; any other one drops the frame. */
   readonly to: Incarnation;
-  /** The fraction (0 to 1) of their budget shares that the sender has memory for. */
+  /** Unused; nodes send 1. The previous release requires a value above 0 and at most 1. */
   readonly allowance: number;
-  /**
-   * The frame's number in the stream to that process; 0 if each replica acknowledges individually.
-   */
+  /** The frame's number in the stream to that process; 0 if it has no appends to acknowledge. */
   readonly number?: number | undefined;
   /** The acknowledgement of frames received from the peer. */
   readonly answer?: FrameAck | undefined;
@@ -52,7 +50,7 @@ type FrameHead = Omit<ReplicationFrame, "messages">;
 
 const appendCode = 0;
 const ackCode = 1;
-/** A frame without a number or an acknowledgement uses the format of earlier releases. */
+/** A frame without a number or an acknowledgement uses the shorter format. */
 const format = { plain: 3, numbered: 4 };
 /** The allowance is sent in these units, rounded down. */
 const allowanceScale = 1000;

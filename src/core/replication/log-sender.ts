@@ -202,9 +202,8 @@ export class Feeder {
     progress.streamFrom(this.#data.last, this.#data.log.end);
     progress.resumesFrom = this.#data.last;
     progress.recordRequested(now);
-    const isCompared = hasItems && this.#data.store.comparesItems;
     progress.isRebuildDue = false;
-    progress.retained = isCompared ? new RetainedItems(now) : undefined;
+    progress.retained = hasItems ? new RetainedItems(now) : undefined;
     const context = this.contextOf(progress, now);
     progress.tables = new OutgoingTables(progress.member, context, true);
     // The first part responds to the resume, so it does not wait for the pacer.

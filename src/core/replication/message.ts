@@ -198,14 +198,14 @@ export const rareMessage = union(
     }),
     /**
      * Primary → replica: requests the changes after `common`, which this epoch's history lacks,
-     * before they are discarded. Sent only after a read replica's promotion (cluster version 2).
+     * before they are discarded. Sent only after a read replica's promotion.
      */
     "name-lost": struct({ ...head, common: streamSequence }),
     /** Replica → primary: these changes, as invalidations to be logged again. */
     lost: struct({ ...head, common: streamSequence, records: list(dataRecord) }),
     /**
      * Primary → replica: relay the records in (`previous`, `last`] to another replica in the same
-     * region. Sent only to read replicas (cluster version 2).
+     * region. Sent only to read replicas.
      */
     relay: struct({
       ...head,
@@ -217,7 +217,7 @@ export const rareMessage = union(
       acked: streamSequence,
       time,
     }),
-    /** Primary → replica: a part of the record after `previous`. Only in cluster version 4. */
+    /** Primary → replica: a part of the record after `previous`. */
     "record-part": struct({
       ...head,
       previous: streamSequence,
@@ -232,7 +232,7 @@ export const rareMessage = union(
     "part-ack": struct({ ...head, sequence: streamSequence, received: counter() }),
     /**
      * Primary → replica: the checksum of the items at hashes [from, to), read at this point of the
-     * stream. This and the following kinds need cluster version 9.
+     * stream.
      */
     check: struct({
       ...head,
@@ -255,7 +255,7 @@ export const rareMessage = union(
     }),
     /** Primary → replica: request a full resynchronization, and reuse no item. */
     rebuild: struct(head),
-    /** Backup → primary: it is about to seal. This and the next kind need cluster version 10. */
+    /** Backup → primary: it is about to seal. */
     sealing: struct(head),
     /** Primary → backup: it has paused or sealed, and acknowledged no write after `last`. */
     final: struct({ ...head, last: streamSequence }),

@@ -184,8 +184,9 @@ export class ReplicaData {
   restart(): boolean {
     this.journal.retain();
     this.journal.abandon();
-    const isRetained = this.complete && this.last > noSequence && this.store.setAside();
-    if (!isRetained) this.store.clear();
+    const isRetained = this.complete && this.last > noSequence;
+    if (isRetained) this.store.setAside();
+    else this.store.clear();
     this.#resetPosition();
     // The primary has handled any outage, and an idle shard may log no record that says so.
     this.outageMs = undefined;

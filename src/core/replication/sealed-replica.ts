@@ -53,11 +53,11 @@ export const checkpointPart = message(
     }),
     /** The replica is complete. */
     end: struct({ items: counter() }),
-    /** The replica has all but its evictable items, which may follow. Since cluster version 4. */
+    /** The replica has all but its evictable items, which may follow. */
     pause: struct({ items: counter(), isPartial: flag }),
     /** The evictable items of a paused replica follow. */
     resume: struct({ shard: counter<ShardId>() }),
-    /** The replica has every acknowledged write of this epoch. Since cluster version 10. */
+    /** The replica has every acknowledged write of this epoch. */
     final: struct({ epoch: counter<Epoch>() }),
   }),
 );
@@ -77,12 +77,12 @@ export type RestoredReplica = ReplicaHeader & {
 };
 
 /**
- * The parts of a sealed replica. Write either `whole`, or `essential` and later `evictable`. A part
- * is valid only until the next one is requested. The log only speeds up a catch-up, so it yields
- * to the items on a full disk.
+ * The parts of a sealed replica. Write `essential`, and later `evictable`. A part is valid only
+ * until the next one is requested. The log only speeds up a catch-up, so it yields to the items on
+ * a full disk.
  */
 export type SealedParts = Record<
-  "whole" | "essential" | "essentialWithoutLog" | "evictable",
+  "essential" | "essentialWithoutLog" | "evictable",
   Generator<Uint8Array>
 >;
 
@@ -96,7 +96,7 @@ export const recordBytesMax = 1024 * 1024;
 
 export function serializeReplica(shard: ShardId, data: ReplicaData, now: Instant): SealedParts {
   let items = 0;
-  function* itemParts(only?: ItemClass): Generator<Uint8Array> {
+  function* itemParts(only: ItemClass): Generator<Uint8Array> {
     const scratch = new Uint8Array(partBufferBytes);
     const encoded = new Uint8Array(partBufferBytes);
     for (let at = 0; at < scanEnd; ) {
@@ -107,14 +107,11 @@ export function serializeReplica(shard: ShardId, data: ReplicaData, now: Instant
       at = chunk.to;
     }
   }
-  function* mainParts(only?: ItemClass, logBytes = recordBytesMax): Generator<Uint8Array> {
+  function* essential(logBytes: number): Generator<Uint8Array> {
     yield* headParts(shard, data, now);
-    yield* itemParts(only);
+    yield* itemParts("unevictable");
     yield checkpointPart.encode(newestRecords(data, logBytes));
-    const { isPartial } = data;
-    yield checkpointPart.encode(
-      only ? { kind: "pause", items, isPartial } : { kind: "end", items },
-    );
+    yield checkpointPart.encode({ kind: "pause", items, isPartial: data.isPartial });
   }
   function* evictable(): Generator<Uint8Array> {
     yield checkpointPart.encode({ kind: "resume", shard });
@@ -122,9 +119,8 @@ export function serializeReplica(shard: ShardId, data: ReplicaData, now: Instant
     yield checkpointPart.encode({ kind: "end", items });
   }
   return {
-    whole: mainParts(),
-    essential: mainParts("unevictable"),
-    essentialWithoutLog: mainParts("unevictable", 0),
+    essential: essential(recordBytesMax),
+    essentialWithoutLog: essential(0),
     evictable: evictable(),
   };
 }

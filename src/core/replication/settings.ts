@@ -19,7 +19,7 @@ export type ReplicationSettings = {
   readonly inFlightBytesMax?: number;
   /** Bytes of one chunk of a scan, a rewind or the tables. Default limits.catchUpChunkBytes. */
   readonly chunkBytes?: number;
-  /** A larger record is sent in chunks. By default, none below cluster version 4 is larger. */
+  /** A larger record is sent in chunks. By default, one that fits into no message. */
   readonly wholeRecordBytesMax?: number;
   /** Bytes of the notes that a node keeps for all standbys. Default limits.noteBytesMax. */
   readonly noteBytesMax?: number;

@@ -30,23 +30,19 @@ export class OutgoingTables {
   readonly parts: OutgoingRecord;
   readonly #to: Member;
   readonly #isFull: boolean;
-  /** Older replicas acknowledge no parts, so only the pacer limits what they are sent. */
-  readonly #isAcknowledged: boolean;
 
   /** @param isFull true for a full resynchronization, false for a rewind */
   constructor(to: Member, { data }: CatchUpContext, isFull: boolean) {
     this.parts = new OutgoingRecord({ sequence: data.last, encoded: data.store.exportTables() });
     this.#to = to;
     this.#isFull = isFull;
-    this.#isAcknowledged = data.store.acknowledgesTableParts;
   }
 
   /** Sends as many parts as the pacer and the window allow. */
   send(context: CatchUpContext): void {
     const { parts } = this;
     while (!parts.isSent && context.pacer.hasAllowance) {
-      const isWindowFull = parts.inFlightBytes >= partsInFlightMax * context.chunkBytes;
-      if (isWindowFull && this.#isAcknowledged) return;
+      if (parts.inFlightBytes >= partsInFlightMax * context.chunkBytes) return;
       this.sendPart(context);
     }
   }

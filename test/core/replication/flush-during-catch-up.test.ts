@@ -23,7 +23,6 @@ it.each(cases)(
   "rejects the same loads as the primary: %o",
   ({ change, invalidation, isDropped }) => {
     const world = new World(1);
-    world.clusterVersion = 8;
     const { primary } = world.withReplicas("n1");
     const write = {
       kind: "behind",

@@ -24,7 +24,7 @@ const limits = { keyStampBuckets: 64 };
 
 /** Limits low enough that replicas soon overflow their tag tables. */
 export const engineOptions = {
-  limits: { ...limits, tagStampsMax: 5, tagsRememberedMax: 3 },
+  limits: { ...limits, tagsRememberedMax: 3 },
   steps: textSteps,
 };
 

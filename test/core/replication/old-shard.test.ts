@@ -1,19 +1,18 @@
 // Replication of a shard with large tables, or with ten years of epochs.
 import { expect, it } from "vitest";
+import { allParts } from "./sealed-parts.js";
 import { encodeFrame } from "../../../jepsen-like/world/encode-frame.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { CheckpointReader } from "../../../src/core/replication/checkpoint-reader.js";
 import { isLost, type Lineage } from "../../../src/core/replication/lineage.js";
-import { introducedIn } from "../../../src/model/feature-versions.js";
 import { clientId, sequence, shardTime } from "../../../src/model/ids.js";
 import { noFaults, testShard, World } from "./world.js";
 
 const chunkBytes = 1000;
 
 /** A primary whose tables need about twenty parts. */
-function withLargeTables(seed: number, version: number = introducedIn.tablePartAcks): World {
+function withLargeTables(seed: number): World {
   const world = new World(seed, { chunkBytes });
-  world.clusterVersion = version;
   world.withReplicas("n1").start("n2");
   const outcome = { status: "MISS", value: 0, expiresAt: shardTime(0) } as const;
   for (let requestSeq = 1; requestSeq <= 1000; requestSeq++) {
@@ -48,19 +47,16 @@ it.each([20, 150])("keeps two parts of the tables in flight, %i ms apart", (dela
   expect(inFlightMax).toBe(2 * chunkBytes);
 });
 
-it.each([2, introducedIn.tablePartAcks])(
-  "survives the loss of any messages at version %i",
-  (version) => {
-    for (let first = 0; first < 45; first++) {
-      const world = withLargeTables(first, version);
-      let count = 0;
-      world.onSend = () => ++count <= first || count > first + 1 + (first % 4);
-      world.join("n2");
-      world.run(2000);
-      expectRepaired(world);
-    }
-  },
-);
+it("survives the loss of any messages", () => {
+  for (let first = 0; first < 45; first++) {
+    const world = withLargeTables(first);
+    let count = 0;
+    world.onSend = () => ++count <= first || count > first + 1 + (first % 4);
+    world.join("n2");
+    world.run(2000);
+    expectRepaired(world);
+  }
+});
 
 it("repairs, searches and checkpoints a shard after ten years at 100,000 records a second", () => {
   const epochs = Math.ceil((10 * 365 * 86_400 * 100_000) / 2 ** 31);
@@ -93,6 +89,6 @@ it("repairs, searches and checkpoints a shard after ten years at 100,000 records
     () => createCacheEngine().open(testShard),
     () => restored++,
   );
-  for (const part of world.primary.replica.seal(world.instant)?.whole ?? []) reader.addPart(part);
+  for (const part of allParts(world.primary.replica.seal(world.instant))) reader.addPart(part);
   expect(restored).toBe(1);
 });

@@ -53,7 +53,6 @@ class RandomRun {
 
   run(): Map<string, number> {
     const { world } = this;
-    if (world.random.chance(0.3)) world.clusterVersion = 1;
     world.withReplicas(...names);
     world.faults = {
       lose: world.random.pick([0, 0.02, 0.2]),
@@ -90,7 +89,6 @@ class RandomRun {
     if (random.chance(0.008)) this.#handOver();
     if (random.chance(0.02)) this.world.autoCommit = random.chance(0.6);
     if (random.chance(0.01)) this.#deliverLateProposal();
-    if (random.chance(0.005)) this.#upgrade();
   }
 
   /** A client writes at any node that considers itself the primary. */
@@ -132,13 +130,6 @@ class RandomRun {
     if (random.chance(0.5)) this.#loads.push(node.replica.last());
     if (this.#loads.length > 20) this.#loads.shift();
     return this.#loads.length > 0 && random.chance(0.5) ? random.pick(this.#loads) : undefined;
-  }
-
-  #upgrade(): void {
-    if (this.world.clusterVersion > 1) return;
-    this.world.clusterVersion++;
-    this.world.commit({});
-    this.#count("upgrade");
   }
 
   #partition(): void {

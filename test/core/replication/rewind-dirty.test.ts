@@ -40,7 +40,6 @@ it.each(cases)(
   ({ shared, lost, later }) => {
     for (let delayMs = 0; delayMs <= 40; delayMs += 5) {
       const world = new World(1);
-      world.clusterVersion = 8;
       const { primary: former } = world.withReplicas("n1", "n2");
       write(former, world.instant);
       shared(former, world.instant);

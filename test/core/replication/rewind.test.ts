@@ -1,6 +1,7 @@
 // Rewind by key: how a replica rolls back records that the new primary does not have.
 
 import { describe, expect, it } from "vitest";
+import { allParts } from "./sealed-parts.js";
 import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
@@ -77,7 +78,7 @@ it("checkpoints a rewinding replica in its old state", () => {
     (shard) => createCacheEngine().open(shard),
     (store, { last }) => restored.push({ last, digest: digestOf(store, shardTime(0)) }),
   );
-  for (const part of deposed.replica.seal(world.instant)?.whole ?? []) reader.addPart(part);
+  for (const part of allParts(deposed.replica.seal(world.instant))) reader.addPart(part);
   expect(restored).toEqual([before]);
 });
 
@@ -483,7 +484,6 @@ describe("a replica that cannot rewind", () => {
 it.each([1, 2, 3, 4, 5])("frees the fetched pages of a deleted list of %i notes", (notes) => {
   for (let steps = 0; steps < 4; steps++) {
     const world = new World(1);
-    world.clusterVersion = 8;
     world.withReplicas("n1", "n2", "n3");
     const note = (node: ReplicaNode, text: string) => {
       const step = {

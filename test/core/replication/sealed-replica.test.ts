@@ -1,5 +1,6 @@
 // Replica checkpoints, written at shutdown and read at the next start.
 import { expect, it } from "vitest";
+import { allParts } from "./sealed-parts.js";
 import { instant } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { CheckpointReader } from "../../../src/core/replication/checkpoint-reader.js";
@@ -27,7 +28,7 @@ it("includes items whose invalidation may still be rolled back", () => {
     () => createCacheEngine().open(shardId(0)),
     (store) => restored.push(store),
   );
-  for (const part of driver.seal(instant(20))?.whole ?? []) reader.addPart(part);
+  for (const part of allParts(driver.seal(instant(20)))) reader.addPart(part);
   const [store] = restored;
   expect(store?.walk(0, 10_000).items).toHaveLength(1);
   expect(store?.walkAll(0, 10_000).items).toHaveLength(2);
@@ -41,7 +42,7 @@ it("restores nothing from a skipped checkpoint", () => {
     () => undefined,
     (loaded) => restored.push(loaded),
   );
-  for (const part of driver.seal(instant(20))?.whole ?? []) reader.addPart(part);
+  for (const part of allParts(driver.seal(instant(20)))) reader.addPart(part);
   expect(restored).toEqual([]);
 });
 
@@ -64,7 +65,7 @@ it("rewinds to its last invalidation of a tag, and no further", () => {
       replicas.push(replica);
     },
   );
-  for (const part of driver.seal(instant(20))?.whole ?? []) reader.addPart(part);
+  for (const part of allParts(driver.seal(instant(20)))) reader.addPart(part);
   const replica = replicas[0] as ReplicaData;
   expect(lostSuffix(replica, invalidation)?.names).toHaveLength(1);
   expect(lostSuffix(replica, beforeInvalidation)).toBeUndefined();

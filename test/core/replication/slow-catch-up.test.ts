@@ -1,11 +1,9 @@
 // Catch-ups over slow links. Beyond 200 ms for a round trip, a replica repeats its report, and gets
 // a second response in the same round.
 import { expect, it } from "vitest";
-import { ItemRun } from "../../../src/model/item-run.js";
 import { noFaults, World } from "./world.js";
 
 function joinOver(world: World, faults: World["faults"], items: number): void {
-  world.clusterVersion = 8;
   world.withReplicas("n1");
   for (let i = 0; i < items; i++) {
     world.primary.set(`k${i}`, "x".repeat(i % 7 === 0 ? 400 : 20), world.instant);
@@ -54,25 +52,6 @@ it.each([150, 300])("copies every item if the log ends between two reports: %i m
   }
   world.run(3000);
   expectConvergence(world);
-});
-
-// Release 1.0.0-rc.1 sends some items ahead of the scan, and later lists only their hashes.
-it.each([true, false])("checks the items that an older primary skips (sent: %s)", (isSent) => {
-  const world = new World(1, { chunkBytes: 512 });
-  let hasResumed = false;
-  world.onSend = (_from, _to, message) => {
-    hasResumed ||= message.kind === "resume" && message.cursor > 0;
-    if (message.kind !== "chunk" || hasResumed) return true;
-    const { store } = world.primary;
-    if (message.from > 0) {
-      const kept = Array.from(message.items, (item) => store.hashOf(item));
-      Object.assign(message, { kind: "changes", items: ItemRun.of([]), kept });
-    } else if (isSent) Object.assign(message, { items: store.walk(0, 1e9).items });
-    return true;
-  };
-  joinOver(world, noFaults, 300);
-  expectConvergence(world);
-  expect(hasResumed).toBe(!isSent);
 });
 
 it.each([0, 120, 300])("sends each item once with a delay of %i ms", (delayMs) => {

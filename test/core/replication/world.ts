@@ -71,8 +71,6 @@ export class World {
   /** Nodes that receive no shard record updates. */
   readonly stale = new Set<string>();
   readonly cutLinks = new Set<string>();
-  /** The cluster version, which nodes learn of with the shard's record. */
-  clusterVersion = 2;
   now = 1000;
   #index = 10;
   #inFlight: Packet[] = [];
@@ -149,7 +147,6 @@ export class World {
   broadcast(): void {
     for (const [name, node] of this.nodes) {
       if (this.stale.has(name)) continue;
-      node.engine.setClusterVersion(this.clusterVersion);
       node.configure(this.#shard, this.instant);
     }
     this.runEffects();
