@@ -52,10 +52,9 @@ export const mutationStatuses = [
   "INCREMENTED",
   "CONDITION_NOT_MET",
   "MISS",
-  // Used since cluster version 7; see delete-outcome.ts.
+  // See delete-outcome.ts.
   "DELETED",
   "CLAIMED",
-  // Used since cluster version 9.
   "COPY_DELETED",
 ] as const;
 
@@ -65,7 +64,7 @@ const outcomeFields = struct({
   value: signed,
   /** An increment's or touch's expiry in shard time; 0 means none. */
   expiresAt: recordTime,
-  /** See write-fingerprint.ts. Set only from cluster version 6. */
+  /** See write-fingerprint.ts. Stored outcomes may lack it. */
   fingerprint: omittable(optional(counter()), undefined),
 });
 /** A mutation's result, stored so that a retry gets it without being applied again. */
@@ -135,12 +134,12 @@ const itemFields = {
   /** Whether the write is acknowledged only when all in-sync replicas have it. */
   insync: sparseField(flag, false),
   /** The pages with the rest of its value; undefined means that there are none. */
-  pages: sparseField(omittable(optional(pageRef), undefined), undefined, 3),
+  pages: sparseField(omittable(optional(pageRef), undefined), undefined),
   /**
    * Set if a load stored it, so that it is not trusted after an outage or in an old export. With
    * write-behind, only a client's load counts. See `marksLoad` for where it is omitted.
    */
-  isLoaded: sparseField(omittable(optional(flag), undefined), undefined, 4),
+  isLoaded: sparseField(omittable(optional(flag), undefined), undefined),
 };
 export const rareFields = sparse(itemFields);
 /** The flags of the most common fields, for hand-written codecs. */
@@ -327,19 +326,18 @@ export const dataRecord = union({
   "soften-key": namespacedKey,
   /**
    * The first record after an outage of the whole cluster. No invalidation could be sent meanwhile,
-   * so the items of these namespaces may be older than their database, and are stale. Used since
-   * cluster version 2.
+   * so the items of these namespaces may be older than their database, and are stale.
    */
   distrust: struct({ namespaces: list(counter<NamespaceId>()) }),
   /**
    * All changes of one step, of different keys in one slot. They are one record, so that no
-   * replica's last sequence can fall between them (PROTOCOL §16). Used since cluster version 2.
+   * replica's last sequence can fall between them (PROTOCOL §16).
    */
   group,
   /**
    * Writes an item that is not yet flushed to its origin, and marks it as dirty (PROTOCOL §14).
    * Until a `clean` refers to this record's sequence, only another dirty record replaces or removes
-   * it. Used since cluster version 2, like all further kinds.
+   * it.
    */
   dirty: joined(
     joined(
@@ -372,38 +370,35 @@ export const dataRecord = union({
    * outdated.
    */
   fence: struct({ namespace }),
-  /** A group that also changes pages of its items. Used since cluster version 3. */
+  /** A group that also changes pages of its items. */
   "paged-group": joined(
     group,
     struct({ pages: sized(list(pageChange), 0, limits.longStepPagesMax) }),
   ),
-  /**
-   * Adds to the shard's link log, and trims that to `retainedBytes` (PROTOCOL §20). Used since
-   * cluster version 4.
-   */
+  /** Adds to the shard's link log, and trims that to `retainedBytes` (PROTOCOL §20). */
   link: joined(linkInvalidation, struct({ retainedBytes: counter() })),
-  /** Like `distrust`, but only for tagged and loaded items. Used since cluster version 4. */
+  /** Like `distrust`, but only for tagged and loaded items. */
   "distrust-loaded": struct({ namespaces: list(counter<NamespaceId>()) }),
   /**
    * Every replica journals these namespaces from here on, regardless of its control state (PROTOCOL
-   * §21). Used since cluster version 4.
+   * §21).
    */
   durable: struct({ namespaces: list(counter<NamespaceId>()) }),
-  /** Replaces the positions of all links (PROTOCOL §20). Used since cluster version 5. */
+  /** Replaces the positions of all links (PROTOCOL §20). */
   "link-positions": struct({ positions: list(linkPosition) }),
   /**
    * Like `invalidate-namespace`, but spares rate limit counters and, if `isVolatile`, items without
-   * a TTL. Used since cluster version 5.
+   * a TTL.
    */
   "link-gap": struct({ namespace, isVolatile: flag, isSoft: flag }),
   /**
    * Precedes a config that turns eviction on or off, which decides whether locks survive a flush.
-   * Earlier flushes keep the effect that they have had. Used since cluster version 9.
+   * Earlier flushes keep the effect that they have had.
    */
   "settle-flushes": struct({ namespace }),
-  /** Like `distrust-loaded`, but also for items with a TTL. Used since cluster version 10. */
+  /** Like `distrust-loaded`, but also for items with a TTL. */
   "distrust-expiring": struct({ namespaces: list(counter<NamespaceId>()) }),
-  /** Like `link`, for anything but a plain invalidation. Used since cluster version 10. */
+  /** Like `link`, for anything but a plain invalidation. */
   "link-cause": joined(linkInvalidation, struct({ retainedBytes: counter(), cause: linkCause })),
 });
 

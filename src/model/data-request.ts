@@ -171,7 +171,7 @@ const writeFields = { writeConcern, identity: optional(identity) };
  */
 export type Locality = boolean | "gap" | "repeat" | "write-repeat";
 
-/** Encoded like a flag. `gap` is sent from cluster version 5, and the repeats from 10. */
+/** Encoded like a flag. */
 const locality = encodedAs<Locality, "no" | "yes" | Exclude<Locality, boolean>>(
   enumOf(["no", "yes", "gap", "repeat", "write-repeat"]),
   {
@@ -310,10 +310,7 @@ export const dataRequest = union({
     /** Whether an origin worker has loaded the value, rather than a client. */
     fromOrigin: omittable(since(6, optional(flag), undefined), undefined),
   }),
-  /**
-   * Runs a program on the items of one slot, in one turn of the shard's primary (PROTOCOL §16).
-   * Used since cluster version 2.
-   */
+  /** Runs a program on the items of one slot, in one turn of the shard's primary (PROTOCOL §16). */
   step: struct({
     ...item,
     /** The input to the step program, which every node has. `key` only selects the slot. */
@@ -335,10 +332,7 @@ export const dataRequest = union({
     /** Whether its changes are withheld from linked clusters. */
     local: omittable(since(8, optional(flag), undefined), undefined),
   }),
-  /**
-   * Lists some keys of the shard that owns a slot, in the order of their hashes. Used since
-   * cluster version 2.
-   */
+  /** Lists some keys of the shard that owns a slot, in the order of their hashes. */
   scan: struct({
     namespace: text(),
     slot: bits16<Slot>(),
@@ -353,10 +347,7 @@ export const dataRequest = union({
     headBytes: counter(),
     ...readFields,
   }),
-  /**
-   * A write in a write-behind namespace (PROTOCOL §14). Used since cluster version 2, like all
-   * further kinds.
-   */
+  /** A write in a write-behind namespace (PROTOCOL §14). */
   behind: struct({
     ...item,
     change: union({

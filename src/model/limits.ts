@@ -65,27 +65,17 @@ export const limits = {
   shardsMax: 16_384,
   /** Nodes of a cluster, not counting removed ones. */
   nodesMax: 1024,
-  /** Items that one step may change below cluster version 4, where it blocks its node. */
-  stepChangesMax: 4096,
-  /**
-   * The limit on a step's changes from version 4, or earlier with one slot. They form one record.
-   */
+  /** Items that one step may change. They form one record. */
   longStepChangesMax: 65_536,
   /** The additional pages of large collections that one step may change. */
-  stepPagesMax: 16_384,
-  /** The limit on a step's pages from cluster version 4. */
   longStepPagesMax: 65_536,
-  /** Bytes of keys and values that one step may write: its record must fit into one message. */
+  /** Bytes of keys and values that a step may write on the main thread. */
   stepBytesMax: 9 * mib,
-  /**
-   * The limit from cluster version 4, which replicates a record in parts: 64 MiB, with overhead.
-   */
+  /** The limit in the background, for a record that is replicated in parts: 64 MiB and overhead. */
   longStepBytesMax: 80 * mib,
-  /** `stepBytesMax` including tags. The rest of a message is for the lengths and other fields. */
-  taggedStepBytesMax: 11 * mib,
   /** The largest step result that is stored for retries in every namespace. */
   stepResultBytesMax: 4 * kib,
-  /** The limit in unevictable namespaces from cluster version 8: 1 MiB, with overhead. */
+  /** The limit in unevictable namespaces: 1 MiB, with overhead. */
   unevictableResultBytesMax: mib + 4 * kib,
   /** The maximum arguments per Redis request. More would delay other clients for too long. */
   respArgsMax: 128 * 1024,
@@ -122,8 +112,6 @@ export const limits = {
   scanVisitsMax: 1024,
   /** Items that one write may evict. If it needs more, they are evicted incrementally first. */
   evictionsPerWriteMax: 2048,
-  /** Tags whose stamps a shard keeps while the cluster has version 1. */
-  tagStampsPerShardMax: 65_536,
   /**
    * Tags whose last invalidation a shard's replica remembers for running loads. Fewer if they would
    * need more than a sixteenth of the node's memory.

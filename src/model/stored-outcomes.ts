@@ -8,8 +8,6 @@ import { type ClientId, type Sequence, shardTime } from "./ids.js";
 export type OutcomeCut = {
   readonly clientId: ClientId;
   readonly upTo: number;
-  /** False for outcomes that a merge has left below the floor of the other shard. */
-  readonly raisesFloor: boolean;
   /** The memory of all of the client's outcomes in the shard, before the cut. */
   readonly clientBytes: number;
 };

@@ -9,7 +9,7 @@ import type { NamespaceId } from "./ids.js";
 
 /**
  * A nonzero 32-bit hash of a client's write. It omits what a retry may change, such as the TTL.
- * Nodes store and compare fingerprints, so the algorithm is part of cluster version 6.
+ * Nodes store and compare fingerprints, so changing the algorithm needs a cluster version.
  */
 export function fingerprintOf(request: DataRequest): number {
   const key = ("key" in request && request.key) || emptyBytes;
@@ -50,8 +50,8 @@ const hashRange = 2 ** 32;
 const namespaceRange = 2 ** 20 - 1;
 
 /**
- * The fingerprint that is stored from cluster version 8. The bits above the hash identify the
- * namespace, also for a request on a stream, which has no hash.
+ * The fingerprint that is stored. The bits above the hash identify the namespace,
+ * also for a request on a stream, which has no hash.
  */
 export function storedFingerprint(namespace: NamespaceId, hash = 0): number {
   return (1 + (namespace % namespaceRange)) * hashRange + hash;

@@ -7,7 +7,6 @@ import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.
 import { itemsFraction } from "../../model/memory/room.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
-import { nextAllowance } from "../compat/allowances.js";
 import { type Amount, subtract, unlimited, zeroAmount } from "./budget/shared-budget.js";
 import type { WaitingItems } from "./item-migration.js";
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";
@@ -74,11 +73,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       stores.delete(shard);
       memory.replicaCount = stores.size;
     },
-    setClusterVersion(version) {
-      if (version === rules.clusterVersion) return;
-      rules.clusterVersion = version;
-      for (const store of stores.values()) store.applyRules();
-    },
+    setClusterVersion: (clusterVersion) => void Object.assign(rules, { clusterVersion }),
     setLinkSources: (sources) => void Object.assign(rules, sources),
     listen: (listener) => void Object.assign(rules, { listener }),
     get needsEviction() {
@@ -94,7 +89,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return empty.evaluate({ ...request, namespace: "" }, afterConfig);
     },
     retiredCounters: () => retired.all(),
-    ...memoryControls(memory, stores),
+    ...memoryControls(memory),
     hasDeferred: () => memory.deferred.size > 0,
     writeDeferred: () => void memory.writeDeferred(),
     maintain() {
@@ -107,8 +102,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
 }
 
 /** The part of the engine that measures and divides the node's memory. */
-function memoryControls(memory: NodeMemory, stores: Stores) {
-  let allowance = 1;
+function memoryControls(memory: NodeMemory) {
   return {
     bytesUsed: () => memory.bytes,
     bytesHeld: () => memory.heldBytes,
@@ -117,21 +111,10 @@ function memoryControls(memory: NodeMemory, stores: Stores) {
     hasBudgetAbove: (fraction) => memory.budgets.hasAnyAbove(fraction),
     setPool: (weights) => memory.budgets.setPool(weights),
     capacity(passedMs, memoryBytes) {
-      const capacity = Math.floor(Math.min(memory.bytesMax(true), memoryBytes * itemsFraction));
+      const capacity = Math.floor(Math.min(memory.bytesMax(), memoryBytes * itemsFraction));
       memory.setCapacity(capacity);
       memory.heat.advance(passedMs);
       return capacity;
-    },
-    allowance(isRoomAwaited) {
-      const holdings = () => [...stores.values()].flatMap((store) => store.holdings());
-      const { bytes } = memory;
-      allowance = nextAllowance(allowance, {
-        bytes,
-        bytesMax: memory.bytesMax(false),
-        holdings,
-        isRoomAwaited,
-      });
-      return allowance;
     },
   } satisfies Partial<CacheEngine>;
 }

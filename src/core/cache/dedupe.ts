@@ -146,11 +146,10 @@ export class DedupeTable implements StoredOutcomes {
   /** @param countOf how many of a session's oldest rows to discard */
   #cuts(countOf: (rows: OutcomeRows) => number): OutcomeCut[] {
     const cuts: OutcomeCut[] = [];
-    for (const { client, floor, rows } of this.#sessions.values()) {
+    for (const { client, rows } of this.#sessions.values()) {
       const clientBytes = rows.bytes;
       const upTo = rows.highestOfFirst(countOf(rows));
-      const raisesFloor = upTo > floor;
-      if (upTo > 0) cuts.push({ clientId: client as ClientId, upTo, raisesFloor, clientBytes });
+      if (upTo > 0) cuts.push({ clientId: client as ClientId, upTo, clientBytes });
     }
     return cuts;
   }

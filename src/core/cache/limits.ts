@@ -5,8 +5,9 @@ import { limits } from "../../model/limits.js";
 import type { LinkLag, RemovalListener } from "../../model/shard-store.js";
 import type { DedupeLimits } from "./dedupe.js";
 
-/** The rules for all stores of a node. They change when the cluster is upgraded. */
+/** The rules for all stores of a node. */
 export type CacheRules = {
+  /** Selects the format of the tables, and the fields that an item may have. */
   clusterVersion: ClusterVersion;
   listener?: RemovalListener;
   linkLagMs?: LinkLag;
@@ -15,9 +16,7 @@ export type CacheRules = {
 
 /** The limits of one shard's tables, equal on every node of a cluster. */
 export type CacheLimits = {
-  /** The maximum number of tags with their own stamp, over all namespaces, in cluster version 1. */
-  readonly tagStampsMax: number;
-  /** The same limit in later versions, which may differ between replicas. */
+  /** The maximum number of tags with their own stamp. It may differ between replicas. */
   readonly tagsRememberedMax: number;
   readonly keyStampBuckets: number;
   readonly dedupe: DedupeLimits;
@@ -25,7 +24,6 @@ export type CacheLimits = {
 };
 
 export const defaultCacheLimits: CacheLimits = {
-  tagStampsMax: limits.tagStampsPerShardMax,
   tagsRememberedMax: limits.tagsRememberedPerShardMax,
   keyStampBuckets: limits.keyStampBuckets,
   dedupe: {

@@ -2,7 +2,6 @@
 // first. Sequence numbers of different shards are not comparable, so each item is checked against
 // its source shard's invalidations, and the new shard starts with no invalidations.
 
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../model/ids.js";
 import type { StoreHistory } from "../../model/shard-store.js";
 import { DedupeTable } from "./dedupe.js";
@@ -71,9 +70,7 @@ function mergeNamespaces(merged: ShardState, parts: readonly MergedState[], last
       namespace.loadMs = Math.max(namespace.loadMs, loadMs);
       // The source keeps its own budget share, which limits how much it may transfer.
       const view = { ...namespace.settings, shareBytes: settings.shareBytes };
-      if (state.rules.clusterVersion >= introducedIn.settledFlushes) {
-        state.namespace(id)?.settleFlushes(last);
-      }
+      state.namespace(id)?.settleFlushes(last);
       // ⚑ merged-parts-are-flushed
       state.namespaces.configure(view, next);
     }

@@ -40,7 +40,6 @@ export class NamespaceTable {
   readonly #byName = new Map<string, ResolvedNamespace>();
   /** Whether an older namespace with the same name as a newer one is still here. */
   #hasDuplicateNames = false;
-  #allowance = 1;
   /**
    * Whether the replica is primary, so that namespaces use the node's shared budgets and orders.
    */
@@ -158,7 +157,6 @@ export class NamespaceTable {
 
   /** Adds a used namespace, replacing any with the same id. */
   add(namespace: Namespace): void {
-    namespace.setAllowance(this.#allowance);
     namespace.setPrimary(this.#isPrimary, this.#mayEvict);
     namespace.counts.invalidations = this.#idle.get(namespace.id)?.invalidations ?? 0;
     if (this.#isPrimary) namespace.moveTo(this.#budgets().of(namespace.id));
@@ -248,15 +246,6 @@ export class NamespaceTable {
     this.rebuildNames();
   }
 
-  /** Limits all namespaces to this fraction of their shares. */
-  setAllowance(fraction: number): void {
-    if (fraction === this.#allowance) return;
-    for (const id of this.#idle.keys()) this.#countIdle(id, -1);
-    this.#allowance = fraction;
-    for (const id of this.#idle.keys()) this.#countIdle(id, 1);
-    for (const namespace of this.#used.values()) namespace.setAllowance(fraction);
-  }
-
   /** Rebuilds the table of names. */
   rebuildNames(): void {
     this.#byName.clear();
@@ -280,7 +269,7 @@ export class NamespaceTable {
     const idle = this.#isPrimary ? this.#idle.get(id) : undefined;
     if (idle === undefined) return;
     const budget = this.#budgets().of(id);
-    budget.count(shareOf(idle.view, this.#allowance), sign);
+    budget.count(shareOf(idle.view), sign);
     if (sign < 0) this.#budgets().release(budget, idle.view.config.maxItems > 0);
   }
 

@@ -98,9 +98,7 @@ export class Namespace {
    * invalidated ones, since a replica may have to undo the record and keep them.
    */
   droppedAt = 0 as Sequence;
-  /** The fraction of its share that the nodes' memory allows; see core/compat/allowances.ts. */
-  allowance = 1;
-  /** The namespace's share, reduced by the allowance. */
+  /** The shard's share of the namespace's limits. */
   share: Amount;
   /**
    * The budget that its items are charged to: its own, or the one shared by the node's primaries.
@@ -135,7 +133,7 @@ export class Namespace {
     this.order = new ShardOrder(this.#items, settings.config.eviction);
     this.order.configure(settings.version, settings.config.eviction);
     this.budget = new Budget(id, false);
-    this.share = shareOf(this.#settings, 1);
+    this.share = shareOf(this.#settings);
     this.budget.count(this.share, 1);
     this.budget.members.add(this);
   }
@@ -186,16 +184,9 @@ export class Namespace {
     this.order.configure(settings.version, eviction);
     this.#settings = this.#memory.views.intern({ id: this.id, ...settings });
     this.#maySample = sampledPolicies.has(eviction);
-    this.setAllowance(this.allowance);
-  }
-
-  /** Limits usage to this fraction of its share. A namespace that never evicts keeps all of it. */
-  setAllowance(part: number): void {
-    const { budget } = this;
-    budget.count(this.share, -1);
-    this.allowance = part;
-    this.share = shareOf(this.#settings, part);
-    budget.count(this.share, 1);
+    this.budget.count(this.share, -1);
+    this.share = shareOf(this.#settings);
+    this.budget.count(this.share, 1);
   }
 
   /** Moves the namespace's share and usage to another budget. */
@@ -451,8 +442,7 @@ export class Namespace {
       return { bytes: maxItemBytes, limit: "max_item_bytes" };
     }
     if (isShared) return { bytes, limit: "max_bytes" };
-    const suffix = this.allowance < 1 ? " under memory pressure" : "";
-    return { bytes, limit: `the shard's share of max_bytes${suffix}` };
+    return { bytes, limit: "the shard's share of max_bytes" };
   }
 
   /** Whether an item without pages may have this footprint. */

@@ -141,18 +141,16 @@ export class NodeMemory {
   /**
    * The current limit for `bytes`: a fraction of the memory, and less for a while after memory ran
    * out. Call this a few times a second.
-   * @param hasGrants without them, only a lower limit frees memory for a replica that did not fit
    */
-  bytesMax(hasGrants: boolean): number {
+  bytesMax(): number {
     this.#arena.setExternalBytes(this.tags.bytes);
     const rest = this.#arenaBytesMax - this.tags.bytes;
     const max = rest * itemsFraction;
     const { heldBytes } = this.#arena;
     // The items of a dropped store are neither in `bytes` nor free yet.
-    const isSettled = !hasGrants || this.#dropped.length === 0;
+    const isSettled = this.#dropped.length === 0;
     if (this.#bytesAtOom !== undefined) {
-      const fitted = hasGrants ? this.#bytesAtOom : this.bytes;
-      this.#bytesMax = Math.min(this.#bytesMax, fitted * fractionAfterOom);
+      this.#bytesMax = Math.min(this.#bytesMax, this.#bytesAtOom * fractionAfterOom);
     } else if (isSettled && heldBytes > rest * nearlyFullFraction) {
       // Scattered free space is compacted gradually, or at once for a write that needs it.
       const scattered = heldBytes - this.#arena.usedBytes;

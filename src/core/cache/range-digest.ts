@@ -1,5 +1,5 @@
 // Hashes a shard's items so that replicas can compare them. A digest covers only what records
-// determine, and reads no clock. Its definition is part of cluster version 9.
+// determine, and reads no clock. Changing its definition needs a cluster version.
 
 import { Writer } from "../../base/binary.js";
 import { viewOf } from "../../base/byte-ranges.js";

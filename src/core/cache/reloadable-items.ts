@@ -2,7 +2,6 @@
 // ones, which may exist only in the cache. Automatic cleanup may remove only the former
 // (PROTOCOL §14).
 
-import { introducedIn } from "../../model/feature-versions.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
@@ -19,8 +18,8 @@ export function mayHaveIrreplaceableItems({ dirty }: ShardState, namespace: Name
 }
 
 /** Only write-behind fences a namespace, and the fence invalidates all earlier items. */
-export function marksClientLoads({ dirty, rules }: ShardState, { id }: Namespace): boolean {
-  return rules.clusterVersion >= introducedIn.reloadableRules && dirty.isFenced(id);
+export function marksClientLoads({ dirty }: ShardState, { id }: Namespace): boolean {
+  return dirty.isFenced(id);
 }
 
 /**
@@ -34,7 +33,6 @@ export function isClientLoaded(state: ShardState, namespace: Namespace, item: Ha
 
 /** With `link=writes`, the repeat of a write must tell loaded values from written ones. */
 export function marksAllLoads({ rules }: ShardState, { settings }: Namespace): boolean {
-  if (rules.clusterVersion < introducedIn.linkRepeats) return false;
   return rules.forwardsWrites?.(settings.name) === true;
 }
 

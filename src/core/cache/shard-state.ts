@@ -6,14 +6,12 @@ import { bytesEqual } from "../../base/bytes.js";
 import { hash32 } from "../../base/hash.js";
 import type { PageRef } from "../../model/data-record.js";
 import type { PlainItem } from "../../model/fast-path-item.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import type { ItemCursor } from "../../model/item-run.js";
 import type { MemoryAccount } from "../../model/memory/room.js";
 import { isPageKey } from "../../model/page-key.js";
 import { type RemovalCause, scanEnd } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
-import { TagFloors } from "../compat/tag-floors.js";
 import { BudgetWatchlist } from "./budget/watchlist.js";
 import { DedupeTable } from "./dedupe.js";
 import type { DeferredWrites } from "./deferred-writes.js";
@@ -34,7 +32,6 @@ import type { Namespace } from "./namespace.js";
 import { NamespaceTable } from "./namespace-table.js";
 import type { NodeMemory } from "./node-memory.js";
 import { PageGroups } from "./page-groups.js";
-import type { TagOwner } from "./tags/tag-names.js";
 import { TagSkips } from "./tags/tag-skips.js";
 import { TagStamps } from "./tags/tag-stamps.js";
 import { WriteTimes } from "./write-times.js";
@@ -81,7 +78,6 @@ export class ShardState {
   keyStamps: KeyStamps;
   readonly tags: TagStamps;
   readonly skips: TagSkips;
-  readonly floors: TagFloors<TagOwner>;
   dedupe: DedupeTable;
   /** Separate, so that a flood of invalidations displaces no outcome of a write. */
   reloadableDeletes = new DedupeTable(reloadableDeleteLimits);
@@ -135,12 +131,6 @@ export class ShardState {
     this.skips = new TagSkips(this);
     this.namespaces = new NamespaceTable(this);
     this.watchlist = new BudgetWatchlist(this.namespaces, memory.budgets);
-    this.floors = new TagFloors({
-      names: memory.tags,
-      tags: this.tags,
-      tagsMax: limits.tagStampsMax,
-      rules,
-    });
     this.dedupe = new DedupeTable(limits.dedupe);
     this.leases = new LoadLeases(limits.loadLeasesMax);
   }
@@ -532,10 +522,9 @@ export class ShardState {
    * replicas evict nothing.
    */
   chooseBudgets(): void {
-    const isPrimary = this.isPrimary && this.rules.clusterVersion >= introducedIn.sharedBudgets;
     // ⚑ released-gives-no-items
     const mayEvict = !this.isReleased;
-    this.namespaces.setPrimary(isPrimary, mayEvict);
+    this.namespaces.setPrimary(this.isPrimary, mayEvict);
     this.watchlist.addAll();
   }
 

@@ -99,8 +99,7 @@ export function encodeTables(
   only?: NamespaceSelector,
   versionMax = supportedVersions.newest,
 ): Uint8Array {
-  // The first release expects the oldest tags first.
-  const numbers = state.tags.byNamespace(state.floors.areNeeded);
+  const numbers = state.tags.byNamespace();
   const ids = only === "durable" ? state.durable : only;
   const present = state.allNamespaces().filter(({ id }) => ids?.includes(id) ?? true);
   const namespaces = present.map(({ id, settings, stamps, soft }) => {

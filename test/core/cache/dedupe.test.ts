@@ -59,18 +59,30 @@ describe("a retry", () => {
     expect(primary.send(elsewhere)).toMatchObject({ code: "UNKNOWN_NAMESPACE" });
   });
 
-  it.each([5, 7, 8])("of a write in version %i applies once, with or without a hash", (version) => {
+  describe("with or without a hash", () => {
     const hashes = [undefined, 2 ** 32 - 1];
-    const requestWith = (fingerprint?: number) =>
-      incrementRequest("k", { identity: { ...identityOf("c", 1), fingerprint } });
-    for (const first of hashes) {
-      const primary = new SingleShard({ clusterVersion: version });
-      expect(primary.send(requestWith(first)).kind).toBe("apply");
-      primary.engine.setClusterVersion(8);
-      for (const second of hashes) {
-        expect(primary.send(requestWith(second))).toMatchObject({ status: "REPEATED" });
+    const identity = identityOf("c", 1);
+    const expectRepeated = (primary: SingleShard) => {
+      for (const fingerprint of hashes) {
+        const retry = incrementRequest("k", { identity: { ...identity, fingerprint } });
+        expect(primary.send(retry)).toMatchObject({ status: "REPEATED" });
       }
-    }
+    };
+
+    it.each(hashes)("applies once if its first attempt had the hash %s", (fingerprint) => {
+      const primary = new SingleShard();
+      const request = incrementRequest("k", { identity: { ...identity, fingerprint } });
+      expect(primary.send(request).kind).toBe("apply");
+      expectRepeated(primary);
+    });
+
+    it.each(hashes)("matches a stored outcome with the bare fingerprint %s", (fingerprint) => {
+      const primary = new SingleShard();
+      const outcome = { status: "INCREMENTED", value: 1, expiresAt: shardTime(0) } as const;
+      const dedupe = { ...identity, outcome: { ...outcome, fingerprint } };
+      primary.log({ kind: "outcome", dedupe, insync: false });
+      expectRepeated(primary);
+    });
   });
 
   it("of a no-op returns the same result and is never applied later", () => {

@@ -300,11 +300,10 @@ describe("a read-modify-write", () => {
 
 describe("a partial row", () => {
   const patch = (value: string) => set("a", value, { mapping: "row" });
-  const shardWithRow = (row: string, version = 6): WriteBehindShard => {
+  const shardWithRow = (row: string): WriteBehindShard => {
     const shard = new WriteBehindShard({
       config: { config: { eviction: "lru", maxItemBytes: 1000 } },
     });
-    shard.engine.setClusterVersion(version);
     shard.log({ kind: "fence", namespace: id });
     shard.load("a", row);
     return shard;
@@ -363,10 +362,14 @@ describe("a partial row", () => {
     expect(outcomeOf(shard.send(patch(large("z"))))).toBe("STORED");
   });
 
-  it("logs nothing new while released nodes may have to read it", () => {
-    const shard = shardWithRow("{}", 5);
-    for (const request of [remove("a"), patch('{"x":1}'), patch('{"y":2}')]) shard.send(request);
+  it("builds on a stored item that lists no pending columns", () => {
+    const shard = shardWithRow("{}");
+    const item = { namespace: id, key: utf8("a"), value: utf8('{"x":1}'), expiresAt: shardTime(0) };
+    shard.log({ kind: "dirty", ...item, isGone: false, dedupe: undefined });
     expect([...shard.store.dirtyItems(id)]).toMatchObject([{ pending: undefined }]);
+    expect(flushed(shard)).toBe('{"x":1}');
+    shard.send(patch('{"y":2}'));
+    expect(flushed(shard)).toBe('{"x":1,"y":2}');
   });
 });
 
@@ -374,9 +377,8 @@ describe("a delete with an identity", () => {
   const identity = identityOf("client", 1);
   const plain = { ...deleteRequest("a"), identity };
   const claim = { ...plain, ifFlushed: true, claim: { token: 5, ifVersion: undefined } };
-  const shardAt = (version: number, eviction: "lru" | "volatile-lru" | "none") => {
+  const shardWith = (eviction: "lru" | "volatile-lru" | "none") => {
     const shard = new WriteBehindShard({ config: { config: { eviction } } });
-    shard.engine.setClusterVersion(version);
     shard.send(setRequest("a", "old"));
     return shard;
   };
@@ -389,21 +391,15 @@ describe("a delete with an identity", () => {
   ] as const)(
     "is applied once with eviction=%s, and remembers its result (%#)",
     (eviction, request) => {
-      const shard = shardAt(7, eviction);
+      const shard = shardWith(eviction);
       shard.send(request);
       const repeated = shard.send(request);
       expect(repeated.kind === "answer" && foundItem(repeated.outcome)).toBe(true);
     },
   );
 
-  it("logs a plain record for a copy, and before cluster version 7", () => {
-    for (const shard of [shardAt(7, "lru"), shardAt(6, "none")]) {
-      expect(shard.send(plain)).toMatchObject({ records: [{ kind: "delete" }] });
-    }
-  });
-
   it("keeps its identity unused while its claim waits for a flush", () => {
-    const shard = shardAt(7, "lru");
+    const shard = shardWith("lru");
     shard.send(set("a", "unflushed"));
     expect(outcomeOf(shard.send(claim))).toBe("ORIGIN_BUSY");
     shard.clean();
@@ -411,7 +407,7 @@ describe("a delete with an identity", () => {
   });
 
   it("is not acknowledged under another write policy once it is claimed", () => {
-    const shard = shardAt(7, "lru");
+    const shard = shardWith("lru");
     shard.send(claim);
     for (const request of [plain, { ...remove("a"), identity }]) {
       expect(outcomeOf(shard.send(request))).toBe("INDETERMINATE");

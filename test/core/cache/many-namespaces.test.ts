@@ -33,7 +33,7 @@ describe("an unused namespace", () => {
       holders: [],
       limits: defaultCacheLimits,
       memory: new NodeMemory({}),
-      rules: { clusterVersion: 2 },
+      rules: { clusterVersion: 10 },
     });
     const at = { sequence: sequence(firstEpoch), now: shardTime(1) };
     for (let i = 0; i < count; i++) applyRecord(state, namespaceRecord(i), at);
@@ -149,7 +149,7 @@ describe("namespace names", () => {
 
 it("keeps nothing of a deleted namespace on a replica that never evicts", async () => {
   const parts = { limits: defaultCacheLimits, memory: new NodeMemory({}), holders: [] };
-  const state = new ShardState({ shard: shardId(0), rules: { clusterVersion: 2 }, ...parts });
+  const state = new ShardState({ shard: shardId(0), rules: { clusterVersion: 10 }, ...parts });
   const at = { sequence: sequence(firstEpoch), now: shardTime(1) };
   applyRecord(state, namespaceRecord(0), at);
   const namespace = new WeakRef(state.findByName("n0") ?? state);

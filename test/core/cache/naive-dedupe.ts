@@ -54,9 +54,9 @@ export class NaiveDedupe {
     this.#sessions = [...this.#sessions.filter((one) => one !== session), session];
   }
 
-  /** From cluster version 8, only the namespace of an applied request may repeat it. */
-  bind(request: MutationRequest, namespace: number | undefined, clusterVersion: number): void {
-    if (clusterVersion < 8 || !("identity" in request) || request.identity === undefined) return;
+  /** Only the namespace of an applied request may repeat it. */
+  bind(request: MutationRequest, namespace: number | undefined): void {
+    if (!("identity" in request) || request.identity === undefined) return;
     const row = this.lookup(request.identity.clientId, request.identity.requestSeq, 0);
     if (typeof row === "object") row.namespace = namespace;
   }

@@ -24,7 +24,6 @@ type NamespaceState = Omit<NaiveNamespace, "order">;
 type EvaluationPoint = {
   readonly now: number;
   readonly last: number;
-  readonly clusterVersion: number;
   /** Finds a dead item that the store still has, for a model that does not track those. */
   readonly unfreed?: (namespace: number, key: string) => NaiveItem | undefined;
 };
@@ -95,17 +94,12 @@ function expectedSet(
     model.tooLate(namespace.id, key, request.tags, request.loadStamp);
   const present = model.find(namespace.id, key) ?? at.unfreed?.(namespace.id, key);
   const isOvertaken =
-    at.clusterVersion >= 4 &&
-    request.condition.kind === "none" &&
-    (present?.version ?? 0) > (request.loadStamp ?? at.last);
+    request.condition.kind === "none" && (present?.version ?? 0) > (request.loadStamp ?? at.last);
   if (late || isOvertaken || !isMet(request.condition, live)) {
     return { kind: "answer", status: "CONDITION_NOT_MET", version: live?.version ?? 0 };
   }
   const { condition } = request;
-  const marksLoads =
-    namespace.config.eviction === "none"
-      ? at.clusterVersion >= 4
-      : at.clusterVersion >= 6 && request.tags.length === 0;
+  const marksLoads = namespace.config.eviction === "none" || request.tags.length === 0;
   const expiresAt = expiry(context, request.ttl);
   return expectedStore(
     context,

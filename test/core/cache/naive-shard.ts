@@ -30,15 +30,11 @@ export type NaiveNamespace = {
   order: NaiveOrder;
 };
 
-/**
- * Covers the whole namespace unless `tag` or `floor` is set. `floor` covers all tagged items with a
- * lower stamp.
- */
+/** Covers the whole namespace unless `tag` is set. */
 type Invalidation = {
   readonly namespace: number;
   readonly at: number;
   readonly tag?: string;
-  readonly floor?: number;
 };
 
 /** The engine's expected result, except for eviction victims, which are checked by their effect. */
@@ -76,19 +72,14 @@ export class NaiveShard {
   readonly namespaces: NaiveNamespace[] = [];
   items: NaiveItem[] = [];
   readonly dedupe: NaiveDedupe;
-  readonly #tagsMax: number;
   /** The sequence of each key's last delete. */
   readonly #deletes = new Map<string, number>();
   #invalidations: Invalidation[] = [];
   /** The last TIME record's time. */
   #time = 0;
 
-  constructor(
-    limits: { clientsMax: number; rowsPerClientMax: number; sessionMs: number },
-    tagsMax: number,
-  ) {
+  constructor(limits: { clientsMax: number; rowsPerClientMax: number; sessionMs: number }) {
     this.dedupe = new NaiveDedupe(limits);
-    this.#tagsMax = tagsMax;
   }
 
   named(name: string): NaiveNamespace | undefined {
@@ -103,10 +94,9 @@ export class NaiveShard {
   invalidatedAt(item: Pick<NaiveItem, "namespace" | "stamp" | "tags">): number[] {
     return this.#invalidations
       .filter((one) => one.namespace === item.namespace)
-      .filter((one) => {
-        if (one.floor !== undefined) return item.tags.length > 0 && item.stamp < one.floor;
-        return item.stamp < one.at && (one.tag === undefined || item.tags.includes(one.tag));
-      })
+      .filter(
+        (one) => item.stamp < one.at && (one.tag === undefined || item.tags.includes(one.tag)),
+      )
       .map((one) => one.at);
   }
 
@@ -166,31 +156,6 @@ export class NaiveShard {
     this.#invalidations.push({ namespace, at, ...tagField });
   }
 
-  /**
-   * The tags that must be evicted from the tag table before `tags` are invalidated, lowest stamp
-   * first.
-   */
-  tagsToEvict(namespace: number, tags: readonly string[]): { namespace: number; tag: string }[] {
-    const stamps = this.#tagStamps();
-    const matches = (one: Invalidation, tag: string) =>
-      one.namespace === namespace && one.tag === tag;
-    const fresh = tags.filter((tag) => !stamps.some((one) => matches(one, tag)));
-    const excess = stamps.length + fresh.length - this.#tagsMax;
-    return stamps
-      .filter((one) => !tags.some((tag) => matches(one, tag)))
-      .sort((a, b) => a.at - b.at)
-      .slice(0, Math.max(0, excess))
-      .map((one) => ({ namespace: one.namespace, tag: one.tag ?? "" }));
-  }
-
-  evictTag(namespace: number, tag: string, at: number): void {
-    const floor = this.#tagStamps().find((one) => one.namespace === namespace && one.tag === tag);
-    this.#invalidations = this.#invalidations.filter(
-      (one) => one.namespace !== namespace || one.tag !== tag,
-    );
-    if (floor !== undefined) this.#invalidations.push({ namespace, at, floor: floor.at });
-  }
-
   /** Applies a TIME record, which expires items and idle sessions. */
   advanceTime(now: number): void {
     this.#time = now;
@@ -202,14 +167,5 @@ export class NaiveShard {
     this.#invalidations = this.#invalidations.filter((one) => one.namespace !== namespace);
     const at = this.namespaces.findIndex((one) => one.id === namespace);
     if (at >= 0) this.namespaces.splice(at, 1);
-  }
-
-  /** The last invalidation of each tag. */
-  #tagStamps(): Invalidation[] {
-    const last = new Map<string, Invalidation>();
-    for (const one of this.#invalidations) {
-      if (one.tag !== undefined) last.set(JSON.stringify([one.namespace, one.tag]), one);
-    }
-    return [...last.values()];
   }
 }

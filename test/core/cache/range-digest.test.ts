@@ -6,7 +6,6 @@ import { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { Comparison } from "../../../src/core/replication/verify/comparison.js";
-import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../../src/model/ids.js";
 import { type MutationRequest, type ShardStore, scanEnd } from "../../../src/model/shard-store.js";
@@ -15,7 +14,6 @@ import { configRecord, firstEpoch, invalidateRequest, setRequest } from "./reque
 
 function openStore() {
   const engine = createCacheEngine();
-  engine.setClusterVersion(supportedVersions.newest);
   return engine.open(shardId(1));
 }
 

@@ -6,7 +6,6 @@ import { checkStore, digestOf } from "../../../jepsen-like/invariants/store-chec
 import { Reader, Writer } from "../../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
-import { type ClusterVersion, supportedVersions } from "../../../src/model/cluster-version.js";
 import type { DataRecord, MutationOutcome, SetRecord } from "../../../src/model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../../src/model/data-record-codec.js";
 import { epoch, namespaceId, sequence, shardId, shardTime } from "../../../src/model/ids.js";
@@ -21,7 +20,6 @@ import { requestOf } from "./step-requests.js";
 import { keyNames, namespaceNames, type Step } from "./steps.js";
 
 export const smallLimits = {
-  tagStampsMax: 3,
   keyStampBuckets: 2 ** 13,
   dedupe: { clientsMax: 3, rowsPerClientMax: 3, sessionMs: 250 },
 };
@@ -40,24 +38,19 @@ export class ShardWorld {
   readonly primary: ShardStore = this.engine.open(shardId(1));
   readonly #backupEngine = createCacheEngine({ limits: smallLimits });
   readonly backup: ShardStore = this.#backupEngine.open(shardId(1));
-  readonly model = new NaiveShard(smallLimits.dedupe, smallLimits.tagStampsMax);
+  readonly model = new NaiveShard(smallLimits.dedupe);
   /** Called with every record after the primary applied it. */
   onRecord: (at: number, record: DataRecord, now: number) => void = () => {};
   last = firstEpoch - 1;
   now = 1000;
   /** Whether acknowledgements reach the backup late, so that it holds dead items for longer. */
   readonly #lagging: boolean;
-  readonly #clusterVersion: ClusterVersion;
   #configVersion = 10;
   #nextNamespace = 1;
   readonly #buckets = new Set<number>();
 
-  constructor(options: { readonly lagging: boolean; readonly clusterVersion?: ClusterVersion }) {
+  constructor(options: { readonly lagging: boolean }) {
     this.#lagging = options.lagging;
-    const { clusterVersion = supportedVersions.newest } = options;
-    this.#clusterVersion = clusterVersion;
-    for (const engine of [this.engine, this.#backupEngine])
-      engine.setClusterVersion(clusterVersion);
     this.log({ kind: "epoch", epoch: epoch(1) });
     for (const name of namespaceNames) this.#create(name);
   }
@@ -188,7 +181,7 @@ export class ShardWorld {
   }
 
   #mutate(request: MutationRequest): void {
-    const at = { now: this.now, last: this.last, clusterVersion: this.#clusterVersion };
+    const at = { now: this.now, last: this.last };
     const expected = expectedOf(this.model, request, at);
     const context = { now: shardTime(this.now), last: sequence(this.last) };
     const before = digestOf(this.primary, context.now);
@@ -207,7 +200,7 @@ export class ShardWorld {
       this.#checkVictims(actual.records, expected.put);
     }
     for (const record of actual.records) this.#applyToModel(record, this.log(record));
-    this.model.dedupe.bind(request, this.model.named(request.namespace)?.id, this.#clusterVersion);
+    this.model.dedupe.bind(request, this.model.named(request.namespace)?.id);
   }
 
   /** The fast path must produce the same record for a plain set as the general path. */
@@ -312,7 +305,6 @@ export class ShardWorld {
     else if (record.kind === "delete") model.delete(record.namespace, fromUtf8(record.key), at);
     else if (record.kind === "invalidate-tag") model.invalidate(record.namespace, at, record.tag);
     else if (record.kind === "invalidate-namespace") model.invalidate(record.namespace, at);
-    else if (record.kind === "tag-floor") model.evictTag(record.namespace, record.tag, at);
     else if (record.kind === "touch") {
       const item = model.find(record.namespace, fromUtf8(record.key));
       if (item !== undefined) item.expiresAt = record.expiresAt;

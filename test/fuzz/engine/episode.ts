@@ -2,7 +2,6 @@
 // each with its replicas on different nodes. A seed always produces the same steps.
 
 import { Random } from "../../../src/base/random.js";
-import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { shardId } from "../../../src/model/ids.js";
 import { check, checkEqual } from "./check.js";
 import type { FuzzLimits } from "./fuzz-model.js";
@@ -16,7 +15,6 @@ export type Failure = { readonly step: number; readonly error: Error; readonly r
 
 /** Small, so that every table overflows. */
 const limits: FuzzLimits = {
-  tagStampsMax: 8,
   keyStampBuckets: 512,
   dedupe: { clientsMax: 3, rowsPerClientMax: 4, sessionMs: 5000 },
 };
@@ -36,8 +34,7 @@ export class Episode {
     const random = this.#random;
     const swarm = randomSwarm(random);
     this.#swarm = swarm;
-    const version = seed % 2 === 0 ? supportedVersions.newest : supportedVersions.oldest;
-    const node = () => new FuzzNode(limits, swarm.pageBytes, version);
+    const node = () => new FuzzNode(limits, swarm.pageBytes);
     const [a, b, c] = [node(), node(), node()];
     this.#nodes = [a, b, c];
     const rotations = [[a, b, c] as const, [b, c, a] as const, [c, a, b] as const];

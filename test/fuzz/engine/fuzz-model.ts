@@ -23,7 +23,6 @@ export type FuzzNamespace = Omit<NaiveNamespace, "order"> & {
 
 /** The bounds that the model shares with the store. */
 export type FuzzLimits = {
-  readonly tagStampsMax: number;
   readonly keyStampBuckets: number;
   readonly dedupe: ConstructorParameters<typeof NaiveDedupe>[0];
 };

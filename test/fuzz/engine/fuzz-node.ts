@@ -2,21 +2,17 @@
 // without side effects.
 
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
-import type { ClusterVersion } from "../../../src/model/cluster-version.js";
 import type { CacheEngine } from "../../../src/model/shard-store.js";
 import type { FuzzLimits } from "./fuzz-model.js";
 
 export class FuzzNode {
   readonly engine: CacheEngine;
-  readonly clusterVersion: ClusterVersion;
   isOutOfMemory = false;
 
   /** @param pageBytes small pages are allocated, filled and freed more often */
-  constructor(limits: FuzzLimits, pageBytes: number, clusterVersion: ClusterVersion) {
+  constructor(limits: FuzzLimits, pageBytes: number) {
     const allocate = (bytes: number) => (this.isOutOfMemory ? undefined : new ArrayBuffer(bytes));
     this.engine = createCacheEngine({ limits, memory: { pageBytes, allocate } });
-    this.clusterVersion = clusterVersion;
-    this.engine.setClusterVersion(clusterVersion);
   }
 
   /** Applies a change to a replica, retrying with more memory if it runs out. */

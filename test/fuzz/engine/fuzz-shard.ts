@@ -43,6 +43,7 @@ export class FuzzShard {
     increment: (name) => this.#mutate(this.#requests.increment(name)),
     invalidateTags: (name) => {
       if (this.#swarm.tags.length > 0) this.#mutate(this.#requests.invalidate(name, 3));
+      if (this.#random.chance(0.1)) this.#logTagFloor(name);
     },
     invalidateNamespace: (name) => this.#mutate(this.#requests.invalidate(name, 0)),
     wait: () => {
@@ -138,13 +139,12 @@ export class FuzzShard {
     const { replicas, model } = this;
     this.lastRequest = request;
     const moment = { now: replicas.now as ShardTime, last: replicas.last as Sequence };
-    const { clusterVersion } = replicas;
     const fastRecords = decideOnFastPath(replicas.primary, request, moment);
     const evaluation = replicas.primary.evaluate(request, moment);
     // A dead item rejects an older stamped set only until it is freed, so both results are right.
     const isRejected = "outcome" in evaluation && evaluation.outcome.status === "CONDITION_NOT_MET";
     const unfreed = (id: number, key: string) => (isRejected ? model.findDead(id, key) : undefined);
-    const expected = expectedOf(model, request, { ...moment, clusterVersion, unfreed });
+    const expected = expectedOf(model, request, { ...moment, unfreed });
     const isFull =
       evaluation.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(evaluation.code);
     if (fastRecords !== undefined) {
@@ -169,10 +169,19 @@ export class FuzzShard {
     const put = expected.kind === "apply" ? expected.put : undefined;
     if (put !== undefined) this.#budget.checkVictims(put, evaluation.records.slice(0, -1));
     for (const record of evaluation.records) this.#apply(record);
-    model.dedupe.bind(request, model.named(request.namespace)?.id, clusterVersion);
+    model.dedupe.bind(request, model.named(request.namespace)?.id);
     if (put === undefined) return;
     const set = evaluation.records.at(-1) as SetRecord;
     this.#budget.checkWithinBudget(put.namespace, () => this.#apply({ ...set, dedupe: undefined }));
+  }
+
+  /** No request causes this record, but the log in an old checkpoint may have it. */
+  #logTagFloor(name: string): void {
+    const { id, tags } = this.#namespace(name);
+    const [oldest] = [...tags].sort((a, b) => a[1] - b[1]);
+    if (oldest === undefined) return;
+    const [tag, floor] = oldest;
+    this.#apply({ kind: "tag-floor", namespace: namespaceId(id), tag, floor: floor as Sequence });
   }
 
   /** Logs a record and applies it to the model. */

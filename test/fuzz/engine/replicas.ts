@@ -51,10 +51,6 @@ export class Replicas {
     this.#beginEpoch();
   }
 
-  get clusterVersion(): number {
-    return this.#spare.clusterVersion;
-  }
-
   get primary(): ShardStore {
     return this.#primary.store;
   }

@@ -316,8 +316,6 @@ export function limitsOf({ maxBytes, maxItems }: StoredConfig): Amount {
   return { bytes: maxBytes, items: maxItems === 0 ? unlimited.items : maxItems };
 }
 
-/** A shard's share, capped by the nodes' memory. `eviction: none` keeps all of it. */
-export function shareOf({ config, ...shares }: ResolvedNamespace, allowance: number): Amount {
-  const fraction = config.eviction === "none" ? 1 : allowance;
-  return { bytes: Math.floor(shares.shareBytes * fraction), items: shares.shareItems };
+export function shareOf({ shareBytes, shareItems }: ResolvedNamespace): Amount {
+  return { bytes: shareBytes, items: shareItems };
 }

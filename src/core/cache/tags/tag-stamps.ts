@@ -28,9 +28,6 @@ const markMs = 60_000;
 /** A generation ends when this fraction of the node's tags is new. */
 const generationFraction = 1 / 8;
 
-/** A tag's last invalidation. The number identifies the tag as long as it has this stamp. */
-export type TagStamp = { readonly number: number; readonly stamp: Sequence };
-
 export class TagStamps {
   readonly #names: TagNames;
   /** Stamps by the numbers of their tags. */
@@ -167,7 +164,7 @@ export class TagStamps {
   discardable(max: number, nodeMax = Number.POSITIVE_INFINITY): Sequence {
     this.#ageGenerations(nodeMax);
     if (this.#discardable !== none) return this.#discardable;
-    if (this.#size > Math.min(max, nodeMax)) this.#discardable = this.quantile(discardedFraction);
+    if (this.#size > Math.min(max, nodeMax)) this.#discardable = this.#quantile(discardedFraction);
     else if (this.#outdated !== none) this.#discardable = this.#outdated;
     this.#outdated = none;
     return this.#discardable;
@@ -232,28 +229,18 @@ export class TagStamps {
     this.#marks = [...from.#marks];
   }
 
-  /** The stamps up to a sequence, oldest first. */
-  upTo(through: Sequence): TagStamp[] {
-    const stamps: TagStamp[] = [];
-    this.#forEachStamp((number, stamp) => {
-      if (stamp <= through) stamps.push({ number, stamp });
-    });
-    return stamps.sort((a, b) => a.stamp - b.stamp);
-  }
-
-  /** The numbers of all tags with a stamp, by namespace, and sorted by stamp if requested. */
-  byNamespace(isSorted: boolean): Map<NamespaceId, number[]> {
+  /** The numbers of all tags with a stamp, by namespace. */
+  byNamespace(): Map<NamespaceId, number[]> {
     const numbers = new Map<NamespaceId, number[]>();
     this.#forEachStamp((number) => {
       const owner = this.#names.ownerOf(number);
       appendTo(numbers, owner, number);
     });
-    if (isSorted) for (const list of numbers.values()) list.sort((a, b) => this.at(a) - this.at(b));
     return numbers;
   }
 
   /** The sequence below which about this fraction of the stamps lies. */
-  quantile(fraction: number): Sequence {
+  #quantile(fraction: number): Sequence {
     const samples: number[] = [];
     const step = Math.max(1, Math.floor((this.#pages.length * pageStamps) / samplesMax));
     for (let number = 0; number < this.#pages.length * pageStamps; number += step) {

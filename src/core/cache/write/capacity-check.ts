@@ -152,7 +152,7 @@ function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: 
   );
 }
 
-/** Rejects a field that nodes of an older release may not support. */
+/** Rejects a field that the previous release cannot decode, while it may still run. */
 function checkFields({ rules }: ShardState, item: NewItem["item"]): Refusal | undefined {
   if (rules.clusterVersion === supportedVersions.newest) return undefined;
   const versions = { needed: rareFields.neededVersion(item), present: rules.clusterVersion };

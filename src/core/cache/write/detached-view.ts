@@ -228,7 +228,7 @@ class DetachedView implements StepItems {
   }
 
   allowManyKeys(): void {
-    // No-op: from cluster version 4, every step may use that many keys.
+    // No-op: every step may use that many keys.
   }
 
   awaitReplicas(): void {

@@ -104,7 +104,7 @@ function replayResponse(
   if (earlier.kind === "new") return undefined;
   if (earlier.kind === "expired") {
     // An invalidation must not fail because of a table that it does not use.
-    if (kind === "delete" && !isDeduplicated(state, state.findByName(namespace), request)) {
+    if (kind === "delete" && !isDeduplicated(state.findByName(namespace), request)) {
       return undefined;
     }
     const text = `request_seq ${identity.requestSeq} of client ${identity.clientId}`;

@@ -4,13 +4,11 @@ import { hash32 } from "../../../base/hash.js";
 import type { DataRecord, Dedupe } from "../../../model/data-record.js";
 import type { DeleteRequest, InvalidateShardRequest } from "../../../model/data-request.js";
 import { deleteOutcome } from "../../../model/delete-outcome.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import type { ShardTime } from "../../../model/ids.js";
 import type { Evaluation } from "../../../model/shard-store.js";
 import { none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import { isIrreplaceable, isWritten, mayHaveIrreplaceableItems } from "../reloadable-items.js";
-import type { ShardState } from "../shard-state.js";
 import { checkTags, refuse } from "./request-check.js";
 import { type Decision, dirtyMessage, storedOutcome, type Target } from "./write-context.js";
 
@@ -42,11 +40,11 @@ export function decideDelete(
   if (version !== undefined && !decision.meetsCondition({ kind: "if-version", version }, target)) {
     return decision.withOutcomeRecord(decision.conditionFailed(target, true));
   }
-  const hasOutcome = isDeduplicated(state, namespace, request);
+  const hasOutcome = isDeduplicated(namespace, request);
   const outcome = hasOutcome ? deleteOutcome(live !== none, claim) : storedOutcome;
   const ofReloadable = hasOutcome
     ? undefined
-    : reloadableDeleteOf(decision, request, live !== none);
+    : reloadableDeleteOf(namespace, request, live !== none);
   // ⚑ delete-is-remembered
   const dedupe = hasOutcome ? decision.dedupe(outcome) : ofReloadable;
   const record: DataRecord =
@@ -65,12 +63,11 @@ export function decideDelete(
 
 /** The outcome of a delete that may run again, but whose caller still needs its first result. */
 function reloadableDeleteOf(
-  { state, namespace }: Decision,
+  namespace: Namespace,
   { identity, key, soft }: DeleteRequest,
   existed: boolean,
 ): Dedupe | undefined {
-  if (!identity || soft || state.rules.clusterVersion < introducedIn.reloadableDeletes)
-    return undefined;
+  if (!identity || soft) return undefined;
   const { clientId, requestSeq, ackedUpTo } = identity;
   const outcome = {
     status: "COPY_DELETED",
@@ -102,14 +99,10 @@ function keyFingerprint({ id }: Namespace, key: Uint8Array): number {
 
 /** Whether a delete must apply at most once. For a reloadable item, a repeat only evicts. */
 export function isDeduplicated(
-  { rules }: ShardState,
   namespace: Namespace | undefined,
   { claim, identity }: DeleteRequest,
 ): boolean {
-  // The sender of a claim has checked the cluster version, and may know it before this node does.
-  if (claim !== undefined) return true;
-  if (identity === undefined || rules.clusterVersion < introducedIn.writeClaims) return false;
-  return namespace?.mayRefuse === true;
+  return claim !== undefined || (identity !== undefined && namespace?.mayRefuse === true);
 }
 
 /** One record, so that no failover can keep the delete and lose its outcome. */
@@ -138,10 +131,6 @@ export function decideInvalidation(
     );
   }
   const tags = [...new Set(request.tags)];
-  const { batchTagsMax } = decision.state.floors;
-  if (tags.length > batchTagsMax) {
-    return refuse("INVALID_ARGUMENT", `cannot invalidate more than ${batchTagsMax} tags at once`);
-  }
   return {
     kind: "apply",
     records: recordsOf(decision, request, tags),
@@ -158,19 +147,16 @@ function recordsOf(
   tags: readonly string[],
 ): DataRecord[] {
   const { id: namespace, isVolatile } = decision.namespace;
-  const isGap = local === "gap" && decision.state.rules.clusterVersion >= introducedIn.gapRecords;
   // ⚑ gap-spares-unevictable
-  if (isGap) return [{ kind: "link-gap", namespace, isVolatile, isSoft: !!soft && !isVolatile }];
+  if (local === "gap")
+    return [{ kind: "link-gap", namespace, isVolatile, isSoft: !!soft && !isVolatile }];
   return soft ? softRecords(decision, tags) : hardRecords(decision, tags);
 }
 
 /** Invalidates these tags of the namespace, or all of it if there are none. */
-function hardRecords({ state, namespace }: Decision, tags: readonly string[]): DataRecord[] {
-  const { id } = namespace;
+function hardRecords({ namespace: { id } }: Decision, tags: readonly string[]): DataRecord[] {
   if (tags.length === 0) return [{ kind: "invalidate-namespace", namespace: id }];
-  const records: DataRecord[] = state.floors.evictionsFor(namespace, tags);
-  for (const tag of tags) records.push({ kind: "invalidate-tag", namespace: id, tag });
-  return records;
+  return tags.map((tag) => ({ kind: "invalidate-tag", namespace: id, tag }));
 }
 
 /** Makes the items with these tags stale, or all items of the namespace if there are none. */

@@ -10,7 +10,6 @@ import {
   valueProblem,
 } from "../../../model/argument-check.js";
 import type { ErrorCode } from "../../../model/cache-error.js";
-import type { ClusterVersion } from "../../../model/cluster-version.js";
 import { type DataRecord, dataRecord } from "../../../model/data-record.js";
 import type {
   IncrementRequest,
@@ -20,7 +19,6 @@ import type {
   TtlChoice,
 } from "../../../model/data-request.js";
 import { limits } from "../../../model/limits.js";
-import { tagVersionProblem } from "../../../model/tag-limit.js";
 
 export type RequestRefusal = {
   readonly kind: "refuse";
@@ -45,7 +43,7 @@ export function checkCondition(condition: SetCondition): RequestRefusal | undefi
 }
 
 /** Checks a set, except its key. */
-export function checkSet(request: SetRequest, version: ClusterVersion): RequestRefusal | undefined {
+export function checkSet(request: SetRequest): RequestRefusal | undefined {
   return refusalOf(
     valueProblem(request.value) ??
       ttlProblem(request.ttl) ??
@@ -53,7 +51,7 @@ export function checkSet(request: SetRequest, version: ClusterVersion): RequestR
       numberProblem("grace_ms", request.graceMs ?? 0, 0, limits.ttlMsMax) ??
       numberProblem("load_stamp", request.loadStamp ?? 0, 0, Number.MAX_SAFE_INTEGER) ??
       conditionProblem(request.condition) ??
-      checkItemTags(request.tags, version),
+      tagsProblem(request.tags),
   );
 }
 
@@ -82,11 +80,8 @@ export function checkIdentity(identity: RequestIdentity): RequestRefusal | undef
 }
 
 /** Checks the tags that a write gives an item. */
-export function checkItemTags(
-  tags: readonly string[],
-  version: ClusterVersion,
-): RequestRefusal | undefined {
-  return refusalOf(tagsProblem(tags) ?? tagVersionProblem(tags, version));
+export function checkItemTags(tags: readonly string[]): RequestRefusal | undefined {
+  return refusalOf(tagsProblem(tags));
 }
 
 /**

@@ -15,7 +15,6 @@ import { CacheError, invalid } from "../../../model/cache-error.js";
 import type { GroupChange, PageChange, PageRef } from "../../../model/data-record.js";
 import type { StepRequest, TtlChoice } from "../../../model/data-request.js";
 import { errorFor } from "../../../model/error-reason.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import type { Sequence, ShardTime, Slot } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import { aliasEmptyKey } from "../../../model/one-slot.js";
@@ -55,6 +54,9 @@ export class StepView implements StepItems {
   /** The key of each counted lookup of a read-only step. */
   readonly keysRead: Uint8Array[] = [];
   readonly hasWaited: boolean;
+  readonly mayDefer = true;
+  readonly hasPages = true;
+  readonly hasLargeRecords = true;
   /**
    * Whether the step replays a long operation's writes. That operation has counted its reads and
    * its keys, and does not return to a key that it has written, so drafts need no index.
@@ -74,7 +76,6 @@ export class StepView implements StepItems {
   /** Caches the last key looked up, since a command uses the same key several times. */
   #lastKey: Uint8Array | undefined;
   #bytes = 0;
-  #keysMax: number;
   /** How many items were given new pages. */
   #pagedItems = 0;
   #command = 1;
@@ -90,7 +91,6 @@ export class StepView implements StepItems {
     this.key = request.key;
     this.last = last;
     this.isReplay = request.isReplay === true;
-    this.#keysMax = this.mayDefer ? limits.longStepChangesMax : limits.stepChangesMax;
     this.hasWaited = (request.waitedMs ?? 0) > 0;
     // ⚑ steps-keep-their-clock
     this.#behindMs = decision.state.mergeHistory.behindMs(this.#slot);
@@ -128,18 +128,6 @@ export class StepView implements StepItems {
     if (this.#request.isRead) this.keysRead.push(draft.key);
   }
 
-  get hasPages(): boolean {
-    return this.#decision.state.rules.clusterVersion >= introducedIn.pages;
-  }
-
-  get hasLargeRecords(): boolean {
-    return this.mayDefer;
-  }
-
-  get mayDefer(): boolean {
-    return this.#decision.state.rules.clusterVersion >= introducedIn.longSteps;
-  }
-
   pages(key: Uint8Array): StepPages | undefined {
     const draft = this.#draftOf(key);
     const stored = draft.pages === undefined ? draft.storedPages : undefined;
@@ -155,8 +143,7 @@ export class StepView implements StepItems {
   set(key: Uint8Array, value: Uint8Array, { ttl, tags, pages }: StepWrite): void {
     const draft = this.#draftForWrite(key);
     const distinct = tags.length < 2 ? tags : [...new Set(tags)];
-    const { clusterVersion } = this.#decision.state.rules;
-    assertValid(checkValue(value) ?? checkItemTags(distinct, clusterVersion));
+    assertValid(checkValue(value) ?? checkItemTags(distinct));
     // Only the last value written to a key is in the record.
     this.#count(value.length - (draft.change === "set" ? draft.value.length : 0));
     const isRetained = ttl === "keep" && draft.exists;
@@ -215,8 +202,7 @@ export class StepView implements StepItems {
   }
 
   allowManyKeys(): void {
-    // Older nodes could not decode such a large record.
-    if (this.hasPages) this.#keysMax = limits.longStepChangesMax;
+    // No-op: every step may use that many keys.
   }
 
   wait(wait: StepWait): void {
@@ -301,8 +287,7 @@ export class StepView implements StepItems {
       }
     }
     // No replica could decode a record with more pages.
-    const pagesMax = this.mayDefer ? limits.longStepPagesMax : limits.stepPagesMax;
-    if (written.length > pagesMax) throw tooManyPages(pagesMax);
+    if (written.length > limits.longStepPagesMax) throw tooManyPages(limits.longStepPagesMax);
     return written;
   }
 
@@ -323,7 +308,7 @@ export class StepView implements StepItems {
     for (const change of changes) {
       if (change.kind === "set") for (const tag of change.tags) bytes += utf8Length(tag);
     }
-    const bytesMax = this.mayDefer ? limits.longStepBytesMax : limits.taggedStepBytesMax;
+    const bytesMax = limits.longStepBytesMax;
     if (bytes <= bytesMax) return;
     const text = `an atomic operation writes at most ${bytesMax} bytes, including its items' tags`;
     throw new CacheError("ITEM_TOO_LARGE", text);
@@ -333,7 +318,6 @@ export class StepView implements StepItems {
   #count(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes <= limits.stepBytesMax) return;
-    if (!this.mayDefer) throw tooManyBytes(limits.stepBytesMax);
     if (!this.isReplay) throw errorFor("slice-exceeded");
     if (this.#bytes > limits.longStepBytesMax) throw tooManyBytes(limits.longStepBytesMax);
   }
@@ -350,8 +334,8 @@ export class StepView implements StepItems {
       throw new CacheError("ORIGIN_BUSY", dirtyMessage);
     }
     if (draft.change === undefined) this.#count(key.length);
-    if (this.isReplay || this.#drafts.length <= this.#keysMax) return draft;
-    throw tooManyKeys(this.#keysMax);
+    if (this.isReplay || this.#drafts.length <= limits.longStepChangesMax) return draft;
+    throw tooManyKeys(limits.longStepChangesMax);
   }
 
   #draftOf(key: Uint8Array): Draft {

@@ -3,16 +3,14 @@
 
 import type { StepProgram } from "../../../model/atomic-operation.js";
 import { CacheError } from "../../../model/cache-error.js";
-import { versionRequiredError } from "../../../model/cluster-version.js";
 import { isRateLimitCall } from "../../../model/coordination/coordinate.js";
 import type { GroupRecord } from "../../../model/data-record.js";
 import type { StepRequest } from "../../../model/data-request.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import { limits } from "../../../model/limits.js";
 import type { Evaluation } from "../../../model/shard-store.js";
 import { reusePageBuffers } from "../page-edits.js";
 import { planEvictions } from "./capacity-check.js";
-import { type RequestRefusal, refuse } from "./request-check.js";
+import { refuse } from "./request-check.js";
 import { StepView } from "./step-view.js";
 import { type Decision, storedOutcome } from "./write-context.js";
 
@@ -21,15 +19,6 @@ export function decideStep(
   request: StepRequest,
   program: StepProgram | undefined,
 ): Evaluation {
-  const { clusterVersion } = decision.state.rules;
-  if (clusterVersion < introducedIn.steps) {
-    return refusalOf(
-      versionRequiredError("an atomic operation", {
-        needed: introducedIn.steps,
-        present: clusterVersion,
-      }),
-    );
-  }
   if (program === undefined)
     return refuse("UNIMPLEMENTED", "this node has no engine for atomic operations");
   reusePageBuffers();
@@ -40,7 +29,7 @@ export function decideStep(
     return commit(decision, request, view, program(request.call, view));
   } catch (error) {
     // Nothing has been changed yet.
-    if (error instanceof CacheError) return refusalOf(error);
+    if (error instanceof CacheError) return refuse(error.code, error.message);
     throw error;
   }
 }
@@ -106,13 +95,7 @@ function commit(
 }
 
 /** In an unevictable namespace, the reply of a pop may be the only copy of a job. */
-function resultBytesMax({ state, namespace }: Decision): number {
-  const isSupported = state.rules.clusterVersion >= introducedIn.largeResults;
+function resultBytesMax({ namespace }: Decision): number {
   // ⚑ large-job-is-logged
-  const isLogged = isSupported && namespace.mayRefuse;
-  return isLogged ? limits.unevictableResultBytesMax : limits.stepResultBytesMax;
-}
-
-function refusalOf({ code, message }: CacheError): RequestRefusal {
-  return refuse(code, message);
+  return namespace.mayRefuse ? limits.unevictableResultBytesMax : limits.stepResultBytesMax;
 }

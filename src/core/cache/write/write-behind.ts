@@ -10,7 +10,6 @@ import {
 } from "../../../model/data-record.js";
 import type { WriteBehindRequest } from "../../../model/data-request.js";
 import { deleteOutcome } from "../../../model/delete-outcome.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import { pendingBytes } from "../../../model/pending-changes.js";
@@ -70,10 +69,9 @@ export function decideWriteBehind(
   const expiresAt = decision.expiry(target, ttl);
   const status = sum === undefined ? "STORED" : "INCREMENTED";
   const existed = target.live !== none;
-  const outcome: MutationOutcome =
-    isGone && decision.state.rules.clusterVersion >= introducedIn.writeClaims
-      ? deleteOutcome(existed)
-      : { status, value: sum ?? 0, expiresAt };
+  const outcome: MutationOutcome = isGone
+    ? deleteOutcome(existed)
+    : { status, value: sum ?? 0, expiresAt };
   const value = change.kind === "set" ? change.value : isGone ? emptyBytes : utf8(String(sum));
   const record: DirtyRecord = {
     kind: "dirty",
@@ -84,10 +82,9 @@ export function decideWriteBehind(
     expiresAt,
     dedupe: decision.dedupe(outcome),
   };
-  const records =
-    isGone || decision.state.rules.clusterVersion < introducedIn.pendingChanges
-      ? planRecords(decision, target, record)
-      : planCombined(decision, target, record, mapping);
+  const records = isGone
+    ? planRecords(decision, target, record)
+    : planCombined(decision, target, record, mapping);
   if ("kind" in records) return records;
   return { kind: "apply", records, insync: true, outcome, existed };
 }
@@ -118,11 +115,7 @@ function planCombined(
   const isNeeded = mapping === "row" || (mapping !== "value" && dirty !== undefined);
   const cached = isNeeded && live !== none ? state.items.value(live).slice() : undefined;
   // A worker has cached that the row is absent.
-  const isNew =
-    live === none &&
-    dirty === undefined &&
-    state.rules.clusterVersion >= introducedIn.newRows &&
-    hasBaseValue(decision, target);
+  const isNew = live === none && dirty === undefined && hasBaseValue(decision, target);
   const plan = (isBase: boolean): Plan => {
     const change = { value: record.value, mapping, dirty, cached, isBase, isNew, id: last + 1 };
     const combined = combineChange(change);

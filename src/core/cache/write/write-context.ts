@@ -5,7 +5,6 @@ import { unreachable } from "../../../base/assert.js";
 import { hash32 } from "../../../base/hash.js";
 import type { Dedupe, MutationOutcome } from "../../../model/data-record.js";
 import type { RequestIdentity, SetCondition, TtlChoice } from "../../../model/data-request.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 import type { WriteConcern } from "../../../model/namespace-config.js";
 import type { Evaluation, EvaluationContext, Eviction } from "../../../model/shard-store.js";
@@ -91,12 +90,8 @@ export class Decision {
     const { identity } = this.#writer;
     if (identity === undefined) return undefined;
     const { clientId, requestSeq, ackedUpTo, fingerprint: hash } = identity;
-    const hasNamespace = this.state.rules.clusterVersion >= introducedIn.namespaceFingerprints;
-    const fingerprint = hasNamespace ? storedFingerprint(this.namespace.id, hash) : hash;
-    // ⚑ fingerprint-needs-version
-    const isSupported = this.state.rules.clusterVersion >= introducedIn.writeFingerprints;
-    const stored = fingerprint !== undefined && isSupported ? { fingerprint, ...outcome } : outcome;
-    return { clientId, requestSeq, ackedUpTo, outcome: stored };
+    const fingerprint = storedFingerprint(this.namespace.id, hash);
+    return { clientId, requestSeq, ackedUpTo, outcome: { fingerprint, ...outcome } };
   }
 
   meetsCondition(condition: SetCondition, { live }: Target): boolean {

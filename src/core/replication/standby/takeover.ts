@@ -156,7 +156,7 @@ export class Takeover {
   #refuseRetry(request: NotedRequest | undefined): void {
     if (request === undefined) return;
     const { clientId, requestSeq: upTo } = request;
-    this.records.push(recordOfCut({ clientId, upTo, raisesFloor: true, clientBytes: 0 }));
+    this.records.push(recordOfCut({ clientId, upTo, clientBytes: 0 }));
   }
 
   #add(note: Note): void {

@@ -133,12 +133,4 @@ describe("shards with a common budget", () => {
     for (let i = 0; i < 20; i++) world.set(0, `more${i}`, 1_000_000);
     expect(world.usage(0).items).toBe(eviction === "none" ? 49 : 39);
   });
-
-  it("shrink by the allowance of an older cluster version", () => {
-    const world = new BudgetFixture(16, { maxBytes: 64 * mib });
-    for (let i = 0; i < 12_000; i++) world.set(0, `k${i}`, 6000);
-    for (const store of world.stores) store.setAllowance(0.5);
-    world.settle();
-    expect(world.usage(0).bytes / mib).toBeCloseTo(32, 1);
-  });
 });

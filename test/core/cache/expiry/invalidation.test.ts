@@ -10,18 +10,9 @@ import {
   invalidateRequest,
   setRequest,
 } from "../requests.js";
-import { SingleShard, type SingleShardOptions } from "../single-shard.js";
+import { SingleShard } from "../single-shard.js";
 
 const tagged = (key: string, ...tags: string[]) => setRequest(key, "v", { tags });
-
-function newShard(options: SingleShardOptions = {}) {
-  return new SingleShard({ limits: { tagStampsMax: 3 }, ...options });
-}
-
-/** A shard that retains only three tag stamps, as in the first release. */
-function version1Shard() {
-  return newShard({ clusterVersion: 1 });
-}
 
 function fill(primary: SingleShard, key: string, loadStamp: number, tags: readonly string[] = []) {
   const evaluation = primary.send(setRequest(key, "late", { loadStamp, tags }));
@@ -30,7 +21,7 @@ function fill(primary: SingleShard, key: string, loadStamp: number, tags: readon
 
 describe("an invalidation", () => {
   it("removes tagged items written before it, but not after", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     for (const request of [tagged("a", "t"), tagged("b", "u", "t"), tagged("c", "u")]) {
       primary.send(request);
     }
@@ -42,7 +33,7 @@ describe("an invalidation", () => {
   });
 
   it("of a tag leaves untagged items and other namespaces alone", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.configure({ id: 8, name: "m" });
     primary.send(setRequest("a", "v"));
     primary.send(setRequest("a", "v", { namespace: "m", tags: ["t"] }));
@@ -55,7 +46,7 @@ describe("an invalidation", () => {
   });
 
   it("removes an item that was read and validated repeatedly", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.send(tagged("a", "t"));
     primary.send(invalidateRequest(["u"]));
     expect(primary.read("a")?.value).toBe("v");
@@ -64,7 +55,7 @@ describe("an invalidation", () => {
   });
 
   it("counts its records", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.send(invalidateRequest(["t", "u", "t"]));
     primary.send(invalidateRequest([]));
     expect(primary.stats()?.invalidations).toBe(3);
@@ -73,7 +64,7 @@ describe("an invalidation", () => {
 
 describe("a late fill", () => {
   it("is discarded if its tag, namespace or key was invalidated during the load", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     const loadStart = primary.last;
     expect(fill(primary, "a", loadStart, ["t"])).toBe("apply");
     primary.send(invalidateRequest(["t"]));
@@ -89,7 +80,7 @@ describe("a late fill", () => {
   });
 
   it("waits for the superseding record and reports the current item", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     const loadStart = primary.last;
     primary.send(deleteRequest("a"));
     const deleted = primary.last;
@@ -106,7 +97,7 @@ describe("a late fill", () => {
   });
 
   it("that was stored is removed by an invalidation newer than its load", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     const loadStart = primary.last;
     primary.send(setRequest("x", "v"));
     expect(fill(primary, "a", loadStart, ["t"])).toBe("apply");
@@ -114,7 +105,7 @@ describe("a late fill", () => {
   });
 
   it("cannot claim a stamp from the future", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     fill(primary, "a", primary.last + 1000, ["t"]);
     primary.send(invalidateRequest(["t"]));
     expect(primary.read("a")).toBeUndefined();
@@ -127,67 +118,52 @@ describe("a late fill", () => {
   });
 });
 
-describe("a full tag table in cluster version 1", () => {
-  it("evicts the oldest stamp and raises the floor for tagged items only", () => {
-    const primary = version1Shard();
+describe("a stored record that replaces a tag's stamp by a floor", () => {
+  /** Invalidates the tag, and returns the record that discards this stamp. */
+  function invalidateAndFloor(shard: SingleShard, tag: string) {
+    shard.send(invalidateRequest([tag]));
+    const floor = sequence(shard.last);
+    return { kind: "tag-floor", namespace: namespaceId(7), tag, floor } as const;
+  }
+
+  it("invalidates only the tagged items below the floor", () => {
+    const primary = new SingleShard();
     primary.send(setRequest("plain", "v"));
     primary.send(tagged("old", "other"));
-    for (const tag of ["t1", "t2", "t3"]) primary.send(invalidateRequest([tag]));
+    const record = invalidateAndFloor(primary, "t1");
     primary.send(tagged("new", "other"));
-    const evaluation = primary.send(invalidateRequest(["t4"]));
-    const kinds = evaluation.kind === "apply" && evaluation.records.map((one) => one.kind);
-    expect(kinds).toEqual(["tag-floor", "invalidate-tag"]);
+    primary.log(record);
     expect(primary.storedKeys(["plain", "old", "new"])).toEqual(["plain", "new"]);
   });
 
-  it("over-invalidates rather than reviving items of an evicted tag", () => {
-    const primary = version1Shard();
+  it("revives neither the items nor the loads of that tag", () => {
+    const primary = new SingleShard();
     primary.send(tagged("a", "t1"));
     const loadStart = primary.last;
-    primary.send(invalidateRequest(["t1"]));
-    primary.send(invalidateRequest(["t2", "t3"]));
-    primary.send(invalidateRequest(["t4", "t5"]));
+    primary.log(invalidateAndFloor(primary, "t1"));
     expect(primary.storedKeys(["a"])).toEqual([]);
     expect(fill(primary, "b", loadStart, ["t1"])).toBe("CONDITION_NOT_MET");
     expect(fill(primary, "b", loadStart)).toBe("apply");
   });
 
   it("invalidates the same items whether or not a replica validated them before", () => {
-    const primary = version1Shard();
-    const other = version1Shard();
-    const replicate = () => {
-      for (const { sequence: at, record } of primary.records.slice(other.records.length)) {
-        other.log(record);
-        expect(other.last).toBe(at);
-      }
-    };
+    const [primary, other] = [new SingleShard(), new SingleShard()];
     primary.send(tagged("a", "x"));
-    for (const tag of ["t1", "t2", "t3"]) primary.send(invalidateRequest([tag]));
+    const floor = invalidateAndFloor(primary, "t1");
     expect(primary.read("a")?.value).toBe("v");
-    primary.send(invalidateRequest(["t4"]));
-    replicate();
+    primary.log(floor);
+    for (const { sequence: at, record } of primary.records.slice(other.records.length)) {
+      other.log(record);
+      expect(other.last).toBe(at);
+    }
     expect(other.storedKeys(["a"])).toEqual(primary.storedKeys(["a"]));
     expect(other.digest()).toBe(primary.digest());
-  });
-
-  it("keeps the current request's tags and evicts the oldest across namespaces", () => {
-    const primary = version1Shard();
-    primary.configure({ id: 8, name: "m" });
-    primary.send(invalidateRequest(["low"], "m"));
-    primary.send(invalidateRequest(["t1", "t2"]));
-    const evaluation = primary.send(invalidateRequest(["t1", "t3"]));
-    expect(evaluation.kind === "apply" && evaluation.records[0]).toMatchObject({
-      kind: "tag-floor",
-      namespace: 8,
-      tag: "low",
-    });
-    expect(primary.refusal(invalidateRequest(["1", "2", "3", "4"]))).toContain("INVALID_ARGUMENT");
   });
 });
 
 describe("a namespace configuration", () => {
   it("invalidates older items only if its generation is higher", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.send(setRequest("a", "v"));
     const loadStart = primary.last;
     primary.configure({ version: 11 });
@@ -198,7 +174,7 @@ describe("a namespace configuration", () => {
   });
 
   it("of a lower version is ignored", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.configure({ version: 5, config: { eviction: "none" } });
     expect(primary.store.resolve("n")).toMatchObject({
       version: 10,
@@ -209,7 +185,7 @@ describe("a namespace configuration", () => {
   });
 
   it("is dropped with all its items, and its name can be reused", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.send(setRequest("a", "v"));
     primary.log({ kind: "drop", namespace: namespaceId(7), version: 11 });
     expect(primary.store.resolve("n")).toBeUndefined();
@@ -226,7 +202,7 @@ describe("a namespace configuration", () => {
   });
 
   it("resolves a name to the newer id while both exist", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.log(configRecord({ id: 9, name: "n" }));
     expect(primary.store.resolve("n")?.id).toBe(9);
     primary.log({ kind: "drop", namespace: namespaceId(9), version: 12 });
@@ -248,7 +224,7 @@ describe("a sweep", () => {
   );
 
   it("frees only items invalidated at or below the acknowledged sequence", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.send(tagged("a", "t"));
     primary.send(tagged("b", "u"));
     primary.send(setRequest("c", "v"));
@@ -264,7 +240,7 @@ describe("a sweep", () => {
   });
 
   it("waits for any number of invalidations that are not acknowledged yet", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     const sequences: number[] = [];
     for (let i = 0; i < 100; i++) {
       primary.configure({ id: 100 + i, name: `m${i}` });
@@ -282,7 +258,7 @@ describe("a sweep", () => {
   });
 
   it("continues after importing another replica's tables", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     primary.send(setRequest("a", "v"));
     primary.send(invalidateRequest([]));
     primary.store.importTables(primary.store.exportTables());
@@ -291,7 +267,7 @@ describe("a sweep", () => {
   });
 
   it("works in small steps and changes no digest", () => {
-    const primary = newShard();
+    const primary = new SingleShard();
     for (let i = 0; i < 500; i++) primary.send(tagged(`k${i}`, i % 2 ? "t" : "u"));
     primary.send(invalidateRequest(["t"]));
     const digest = primary.digest();

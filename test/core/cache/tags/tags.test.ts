@@ -62,7 +62,7 @@ describe("after many tags were invalidated", () => {
   it("the tag table reduces the memory available to items", () => {
     const primary = new SingleShard({ memory: { bytesMax: 2 ** 20 } });
     const freeBytes = () => {
-      primary.engine.allowance(false);
+      primary.engine.capacity(0, 2 ** 20);
       return 2 ** 20 - primary.engine.bytesHeld();
     };
     const before = freeBytes();

@@ -57,20 +57,14 @@ describe("an atomic operation", () => {
     expect(shard.evaluate(step("read {k}a")).kind).toBe("answer");
   });
 
-  it("is rejected in version 3 when its tags would make its record too large for a message", () => {
+  it("is rejected when its tags would make its record too large", () => {
     const tags = Array.from({ length: 16 }, (_, at) => `${at}`.padEnd(256, "x"));
     const steps: StepProgram = (payload, items) => {
       const call = payloadBytes(payload);
-      for (let at = 0; at < 4000; at++) items.set(utf8(`{k}${at}`), call, { ttl: "none", tags });
+      for (let at = 0; at < 21_000; at++) items.set(utf8(`{k}${at}`), call, { ttl: "none", tags });
       return call;
     };
-    const shard = shardWith({ steps, clusterVersion: 3 });
-    expect(shard.refusal(step("v"))).toMatch(/ITEM_TOO_LARGE.*items' tags/);
-  });
-
-  it("requires cluster-wide support", () => {
-    const shard = shardWith({ clusterVersion: 1 });
-    expect(shard.refusal(step("put v {k}a"))).toContain("needs cluster version 2");
+    expect(shardWith({ steps }).refusal(step("v"))).toMatch(/ITEM_TOO_LARGE.*items' tags/);
   });
 
   it("is deduplicated on retry, even by a replica with imported tables", () => {
