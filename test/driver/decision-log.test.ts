@@ -76,7 +76,7 @@ describe("an outage", () => {
       logger: log,
       metrics: { count: () => undefined, gauge: () => undefined },
       state: () => machine.state,
-      shards: () => ({ all: () => [], memory: {} }) as unknown as ShardTable,
+      shards: () => ({ all: () => [], memory: {}, journals: {} }) as unknown as ShardTable,
       origins: new Origins(new Random(1)),
       silentBackups: { poll: () => undefined },
       leader: () => nodeId("n1"),

@@ -43,7 +43,7 @@ export class Episode {
         random,
         acksImmediately: swarm.acksImmediately,
       });
-      return new FuzzShard(replicas, { random, swarm, limits });
+      return new FuzzShard(replicas, { random, swarm, limits, logsTagFloors: seed % 2 === 1 });
     });
   }
 

@@ -34,6 +34,7 @@ export class FuzzShard {
   readonly #swarm: Swarm;
   readonly #requests: RequestMaker;
   readonly #budget: BudgetChecker;
+  readonly #logsTagFloors: boolean;
   /** The handler for each kind of step. Some ignore the namespace argument. */
   readonly #steps: Readonly<Record<ShardStep, (name: string) => void>> = {
     set: (name) => this.#mutate(this.#requests.set(name, this.model, this.replicas.last)),
@@ -43,7 +44,7 @@ export class FuzzShard {
     increment: (name) => this.#mutate(this.#requests.increment(name)),
     invalidateTags: (name) => {
       if (this.#swarm.tags.length > 0) this.#mutate(this.#requests.invalidate(name, 3));
-      if (this.#random.chance(0.1)) this.#logTagFloor(name);
+      if (this.#logsTagFloors) this.#logTagFloor(name);
     },
     invalidateNamespace: (name) => this.#mutate(this.#requests.invalidate(name, 0)),
     wait: () => {
@@ -70,11 +71,17 @@ export class FuzzShard {
 
   constructor(
     replicas: Replicas,
-    options: { readonly random: Random; readonly swarm: Swarm; readonly limits: FuzzLimits },
+    options: {
+      readonly random: Random;
+      readonly swarm: Swarm;
+      readonly limits: FuzzLimits;
+      readonly logsTagFloors: boolean;
+    },
   ) {
     this.replicas = replicas;
     this.#random = options.random;
     this.#swarm = options.swarm;
+    this.#logsTagFloors = options.logsTagFloors;
     this.#requests = new RequestMaker(options.random, options.swarm);
     this.model = new FuzzModel(options.limits, (namespace, key) =>
       replicas.primary.hashOf(this.#nameOf(namespace, key)),
@@ -179,7 +186,7 @@ export class FuzzShard {
   #logTagFloor(name: string): void {
     const { id, tags } = this.#namespace(name);
     const [oldest] = [...tags].sort((a, b) => a[1] - b[1]);
-    if (oldest === undefined) return;
+    if (oldest === undefined || tags.size < 2) return;
     const [tag, floor] = oldest;
     this.#apply({ kind: "tag-floor", namespace: namespaceId(id), tag, floor: floor as Sequence });
   }
