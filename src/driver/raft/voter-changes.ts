@@ -3,7 +3,7 @@
 
 import { encodedAs, message, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, distantFuture, distantPast, type Instant } from "../../base/time.js";
-import { type Command, firstVersionOf } from "../../core/control/commands/command.js";
+import type { Command } from "../../core/control/commands/command.js";
 import type { Coordinator } from "../../core/control/leader/coordinator.js";
 import { nextSwap } from "../../core/control/leader/vote-spread.js";
 import { nextVoterStep } from "../../core/control/leader/voter-replacement.js";
@@ -18,7 +18,6 @@ import type { GroupMember } from "../../core/raft/membership.js";
 import type { Raft } from "../../core/raft/raft.js";
 import { planVoters, voterRequest } from "../../core/raft/voter-change.js";
 import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, nodeNameOrNone } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
 import type { NodeOptions } from "../node-options.js";
@@ -66,9 +65,6 @@ export const voterResponse = message(
     },
   ),
 );
-
-/** Before this cluster version, there is no setting for automatic voter management. */
-const settingsVersion = firstVersionOf("change-settings");
 
 /** The timeout after which a member counts as unresponsive. */
 const unresponsiveMs = 1000;
@@ -146,9 +142,8 @@ export class VoterChanges {
 
   /** Replaces or removes voters that will not return, one at a time. */
   #replaceGone(state: ControlState, now: Instant): boolean {
-    const { clusterVersion, settings } = state;
     // Do not override manual voter management.
-    if (clusterVersion < introducedIn.restartNotices || settings.autoVoters !== true) return false;
+    if (state.settings.autoVoters !== true) return false;
     const { raft, self, returns } = this.#options;
     const status = raft.status();
     const { voters, learners } = status.membership;
@@ -174,7 +169,7 @@ export class VoterChanges {
   /** Adds voters until there are enough, unless operators control the voters (R11). */
   #addVoters(state: ControlState, now: Instant): boolean {
     // ⚑ operators-voters-stay
-    if (state.clusterVersion < settingsVersion || state.settings.autoVoters === false) return false;
+    if (state.settings.autoVoters === false) return false;
     const { raft, self } = this.#options;
     const status = raft.status();
     const voters = status.membership.voters.map(({ id }) => id);
@@ -198,12 +193,11 @@ export class VoterChanges {
    * Moves a voter to suit the current or requested home region, or out of an overrepresented zone.
    */
   #spreadVoters(
-    { nodes, settings, clusterVersion }: ControlState,
+    { nodes, settings }: ControlState,
     candidates: readonly NodeId[],
     now: Instant,
   ): boolean {
     const { raft, self } = this.#options;
-    if (clusterVersion < introducedIn.voterSpread) return false;
     const status = raft.status();
     const voters = status.membership.voters.map(({ id }) => id);
     const wanted = { nodes, settings: { ...settings, home: this.home.regionAt(now) } };
@@ -320,8 +314,7 @@ export class VoterChanges {
 
   /** Records that an operator controls the voters from now on, before the change itself. */
   #disableAutoVoters(): void {
-    const { clusterVersion, settings } = this.#options.state();
-    if (clusterVersion < settingsVersion || settings.autoVoters === false) return;
+    if (this.#options.state().settings.autoVoters === false) return;
     this.#nextProposalAt = distantPast;
     this.#setAutoVoters(false, this.#options.clock.now());
   }

@@ -7,7 +7,6 @@ import { after, type Duration, distantPast, type Instant } from "../../base/time
 import { voterSpreadProblem } from "../../core/control/leader/vote-spread.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { Raft } from "../../core/raft/raft.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
 import type { PeerCalls } from "../peer-calls.js";
@@ -22,9 +21,9 @@ export type HomeVotesOptions = {
   readonly wake: () => void;
 };
 
-const requestFormat = message(struct({ home: text() }), undefined, introducedIn.homeVotes);
+const requestFormat = message(struct({ home: text() }));
 /** `missing` is the unmet requirement; empty if the voters are placed for that home region. */
-const responseFormat = message(struct({ missing: text() }), undefined, introducedIn.homeVotes);
+const responseFormat = message(struct({ missing: text() }));
 
 /** How long a placement request lasts unless it is renewed. */
 const requestTtlMs: Duration = 3000;

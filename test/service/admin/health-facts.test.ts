@@ -6,7 +6,6 @@ import { World } from "../../core/control/leader/coordinator-world.js";
 
 it("lists a standby that the asked node cannot reach, but not a fenced one", () => {
   const world = World.serving({ shards: 1 });
-  world.upgrade();
   const shard = world.shard(0);
   const [primary, backup] = [shard.primary, shard.backups[0]];
   if (!primary || !backup) throw new Error("the shard lacks a replica");

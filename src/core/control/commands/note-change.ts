@@ -3,12 +3,7 @@
 import type { NodeId, Term } from "../../../model/ids.js";
 import type { ControlState } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
-import {
-  type CommandResult,
-  firstVersionOf,
-  type NoteChange,
-  type NoteRequest,
-} from "./command.js";
+import type { CommandResult, NoteChange, NoteRequest } from "./command.js";
 import { done } from "./outcome.js";
 
 /** The leader and voters of the control plane, as the leader sees them. */
@@ -24,7 +19,6 @@ export function missingHistoryRow(
   state: ControlState,
   leadership: RaftLeadership,
 ): NoteChange | undefined {
-  if (state.clusterVersion < firstVersionOf("note-change")) return undefined;
   const { leader, term } = leadership;
   const reason = `elected in term ${term}`;
   const last = (kind: string) => state.history.findLast((row) => row.kind === kind);

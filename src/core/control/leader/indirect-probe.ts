@@ -2,7 +2,6 @@
 // discarding its data the leader asks the other nodes whether they can reach it.
 
 import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import type { NodeId, Term } from "../../../model/ids.js";
 import { type Member, memberText } from "../../../model/shard-map.js";
 import type { IndirectProbeQuery, IndirectProbeResponse } from "../lease/message.js";
@@ -31,7 +30,6 @@ export class IndirectProbe {
 
   /** Whether the last round is complete, so that the next one can begin. */
   isRoundOver({ state, time }: LeaderView): boolean {
-    if (state.clusterVersion < introducedIn.indirectProbes) return false;
     return time.hasPassed(after(this.#requestedAt, intervalOf(state.settings.leaseMs)));
   }
 
@@ -84,10 +82,8 @@ export class IndirectProbe {
 
   /**
    * Whether no node that the leader reaches has reached any of these processes for several rounds.
-   * Until all nodes support indirect probes, only the leader's own view counts.
    */
-  areUnreachable(members: readonly Member[], { state, roster }: LeaderView): boolean {
-    if (state.clusterVersion < introducedIn.indirectProbes) return true;
+  areUnreachable(members: readonly Member[], { roster }: LeaderView): boolean {
     const since = this.#round - freshRounds;
     if (since < 0) return false;
     const hasReported = ({ member }: RosterEntry): boolean =>

@@ -3,7 +3,6 @@
 // repeatedly, is drained.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import type { Epoch, ShardId } from "../../../model/ids.js";
 import { expectationOf, type Member, memberText, sameMember } from "../../../model/shard-map.js";
 import type { SetNodeState } from "../commands/command.js";
@@ -82,14 +81,10 @@ export class NodeStates {
       const nodes = [record.id];
       proposals.propose({ kind: "set-node-state", node: member, ...to }, { shards: [], nodes });
     };
-    const returns = cluster.state.clusterVersion >= introducedIn.restartNotices;
-    const isAnnounced =
-      cluster.state.clusterVersion >= introducedIn.activation
-        ? record.isAwaited === true
-        : record.leftAt !== undefined || record.drained || !returns;
-    if (heartbeat?.leaving && (record.state === "ACTIVE" || !isAnnounced)) {
+    if (heartbeat?.leaving && (record.state === "ACTIVE" || record.isAwaited !== true)) {
       this.#drainedSince.delete(memberText(member));
-      propose({ state: "DRAINING", resting: false, reason: "the node is shutting down", returns });
+      const reason = "the node is shutting down";
+      propose({ state: "DRAINING", resting: false, reason, returns: true });
       return;
     }
     const flapping = this.#relinquishedTwice(member, cluster.time);

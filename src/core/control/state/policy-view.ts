@@ -17,8 +17,7 @@ import { type ControlState, type NamespaceRecord, readModeOf } from "./control-s
 export function policyOf({ settings, namespaces, users }: ControlState): Policy {
   const regionDefaults = settings.home === "" ? regionSettingTexts(defaultSettings) : {};
   return {
-    // Earlier releases reject a policy that mentions auto_verify.
-    cluster: omitDefaults({ ...regionDefaults, auto_verify: "on" }, clusterTexts(settings)),
+    cluster: omitDefaults(regionDefaults, clusterTexts(settings)),
     namespaces: Array.from(namespaces.values(), (record) => ({
       name: record.name,
       settings: omitDefaults(namespaceDefaults, namespaceTexts(record)),

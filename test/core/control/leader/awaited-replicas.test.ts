@@ -7,7 +7,6 @@ import { World, type WorldOptions } from "./coordinator-world.js";
 
 function servingCluster(options: WorldOptions = {}): World {
   const world = World.serving({ nodes: 5, shards: 20, ...options });
-  world.upgrade();
   world.run(1000);
   world.proposed.length = 0;
   return world;

@@ -56,7 +56,6 @@ describe("a cluster with a home region", () => {
   it("promotes a read replica when needed, and demotes the replica it replaces", () => {
     const world = World.serving({ regions, shards: 4 });
     const change = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };
-    world.commit({ kind: "raise-version", to: 2, reason: "" });
     world.commit({ kind: "change-settings", change: { ...change, survive: "region" } });
     const followed = world.state.shards.map((shard) =>
       followersOf(shard).find(({ node }) => node !== "n5"),
@@ -242,8 +241,8 @@ describe("replicas that are reachable only indirectly", () => {
       shards: 4,
       settings: { regionPatienceMs: 8000, ...settings },
     });
-    for (const to of [2, 3]) world.commit({ kind: "raise-version", to, reason: "" });
     world.voters = [leader, ...["n1", "n2", "n3", "n4", "n5"].filter((name) => name !== leader)];
+    world.commit({ kind: "note-change", of: "leader", to: leader, reason: "" });
     for (const name of ["n1", "n2"]) world.node(name).canSend = false;
     world.reaches = () => true;
     return { world, from: world.now };
@@ -332,8 +331,8 @@ describe("replicas that are reachable only indirectly", () => {
 describe("the leader of a cluster with a home region", () => {
   const withLeader = (leader: string) => {
     const world = World.serving({ regions, shards: 4 });
-    for (const to of [2, 3]) world.commit({ kind: "raise-version", to, reason: "" });
     world.voters = [leader, ...["n1", "n2", "n3", "n4", "n5"].filter((name) => name !== leader)];
+    world.commit({ kind: "note-change", of: "leader", to: leader, reason: "" });
     return world;
   };
 

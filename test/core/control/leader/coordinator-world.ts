@@ -40,6 +40,8 @@ import { FakeNode } from "./coordinator-fake-node.js";
 const stepMs = 25;
 
 export type WorldOptions = {
+  /** Whether it has the defaults of a new cluster, such as `auto_balance`, or is an upgraded one. */
+  readonly isNew?: boolean;
   readonly nodes?: number;
   readonly shards?: number;
   readonly expectedNodes?: number;
@@ -96,20 +98,16 @@ export class World {
     this.coordinator = new Coordinator(this.#leader);
     const [home = ""] = this.#regions;
     const settings = { ...settingsForLease(1000), home, ...options.settings };
+    const { newest } = supportedVersions;
     this.commit({
       kind: "bootstrap",
       clusterId: clusterId("c1"),
       settings,
       shardCount: options.shards ?? 6,
+      ...(options.isNew && { version: newest }),
     });
+    if (!options.isNew) this.commit({ kind: "raise-version", to: newest, reason: "" });
     for (let k = 1; k <= count; k++) this.start(`n${k}`);
-  }
-
-  /** Raises the cluster version to that of this release. */
-  upgrade(): void {
-    while (this.state.clusterVersion < supportedVersions.newest) {
-      this.commit({ kind: "raise-version", to: this.state.clusterVersion + 1, reason: "" });
-    }
   }
 
   /** A world whose shards all serve with all replicas in sync. */

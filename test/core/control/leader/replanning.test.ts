@@ -106,10 +106,9 @@ function heal(world: World): void {
 function actionsOf(seed: number, plansAlways: boolean): readonly string[] {
   const random = new Random(seed);
   const layout = seed % 2 === 0 ? { regions } : { nodes: names.length, settings: { copies: 3 } };
-  const world = new World({ ...layout, shards: 8, plansAlways });
+  const world = new World({ ...layout, shards: 8, plansAlways, isNew: seed % 3 !== 0 });
   world.isDropped = () => random.chance(0.02);
   world.isLate = () => random.chance(0.5);
-  if (seed % 3 !== 0) world.upgrade();
   world.electLeader();
   const end = world.now + historyMs;
   while (world.now < end) {

@@ -10,8 +10,6 @@ import type { LeaderView } from "../roster.js";
 import { TransferThrottle } from "./move-pace.js";
 import { type PlannedMove, planPrimaryMoves } from "./rebalance.js";
 
-/** The first cluster version that records whether a shard's primary was chosen explicitly. */
-const versionNeeded = 3;
 /**
  * How long a node must have been up before it gets more primaries. Doubled for each outage within
  * the window, since a flapping node would interrupt its clients each time.
@@ -56,7 +54,6 @@ export class PrimaryBalance {
    */
   plan(cluster: LeaderView, proposals: ProposalTracker, isRestartPending: boolean): void {
     const { state, roster } = cluster;
-    if (state.clusterVersion < versionNeeded) return;
     const handOvers = [...state.inProgress.values()].filter(({ kind }) => kind === "hand-over");
     // Wait for moves, since they also transfer primaries.
     const isBusy =

@@ -3,7 +3,6 @@
 // and restores it once every shard is in sync in two regions again.
 
 import { after, type Instant } from "../../../../base/time.js";
-import { introducedIn } from "../../../../model/feature-versions.js";
 import type { ShardId } from "../../../../model/ids.js";
 import type { Member, Shard } from "../../../../model/shard-map.js";
 import { holdsItems } from "../../state/registry.js";
@@ -19,13 +18,7 @@ export class ExcludedRegions {
 
   plan({ state, time, roster }: LeaderView, proposals: ProposalTracker): void {
     const { home, survive, copies, leftOut, givenUp, regionPatienceMs } = state.settings;
-    if (
-      state.clusterVersion < introducedIn.regionSurvival ||
-      home === "" ||
-      survive !== "region" ||
-      copies < 2
-    )
-      return;
+    if (home === "" || survive !== "region" || copies < 2) return;
     const regionOf = (member: Member): string[] => {
       const region = state.nodes.get(member.node)?.region;
       // A region may be declared lost before its replicas have left the in-sync sets.

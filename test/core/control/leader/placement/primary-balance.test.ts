@@ -6,8 +6,7 @@ import { World } from "../coordinator-world.js";
 const settings = { copies: 3 };
 
 function servingCluster(shards = 30): World {
-  const world = World.serving({ shards, settings });
-  world.upgrade();
+  const world = World.serving({ shards, settings, isNew: true });
   world.run(6000);
   return world;
 }
@@ -105,12 +104,5 @@ describe("the primary role", () => {
     expect(world.shard(0).chosen).toEqual({ over: before[0], why: "asked" });
     handOver(world, 0, before[0] ?? "");
     expect(world.shard(0).chosen).toBeUndefined();
-  });
-
-  it("does not move until the cluster version records requested primaries", () => {
-    const world = World.serving({ shards: 30, settings });
-    pause(world, "n2");
-    world.run(60_000);
-    expect(primaryCounts(world)[1]).toBe(0);
   });
 });

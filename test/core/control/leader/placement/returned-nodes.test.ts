@@ -8,8 +8,7 @@ function replicaCounts(world: World): number[] {
 }
 
 it("plans a returned node's share only after surplus in-sync replicas are dropped", () => {
-  const world = World.serving({ nodes: 3, shards: 24, settings: { copies: 3 } });
-  world.upgrade();
+  const world = World.serving({ nodes: 3, shards: 24, isNew: true, settings: { copies: 3 } });
   for (const name of ["n1", "n2"]) {
     world.shutDown(name);
     world.start(name);
