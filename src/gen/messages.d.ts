@@ -284,7 +284,7 @@ export namespace cache {
             /** GetStatusResponse asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
-            /** As in ClusterSettings. Nodes of the first release, which support only version 1, report 0. */
+            /** As in ClusterSettings. */
             clusterVersion: number;
 
             /** GetStatusResponse nextVersion. */
@@ -403,7 +403,7 @@ export namespace cache {
                 /** GetStatusResponse asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;
 
-                /** As in ClusterSettings. Nodes of the first release, which support only version 1, report 0. */
+                /** As in ClusterSettings. */
                 clusterVersion?: (number|null)|undefined;
 
                 /** GetStatusResponse nextVersion */
@@ -2948,7 +2948,7 @@ export namespace cache {
 
         /**
          * The settings of a namespace; see docs/reference/namespaces.md. Sizes are bytes and durations are
-         * milliseconds; 0 means none, where that is allowed. Older nodes omit the `optional` fields.
+         * milliseconds; 0 means none, where that is allowed.
          */
         class NamespaceConfig {
 
@@ -3784,7 +3784,7 @@ export namespace cache {
             /** NamespaceStats invalidations. */
             invalidations: number;
 
-            /** Write-behind changes that have not reached the origin. Absent below cluster version 6. */
+            /** Write-behind changes that have not reached the origin. */
             unflushed?: (number|null)|undefined;
 
             /**
@@ -3867,7 +3867,7 @@ export namespace cache {
                 /** NamespaceStats invalidations */
                 invalidations?: (number|null)|undefined;
 
-                /** Write-behind changes that have not reached the origin. Absent below cluster version 6. */
+                /** Write-behind changes that have not reached the origin. */
                 unflushed?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3980,10 +3980,7 @@ export namespace cache {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * Lists each node's five busiest keys of the last second, hot or not. Ignored below cluster
-             * version 9.
-             */
+            /** Lists each node's five busiest keys of the last second, hot or not. */
             busiest: boolean;
 
             /**
@@ -4018,10 +4015,7 @@ export namespace cache {
             /** Properties of a ListHotKeysRequest. */
             interface $Properties {
 
-                /**
-                 * Lists each node's five busiest keys of the last second, hot or not. Ignored below cluster
-                 * version 9.
-                 */
+                /** Lists each node's five busiest keys of the last second, hot or not. */
                 busiest?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -11683,7 +11677,7 @@ export namespace cache {
              */
             ttlJitterPct?: (number|null)|undefined;
 
-            /** Tags for invalidation: at most 127 (16 below cluster version 7), each 1 to 256 bytes. */
+            /** Tags for invalidation: at most 127, each 1 to 256 bytes. */
             tags: string[];
 
             /** How long the value may be served stale after expiry. Unset: the namespace's `ttl_grace`. */
@@ -11705,8 +11699,8 @@ export namespace cache {
             clientId: string;
 
             /**
-             * Numbers the client's mutations from 1. A retry returns the first result. From cluster version
-             * 6, a different write with the same number fails with INVALID_ARGUMENT, except on a Session.
+             * Numbers the client's mutations from 1. A retry returns the first result. A different write
+             * with the same number fails with INVALID_ARGUMENT, except on a Session.
              */
             requestSeq: number;
 
@@ -11717,8 +11711,8 @@ export namespace cache {
             epoch: number;
 
             /**
-             * With load_stamp: only tag and namespace invalidations prevent the write, not later deletes. May
-             * be ignored below cluster version 4. The load_stamp 1 then means the namespace's creation.
+             * With load_stamp: only tag and namespace invalidations prevent the write, not later deletes.
+             * The load_stamp 1 then means the namespace's creation.
              */
             ignoreDeletes: boolean;
 
@@ -11781,7 +11775,7 @@ export namespace cache {
                  */
                 ttlJitterPct?: (number|null)|undefined;
 
-                /** Tags for invalidation: at most 127 (16 below cluster version 7), each 1 to 256 bytes. */
+                /** Tags for invalidation: at most 127, each 1 to 256 bytes. */
                 tags?: (string[]|null)|undefined;
 
                 /** How long the value may be served stale after expiry. Unset: the namespace's `ttl_grace`. */
@@ -11803,8 +11797,8 @@ export namespace cache {
                 clientId?: (string|null)|undefined;
 
                 /**
-                 * Numbers the client's mutations from 1. A retry returns the first result. From cluster version
-                 * 6, a different write with the same number fails with INVALID_ARGUMENT, except on a Session.
+                 * Numbers the client's mutations from 1. A retry returns the first result. A different write
+                 * with the same number fails with INVALID_ARGUMENT, except on a Session.
                  */
                 requestSeq?: (number|null)|undefined;
 
@@ -11815,8 +11809,8 @@ export namespace cache {
                 epoch?: (number|null)|undefined;
 
                 /**
-                 * With load_stamp: only tag and namespace invalidations prevent the write, not later deletes. May
-                 * be ignored below cluster version 4. The load_stamp 1 then means the namespace's creation.
+                 * With load_stamp: only tag and namespace invalidations prevent the write, not later deletes.
+                 * The load_stamp 1 then means the namespace's creation.
                  */
                 ignoreDeletes?: (boolean|null)|undefined;
 
@@ -12154,8 +12148,8 @@ export namespace cache {
             epoch: number;
 
             /**
-             * Optional, as in SetRequest. From cluster version 7, a retry does not delete again if the
-             * namespace has a write policy or may hold unevictable items.
+             * Optional, as in SetRequest. A retry does not delete again if the namespace has a write policy
+             * or may hold unevictable items.
              */
             clientId: string;
 
@@ -12207,8 +12201,8 @@ export namespace cache {
                 epoch?: (number|null)|undefined;
 
                 /**
-                 * Optional, as in SetRequest. From cluster version 7, a retry does not delete again if the
-                 * namespace has a write policy or may hold unevictable items.
+                 * Optional, as in SetRequest. A retry does not delete again if the namespace has a write policy
+                 * or may hold unevictable items.
                  */
                 clientId?: (string|null)|undefined;
 
@@ -12877,8 +12871,8 @@ export namespace cache {
 
             /**
              * The value was built from other cached values, which the caller read fresh from their primaries
-             * after it got the lease. From cluster version 6, the fill is SUPERSEDED if an invalidation of
-             * one of its tags was in progress on any shard during the load.
+             * after it got the lease. The fill is SUPERSEDED if an invalidation of one of its tags was in
+             * progress on any shard during the load.
              */
             derived: boolean;
 
@@ -12976,8 +12970,8 @@ export namespace cache {
 
                 /**
                  * The value was built from other cached values, which the caller read fresh from their primaries
-                 * after it got the lease. From cluster version 6, the fill is SUPERSEDED if an invalidation of
-                 * one of its tags was in progress on any shard during the load.
+                 * after it got the lease. The fill is SUPERSEDED if an invalidation of one of its tags was in
+                 * progress on any shard during the load.
                  */
                 derived?: (boolean|null)|undefined;
 
@@ -14018,7 +14012,7 @@ export namespace cache {
             /** SessionOperation lock. */
             lock?: (cache.v1.LockRequest|null)|undefined;
 
-            /** Older nodes reject it with INVALID_ARGUMENT; call Invalidate there. */
+            /** SessionOperation invalidate. */
             invalidate?: (cache.v1.InvalidateRequest|null)|undefined;
 
             /**
@@ -14098,7 +14092,7 @@ export namespace cache {
                 /** SessionOperation lock */
                 lock?: (cache.v1.LockRequest.$Properties|null)|undefined;
 
-                /** Older nodes reject it with INVALID_ARGUMENT; call Invalidate there. */
+                /** SessionOperation invalidate */
                 invalidate?: (cache.v1.InvalidateRequest.$Properties|null)|undefined;
 
                 /**
@@ -14598,7 +14592,7 @@ export namespace cache {
             /** For REGION: the caller's region. If it has no nodes, the receiving node's region is used. */
             region: string;
 
-            /** Always set this. Nodes older than 0.4.0 ignore it, so upgrade them before sending empty lists. */
+            /** Always set this. */
             scope: cache.v1.InvalidateRequest.Scope;
 
             /** Neither sends the invalidation to linked clusters nor waits for them. */
@@ -14606,8 +14600,7 @@ export namespace cache {
 
             /**
              * With scope TAGS: further namespaces to invalidate together with `namespace`, so that values
-             * derived across them are covered. Nodes older than 0.6.0 ignore this; check the response.
-             * Up to release 1.0.0-rc.2, nodes refuse it with DROP_COPY and SOFTEN_COPY.
+             * derived across them are covered.
              */
             namespaces: string[];
 
@@ -14618,8 +14611,8 @@ export namespace cache {
             fromLink: boolean;
 
             /**
-             * With `local` and the whole namespace: it replaces invalidations that a link has missed. From
-             * cluster version 5, it spares the items that a volatile eviction policy cannot evict.
+             * With `local` and the whole namespace: it replaces invalidations that a link has missed. It
+             * spares the items that a volatile eviction policy cannot evict.
              */
             gap: boolean;
 
@@ -14627,8 +14620,8 @@ export namespace cache {
             repeat: boolean;
 
             /**
-             * With `repeat` and keys: the original was a write. From cluster version 10, a namespace with
-             * link=writes then loses only loaded values.
+             * With `repeat` and keys: the original was a write. A namespace with link=writes then loses only
+             * loaded values.
              */
             ofWrite: boolean;
 
@@ -14682,7 +14675,7 @@ export namespace cache {
                 /** For REGION: the caller's region. If it has no nodes, the receiving node's region is used. */
                 region?: (string|null)|undefined;
 
-                /** Always set this. Nodes older than 0.4.0 ignore it, so upgrade them before sending empty lists. */
+                /** Always set this. */
                 scope?: (cache.v1.InvalidateRequest.Scope|null)|undefined;
 
                 /** Neither sends the invalidation to linked clusters nor waits for them. */
@@ -14690,8 +14683,7 @@ export namespace cache {
 
                 /**
                  * With scope TAGS: further namespaces to invalidate together with `namespace`, so that values
-                 * derived across them are covered. Nodes older than 0.6.0 ignore this; check the response.
-                 * Up to release 1.0.0-rc.2, nodes refuse it with DROP_COPY and SOFTEN_COPY.
+                 * derived across them are covered.
                  */
                 namespaces?: (string[]|null)|undefined;
 
@@ -14702,8 +14694,8 @@ export namespace cache {
                 fromLink?: (boolean|null)|undefined;
 
                 /**
-                 * With `local` and the whole namespace: it replaces invalidations that a link has missed. From
-                 * cluster version 5, it spares the items that a volatile eviction policy cannot evict.
+                 * With `local` and the whole namespace: it replaces invalidations that a link has missed. It
+                 * spares the items that a volatile eviction policy cannot evict.
                  */
                 gap?: (boolean|null)|undefined;
 
@@ -14711,8 +14703,8 @@ export namespace cache {
                 repeat?: (boolean|null)|undefined;
 
                 /**
-                 * With `repeat` and keys: the original was a write. From cluster version 10, a namespace with
-                 * link=writes then loses only loaded values.
+                 * With `repeat` and keys: the original was a write. A namespace with link=writes then loses only
+                 * loaded values.
                  */
                 ofWrite?: (boolean|null)|undefined;
 
@@ -14735,12 +14727,11 @@ export namespace cache {
                 /**
                  * Removes only items that can be loaded again, for cleanup and for invalidations that are
                  * delivered late. Fails with INVALID_ARGUMENT during an import, for a single key whose item is
-                 * unevictable or unflushed, and for tags in a namespace that may have such items. One key needs
-                 * nodes of release 0.6.0, several keys release 0.7.0, and tags cluster version 7.
+                 * unevictable or unflushed, and for tags in a namespace that may have such items.
                  */
                 DROP_COPY = 2,
 
-                /** Like DROP_COPY, but marks the items stale. Needs nodes of release 0.7.0. */
+                /** Like DROP_COPY, but marks the items stale. */
                 SOFTEN_COPY = 3
             }
 
@@ -14945,7 +14936,7 @@ export namespace cache {
 
             /**
              * For keys: how many had an item. A retry does not count those that its first attempt removed.
-             * Absent if unknown, as on older nodes and before the cutover of an import.
+             * Absent if unknown, as before the cutover of an import.
              */
             existed?: (number|null)|undefined;
 
@@ -15004,7 +14995,7 @@ export namespace cache {
 
                 /**
                  * For keys: how many had an item. A retry does not count those that its first attempt removed.
-                 * Absent if unknown, as on older nodes and before the cutover of an import.
+                 * Absent if unknown, as before the cutover of an import.
                  */
                 existed?: (number|null)|undefined;
 
@@ -16301,7 +16292,7 @@ export namespace cache {
             /** With `one_slot`: the slot that stores all keys of the namespace. */
             homeSlot?: (number|null)|undefined;
 
-            /** The eviction policy if it spares some items: none, or a volatile one. Older nodes omit it. */
+            /** The eviction policy if it spares some items: none, or a volatile one. */
             eviction?: (string|null)|undefined;
 
             /**
@@ -16372,7 +16363,7 @@ export namespace cache {
                 /** With `one_slot`: the slot that stores all keys of the namespace. */
                 homeSlot?: (number|null)|undefined;
 
-                /** The eviction policy if it spares some items: none, or a volatile one. Older nodes omit it. */
+                /** The eviction policy if it spares some items: none, or a volatile one. */
                 eviction?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -16564,8 +16555,7 @@ export namespace cache {
 
             /**
              * Whether this node relays Subscribe, Work, Report, Import, RaftStatus and ReloadNode
-             * to the node whose id
-             * is in the header `holdfast-node`. Earlier releases ignore that header.
+             * to the node whose id is in the header `holdfast-node`.
              */
             relays: boolean;
 
@@ -16621,8 +16611,7 @@ export namespace cache {
 
                 /**
                  * Whether this node relays Subscribe, Work, Report, Import, RaftStatus and ReloadNode
-                 * to the node whose id
-                 * is in the header `holdfast-node`. Earlier releases ignore that header.
+                 * to the node whose id is in the header `holdfast-node`.
                  */
                 relays?: (boolean|null)|undefined;
 
@@ -16949,8 +16938,8 @@ export namespace cache {
             neverLapses: boolean;
 
             /**
-             * First request only: the subscriber acts only on tag and namespace events. From cluster version
-             * 4, invalidations of keys do not wait for it.
+             * First request only: the subscriber acts only on tag and namespace events. Invalidations of
+             * keys do not wait for it.
              */
             ignoresKeys: boolean;
 
@@ -16965,20 +16954,20 @@ export namespace cache {
             report?: (cache.v1.LinkReport|null)|undefined;
 
             /**
-             * With `link`: the cluster that the worker's positions refer to. From cluster version 5, its
-             * reported positions are stored, and a position of 0 resumes from there.
+             * With `link`: the cluster that the worker's positions refer to. Its reported positions are
+             * stored, and a position of 0 resumes from there.
              */
             linkClusterId: string;
 
             /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
             linkFromStart: boolean;
 
-            /** With `link`: also send local invalidations. Needs cluster version 10. */
+            /** With `link`: also send local invalidations. */
             linkReadsLocal: boolean;
 
             /**
              * First request only: of `namespaces`, send only those that `add_namespaces` has named, and no
-             * heartbeats. Nodes before 0.6.0 ignore this and the next two fields, and so send more.
+             * heartbeats.
              */
             onDemand: boolean;
 
@@ -17068,8 +17057,8 @@ export namespace cache {
                 neverLapses?: (boolean|null)|undefined;
 
                 /**
-                 * First request only: the subscriber acts only on tag and namespace events. From cluster version
-                 * 4, invalidations of keys do not wait for it.
+                 * First request only: the subscriber acts only on tag and namespace events. Invalidations of
+                 * keys do not wait for it.
                  */
                 ignoresKeys?: (boolean|null)|undefined;
 
@@ -17084,20 +17073,20 @@ export namespace cache {
                 report?: (cache.v1.LinkReport.$Properties|null)|undefined;
 
                 /**
-                 * With `link`: the cluster that the worker's positions refer to. From cluster version 5, its
-                 * reported positions are stored, and a position of 0 resumes from there.
+                 * With `link`: the cluster that the worker's positions refer to. Its reported positions are
+                 * stored, and a position of 0 resumes from there.
                  */
                 linkClusterId?: (string|null)|undefined;
 
                 /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
                 linkFromStart?: (boolean|null)|undefined;
 
-                /** With `link`: also send local invalidations. Needs cluster version 10. */
+                /** With `link`: also send local invalidations. */
                 linkReadsLocal?: (boolean|null)|undefined;
 
                 /**
                  * First request only: of `namespaces`, send only those that `add_namespaces` has named, and no
-                 * heartbeats. Nodes before 0.6.0 ignore this and the next two fields, and so send more.
+                 * heartbeats.
                  */
                 onDemand?: (boolean|null)|undefined;
 
@@ -17810,7 +17799,7 @@ export namespace cache {
             /** Whether it checks `FlushPart.registration`, and can run a `reclaim` task. */
             canReclaim: boolean;
 
-            /** Namespaces whose items it invalidates when their rows change. Earlier releases omit this field. */
+            /** Namespaces whose items it invalidates when their rows change. */
             followsFor: string[];
 
             /** CDC lag: how long the oldest unprocessed WAL has existed, in milliseconds. */
@@ -17822,7 +17811,7 @@ export namespace cache {
             /** OriginWorker lastErrorAgeMs. */
             lastErrorAgeMs: number;
 
-            /** What health checks judge. Earlier releases and ListWorkers omit this field. */
+            /** What health checks judge. A worker that offers tasks must report them. ListWorkers omits them. */
             jobs: cache.v1.JobReport[];
 
             /**
@@ -17914,7 +17903,7 @@ export namespace cache {
                 /** Whether it checks `FlushPart.registration`, and can run a `reclaim` task. */
                 canReclaim?: (boolean|null)|undefined;
 
-                /** Namespaces whose items it invalidates when their rows change. Earlier releases omit this field. */
+                /** Namespaces whose items it invalidates when their rows change. */
                 followsFor?: (string[]|null)|undefined;
 
                 /** CDC lag: how long the oldest unprocessed WAL has existed, in milliseconds. */
@@ -17926,7 +17915,7 @@ export namespace cache {
                 /** OriginWorker lastErrorAgeMs */
                 lastErrorAgeMs?: (number|null)|undefined;
 
-                /** What health checks judge. Earlier releases and ListWorkers omit this field. */
+                /** What health checks judge. A worker that offers tasks must report them. ListWorkers omits them. */
                 jobs?: (cache.v1.JobReport.$Properties[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -20373,9 +20362,6 @@ export namespace cache {
             /** The intended recipient. Any other node rejects the connection. */
             to: string;
 
-            /** Releases without `two_way` open one connection per lane. Others set CONTROL and carry both. */
-            lane: cache.v1.PeerHello.Lane;
-
             /** The inclusive range of cluster versions that the sender supports; absent = version 1 only. */
             oldestVersion: number;
 
@@ -20397,7 +20383,7 @@ export namespace cache {
             /** A random id of the sender's process, to detect two processes with the same node id. */
             process: string;
 
-            /** The sender supports the PeerFrame fields from `listens` on. Both sides must, to use them. */
+            /** Always true. Without it, 1.0.0-rc.3 does not use the PeerFrame fields from `listens` on. */
             twoWay: boolean;
 
             /** The id of the sender's data directory. It reveals a replaced disk while there is no leader. */
@@ -20444,9 +20430,6 @@ export namespace cache {
                 /** The intended recipient. Any other node rejects the connection. */
                 to?: (string|null)|undefined;
 
-                /** Releases without `two_way` open one connection per lane. Others set CONTROL and carry both. */
-                lane?: (cache.v1.PeerHello.Lane|null)|undefined;
-
                 /** The inclusive range of cluster versions that the sender supports; absent = version 1 only. */
                 oldestVersion?: (number|null)|undefined;
 
@@ -20468,7 +20451,7 @@ export namespace cache {
                 /** A random id of the sender's process, to detect two processes with the same node id. */
                 process?: (string|null)|undefined;
 
-                /** The sender supports the PeerFrame fields from `listens` on. Both sides must, to use them. */
+                /** Always true. Without it, 1.0.0-rc.3 does not use the PeerFrame fields from `listens` on. */
                 twoWay?: (boolean|null)|undefined;
 
                 /** The id of the sender's data directory. It reveals a replaced disk while there is no leader. */
@@ -20480,19 +20463,6 @@ export namespace cache {
 
             /** Shape of a PeerHello. */
             type $Shape = cache.v1.PeerHello.$Properties;
-
-            /** Lane enum. */
-            enum Lane {
-
-                /** LANE_UNSPECIFIED value */
-                LANE_UNSPECIFIED = 0,
-
-                /** Small, latency-sensitive messages. */
-                CONTROL = 1,
-
-                /** Everything else. */
-                BULK = 2
-            }
         }
 
         /**
@@ -20618,7 +20588,7 @@ export namespace cache {
 
             /**
              * Replaces `messages`: an encoded PeerFrame, compressed with raw deflate. Used only between
-             * regions, from cluster version 2.
+             * regions.
              */
             compressed: Uint8Array;
 
@@ -20649,7 +20619,7 @@ export namespace cache {
             /** The number of bytes after which a receipt is due, from this frame on. Initially 8 KiB. */
             receiptBytes: number;
 
-            /** Another 8 KiB have arrived, but no receipt has been due for 100 ms. Earlier releases ignore it. */
+            /** Another 8 KiB have arrived, but no receipt has been due for 100 ms. */
             receiving: boolean;
 
             /**
@@ -20692,7 +20662,7 @@ export namespace cache {
 
                 /**
                  * Replaces `messages`: an encoded PeerFrame, compressed with raw deflate. Used only between
-                 * regions, from cluster version 2.
+                 * regions.
                  */
                 compressed?: (Uint8Array|null)|undefined;
 
@@ -20723,7 +20693,7 @@ export namespace cache {
                 /** The number of bytes after which a receipt is due, from this frame on. Initially 8 KiB. */
                 receiptBytes?: (number|null)|undefined;
 
-                /** Another 8 KiB have arrived, but no receipt has been due for 100 ms. Earlier releases ignore it. */
+                /** Another 8 KiB have arrived, but no receipt has been due for 100 ms. */
                 receiving?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */

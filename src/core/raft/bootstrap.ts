@@ -6,7 +6,7 @@ import { list, struct, text, union, type ValueOf } from "../../base/schema.js";
 import { type NodeId, nodeName } from "../../model/ids.js";
 import { type GroupMember, groupMember } from "./membership.js";
 
-/** The bootstrap request of an initial voter. Earlier releases send an empty request. */
+/** The bootstrap request of an initial voter. */
 export const bootstrapRequest = struct({
   self: groupMember,
   /** The other initial voters that have responded to the sender, with their stores. */
@@ -20,8 +20,8 @@ export const bootstrapStatus = union({
   new: struct({ self: groupMember, names: list(nodeName) }),
   /** The node has agreed to bootstrap with these voters. The agreement is durable and final. */
   agreed: struct({ voters: list(groupMember) }),
-  /** The node belongs to a group with these voters. Only for peers that send an empty request. */
-  member: struct({ voters: list(groupMember) }),
+  /** Never sent. It keeps the numbers of the following kinds. */
+  unused: struct({}),
   /** The node belongs to this cluster, which lists the requester at the given address, if any. */
   cluster: struct({ id: text(), voters: list(groupMember), address: text() }),
   /** Like `new`, with a promise never to bootstrap with these members, whose disks are lost. */
@@ -30,12 +30,6 @@ export const bootstrapStatus = union({
   begun: struct({ self: groupMember, voters: list(groupMember) }),
 });
 export type BootstrapStatus = ValueOf<typeof bootstrapStatus>;
-
-/** The response for a requester of an earlier release, which knows fewer kinds. */
-export function toLegacyStatus(status: BootstrapStatus): BootstrapStatus {
-  if (status.kind === "begun") return { kind: "agreed", voters: status.voters };
-  return status.kind === "anew" ? { kind: "new", self: status.self, names: status.names } : status;
-}
 
 /** The next bootstrap action. */
 export type BootstrapStep =
@@ -78,11 +72,8 @@ export class ClusterBootstrap {
   readonly #statuses = new Map<NodeId, BootstrapStatus>();
   /** The value of `members` when each request was sent. */
   readonly #knownAtRequest = new Map<NodeId, readonly GroupMember[]>();
-  /**
-   * The peers that each other initial voter has reached; undefined if its release does not report
-   * them.
-   */
-  readonly #reachedPeers = new Map<NodeId, readonly GroupMember[] | undefined>();
+  /** The peers that each other initial voter has reached. */
+  readonly #reachedPeers = new Map<NodeId, readonly GroupMember[]>();
   /** The addresses by which this node is known. */
   readonly #addresses: readonly string[];
   #agreed: readonly GroupMember[] | undefined;
@@ -140,9 +131,9 @@ export class ClusterBootstrap {
     return [this.#agreed ?? [], ...lists].flat();
   }
 
-  /** Records another initial voter's request; undefined if it was empty. */
-  onRequest(from: NodeId, request: BootstrapRequest | undefined): void {
-    this.#reachedPeers.set(from, request?.met);
+  /** Records another initial voter's request. */
+  onRequest(from: NodeId, request: BootstrapRequest): void {
+    this.#reachedPeers.set(from, request.met);
   }
 
   /**
@@ -259,14 +250,12 @@ export class ClusterBootstrap {
   #joinExistingGroup(
     statuses: readonly (BootstrapStatus | undefined)[],
   ): BootstrapStep | undefined {
-    const members = statuses.filter(
-      (status) => status?.kind === "cluster" || status?.kind === "member",
-    );
+    const members = statuses.filter((status) => status?.kind === "cluster");
     const own = members.find(({ voters }) => includesMember(voters, this.#self));
     if (own !== undefined) return this.#rejoin(own.voters);
-    for (const { voters, id } of members.map((status) => ({ id: "", ...status }))) {
+    for (const { voters, id } of members) {
       const isMember = (status: (typeof members)[number]): boolean =>
-        status.kind === "member" || (status.id === id && this.#isExpectedAt(status.address));
+        status.id === id && this.#isExpectedAt(status.address);
       const count = members.filter(isMember).length;
       // One machine with an old data directory must not draw the others into its cluster.
       // ⚑ follows-a-majority
@@ -323,9 +312,8 @@ export class ClusterBootstrap {
    * addresses.
    */
   #hasReached(name: NodeId, voters: readonly GroupMember[]): boolean {
-    if (!this.#reachedPeers.has(name)) return false;
     const met = this.#reachedPeers.get(name);
-    return met === undefined || voters.every((one) => one.id === name || includesMember(met, one));
+    return met !== undefined && voters.every((one) => one.id === name || includesMember(met, one));
   }
 
   #isConfiguredWith(names: readonly NodeId[]): boolean {

@@ -72,10 +72,7 @@ const idleTiming: RaftTiming = {
   electionTimeoutMs: [450, 600],
 };
 
-/**
- * The idle timing, which all nodes must support: earlier releases time out after 300 ms. Short
- * leases and distant voters rule it out.
- */
+/** The idle timing, unless short leases or distant voters rule it out. */
 export function idleTimingFor(leaseMs: Duration, isMultiRegion: boolean): RaftTiming {
   const fits = !isMultiRegion && leaseMs * electionShare.max >= idleTiming.electionTimeoutMs[1];
   return fits ? idleTiming : timingForLease(leaseMs, isMultiRegion);

@@ -11,7 +11,6 @@ import {
   bootstrapRequest,
   bootstrapStatus,
   ClusterBootstrap,
-  toLegacyStatus,
 } from "../../core/raft/bootstrap.js";
 import { decodeMessage } from "../../core/raft/codec.js";
 import { allMembers, type GroupMember, isValidVoter } from "../../core/raft/membership.js";
@@ -53,9 +52,8 @@ export class BootstrapDriver {
     this.#bootstrap =
       promises && new ClusterBootstrap(node.self, initialVoters, { ...promises, addresses });
     calls.serve("found", ({ from, payload, reply }) => {
-      const request = payload.length === 0 ? undefined : requestFormat.decode(payload);
-      this.#bootstrap?.onRequest(from, request);
-      const status = this.#statusFor(from, request === undefined);
+      this.#bootstrap?.onRequest(from, requestFormat.decode(payload));
+      const status = this.#statusFor(from);
       if (status !== undefined) reply(statusFormat.encode(status));
     });
   }
@@ -159,23 +157,16 @@ export class BootstrapDriver {
     return allMembers(membership).length === 1 && isValidVoter(membership, node.self);
   }
 
-  #statusFor(requester: NodeId, isLegacyPeer: boolean): BootstrapStatus | undefined {
+  #statusFor(requester: NodeId): BootstrapStatus | undefined {
     const { node, state, raft } = this.#options;
     const { clusterId: id = "", nodes } = state();
     const { voters } = raft.membership();
-    if (id === "") {
-      // A node with a log belongs to a cluster, even if it does not know the commit index yet.
-      const hasLog = this.#bootstrap === undefined && raft.status().lastIndex > 0;
-      if (!hasLog || isLegacyPeer) {
-        const hasBegun = !this.#isPending && voters.some((one) => one.id === node.self.id);
-        const { self } = node;
-        const status = hasBegun
-          ? ({ kind: "begun", self, voters } as const)
-          : this.#bootstrap?.status;
-        return isLegacyPeer && status ? toLegacyStatus(status) : status;
-      }
+    // A node with a log belongs to a cluster, even if it does not know the commit index yet.
+    const hasLog = this.#bootstrap === undefined && raft.status().lastIndex > 0;
+    if (id === "" && !hasLog) {
+      const hasBegun = !this.#isPending && voters.some((one) => one.id === node.self.id);
+      return hasBegun ? { kind: "begun", self: node.self, voters } : this.#bootstrap?.status;
     }
-    if (isLegacyPeer) return { kind: "member", voters };
     const address = nodes.get(requester)?.address ?? node.firstAddresses.get(requester) ?? "";
     return { kind: "cluster", id, voters, address };
   }

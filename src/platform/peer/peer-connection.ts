@@ -77,11 +77,7 @@ export function awaitHello(
 export class PeerConnection implements FrameListener {
   readonly peerProcess: PeerProcess;
   readonly facts: HelloInfo;
-  /** Distinguishes the two connections that an earlier release opens. */
-  readonly lane: number;
   readonly isDialed: boolean;
-  /** Whether the peer supports acknowledgements and fragments. Earlier releases do not. */
-  readonly supportsFragments: boolean;
   /** Whether the connection is usable in both directions. */
   readonly isBidirectional: boolean;
   /**
@@ -113,25 +109,22 @@ export class PeerConnection implements FrameListener {
   constructor({ stream, peer, hello, isDialed, isBidirectional, events }: ConnectionOptions) {
     this.peerProcess = { node: peer, process: hello.process, address: hello.address };
     this.facts = peerInfoOf(hello);
-    this.lane = hello.lane;
     this.isDialed = isDialed;
     this.canSend = isDialed;
-    this.supportsFragments = hello.twoWay;
     // Only the process identifiers show that two connections lead to the same process.
-    this.isBidirectional = isBidirectional && hello.twoWay && hello.process !== "";
+    this.isBidirectional = isBidirectional && hello.process !== "";
     this.#stream = stream;
     this.#events = events;
   }
 
   /** How many bytes of a bulk frame of this size may be sent now. */
   sendableBytes(bytes: number): number {
-    if (!this.supportsFragments) return bytes;
     return this.#window.canSend(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
   }
 
   /** Roughly the bytes that a slow link transfers in 100 ms. */
   get frameBytesMax(): number {
-    return this.supportsFragments ? 4 * this.#window.stepBytes : Number.POSITIVE_INFINITY;
+    return 4 * this.#window.stepBytes;
   }
 
   /** Roughly the bytes that the link transfers in a round trip. */
@@ -144,7 +137,7 @@ export class PeerConnection implements FrameListener {
   }
 
   write(frame: Buffer, onWritten: () => void = ignore): void {
-    if (this.supportsFragments) this.#window.onSent(frame.length, now);
+    this.#window.onSent(frame.length, now);
     this.#stream.write(frame, onWritten);
   }
 
@@ -178,7 +171,6 @@ export class PeerConnection implements FrameListener {
     if (frame === undefined) return;
     if (frame.messages.length > 0 || frame.compressed.length > 0) this.#deliver(frame);
     else this.#handleControlFrame(frame);
-    if (!this.supportsFragments) return;
     this.#unackedBytes += bytes.length;
     if (this.#unackedBytes < this.#ackIntervalBytes) return;
     this.#report({ receipt: this.#unackedBytes });
@@ -188,7 +180,7 @@ export class PeerConnection implements FrameListener {
   /** After a loss of bandwidth, the next acknowledgement can be seconds of data away. */
   received(bytes: number): void {
     this.#unreportedBytes += bytes;
-    if (this.#unreportedBytes < ackIntervalBytes.min || !this.supportsFragments) return;
+    if (this.#unreportedBytes < ackIntervalBytes.min) return;
     if (now() - this.#reportedAt >= reportIntervalMs) this.#report({ receiving: true });
   }
 

@@ -1,4 +1,4 @@
-// Opens the stream to a peer: on a socket, or by gRPC to a node of an earlier release.
+// Opens the stream to a peer: on a socket, or by gRPC if a proxy supports only HTTP/2.
 
 import { isIPv6 } from "node:net";
 import { Client } from "@grpc/grpc-js";

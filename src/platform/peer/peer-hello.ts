@@ -1,7 +1,7 @@
 // The peer handshake. Each node sends its supported and current cluster versions, and rejects an
 // incompatible peer.
 
-import { cache } from "../../gen/messages.js";
+import type { cache } from "../../gen/messages.js";
 import {
   type ClusterVersion,
   outdatedClusterAdvice,
@@ -51,7 +51,6 @@ export class Handshake {
       protocol: this.#version,
       from: this.#self,
       to: peer,
-      lane: cache.v1.PeerHello.Lane.CONTROL,
       oldestVersion: versions.oldest,
       newestVersion: versions.newest,
       holdsVersion,

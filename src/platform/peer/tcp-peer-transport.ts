@@ -292,7 +292,7 @@ export class TcpPeerTransport implements PeerTransport {
       stream.end({ code, details: problem ?? "no valid peer handshake received" });
       return undefined;
     }
-    const { from: peer, process, address, lane } = hello;
+    const { from: peer, process, address } = hello;
     const admission = this.#admit({ node: peer, process, address });
     if (typeof admission === "object") {
       stream.end({ code: status.ALREADY_EXISTS, details: admission.refusal });
@@ -305,7 +305,7 @@ export class TcpPeerTransport implements PeerTransport {
     stream.write(encodePeerFrame({ hello: this.#handshake.helloFor(peer) }), () => undefined);
     // A process dials again only when it has lost its connection, or the one that replaced it.
     for (const older of this.#inboundFrom(peer)) {
-      const isReplaced = older.isSuccessor || (!older.isDialed && older.lane === lane);
+      const isReplaced = older.isSuccessor || !older.isDialed;
       if (isReplaced && older.peerProcess.process === process) older.end();
     }
     // A node with TLS sends nothing to an unauthenticated caller.

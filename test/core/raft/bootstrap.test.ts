@@ -208,7 +208,7 @@ describe("R10", () => {
     expect(bootstrap.next()).toBeUndefined();
     expect(bootstrap.describeWait()).toBe("n2, which is configured with other voters (n1, n2, n3)");
     bootstrap.receive(n2.id, { kind: "new", self: n2, names: pair });
-    bootstrap.onRequest(n2.id, undefined);
+    bootstrap.onRequest(n2.id, { self: n2, met: [n1] });
     expect(bootstrap.next()).toEqual({ kind: "agree", voters: [n1, n2] });
   });
 
@@ -269,7 +269,7 @@ describe("R10", () => {
 
   it("R10 a disk that lost its promise does not participate", () => {
     const bootstrap = new ClusterBootstrap(n1, pair);
-    bootstrap.receive(n2.id, { kind: "member", voters: [n1, n2] });
+    bootstrap.receive(n2.id, { kind: "cluster", id: "c", voters: [n1, n2], address: "" });
     expect(bootstrap.next()).toMatchObject({ kind: "refuse" });
   });
 
@@ -288,7 +288,7 @@ describe("R10", () => {
     const { self, names: named } = { self: n2, names };
     proposer.receive(n2.id, { kind: "anew", self, names: named, gone });
     proposer.receive(n3.id, { kind: "new", self: n3, names });
-    for (const id of [n2.id, n3.id]) proposer.onRequest(id, undefined);
+    for (const one of [n2, n3]) proposer.onRequest(one.id, { self: one, met: [fresh, n2, n3] });
     expect(proposer.next()).toBeUndefined();
     proposer.receive(n3.id, { kind: "anew", self: n3, names, gone });
     expect(proposer.next()).toEqual({ kind: "agree", voters: [fresh, n2, n3] });

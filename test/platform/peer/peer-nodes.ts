@@ -56,7 +56,7 @@ export function stopAll(): void {
   for (const node of running.splice(0)) node.stop();
 }
 
-/** The transport that a node's port accepts. Earlier releases accept only gRPC. */
+/** The transport that a node's port accepts. Some proxies pass only gRPC. */
 type Carrier = "socket" | "grpc";
 export const carriers: readonly Carrier[] = ["socket", "grpc"];
 

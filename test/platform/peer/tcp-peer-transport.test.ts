@@ -7,6 +7,7 @@ import { Client } from "@grpc/grpc-js";
 import { afterEach, expect, it, vi } from "vitest";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
 import { peerServiceDefinition } from "../../../src/gen/services.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { type ClusterId, type NodeId, nodeId } from "../../../src/model/ids.js";
 import { PeerDialer } from "../../../src/platform/peer/peer-dialer.js";
 import type { Logger } from "../../../src/ports/logger.js";
@@ -343,7 +344,7 @@ it.each(carriers)("bypasses the proxy configured in the environment (%s)", async
   }
 });
 
-it("lets a distant peer of an earlier release send megabytes unacknowledged", async () => {
+it("lets a distant peer behind a gRPC proxy send megabytes unacknowledged", async () => {
   const { port } = await startNode(n1, 0, { carrier: "grpc" });
   const session = connectHttp2(`http://127.0.0.1:${port}`);
   running.push({ stop: () => session.destroy() });
@@ -570,12 +571,12 @@ it.each(carriers)(
   "tracks a peer's supported versions, and disconnects when the cluster exceeds them (%s)",
   async (carrier) => {
     const a = await startNode(n1);
-    const facts = { versions: { oldest: 1, newest: 1 }, holdsVersion: true };
+    const facts = { versions: { oldest: 1, newest: supportedVersions.oldest }, holdsVersion: true };
     const b = await startNode(n2, 0, { facts, carrier });
     connect(a, b);
     await eventually(() => expect(a.transport.peerInfo(n2)).toMatchObject(facts));
     await eventually(() => expect(b.transport.isConnected(n1)).toBe(true));
-    a.transport.setVersion(2);
+    a.transport.setVersion(supportedVersions.newest);
     expect(a.transport.peerInfo(n2)).toBeUndefined();
     expect(a.transport.send(n2, "control", raftMessage("x"))).toBe(false);
     await eventually(() => expect(b.transport.isConnected(n1)).toBe(false));
