@@ -1,10 +1,9 @@
 // The state machine of the control plane: a pure, total function from state and command to state
 // and result (PROTOCOL §2). No clock, no randomness, no unordered iteration, no throw. Error
 // messages and history reasons produced here are part of the hashed state (invariant I4), so
-// rewording one requires a new cluster version (core/compat/released-messages.ts).
+// rewording one requires a new cluster version (released-messages.ts).
 
 import { unreachable } from "../../../base/assert.js";
-import { messageForVersion } from "../../compat/released-messages.js";
 import type { ControlState } from "../state/control-state.js";
 import { Draft } from "../state/draft.js";
 import { applyBootstrap } from "./bootstrap.js";
@@ -48,6 +47,7 @@ import { applyPromoteFollowers } from "./promotion.js";
 import { applyOffers, applyRecoverNamespace, applyRestore } from "./recoveries.js";
 import { updateRecoverySets } from "./recovery-sets.js";
 import { applyLeaveRegionsOut } from "./region-settings.js";
+import { messageForVersion } from "./released-messages.js";
 import { respondWithoutApplying, withRequestResult } from "./requests.js";
 import { applyActivate, applySettleReturns } from "./restarts.js";
 import { applyChangeSettings, applyStepLease } from "./settings.js";

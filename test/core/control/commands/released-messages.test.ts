@@ -1,6 +1,6 @@
 // Results of admin requests are hashed, so a cluster with released nodes must keep their wording.
 import { expect, it } from "vitest";
-import { messageForVersion } from "../../../../src/core/compat/released-messages.js";
+import { messageForVersion } from "../../../../src/core/control/commands/released-messages.js";
 import { threeNodes } from "../machine.js";
 
 it.each(["pages", 'a" does not exist', "$& (x)\n{}"])(

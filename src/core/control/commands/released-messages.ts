@@ -1,9 +1,9 @@
 // Error messages of control commands in the wording of cluster versions 1 to 3. The result of an
-// admin request is part of the hashed state, so all nodes must produce the released text while a
-// released node may be among them. Delete this file when version 3 is no longer supported.
+// admin request is part of the hashed state, and nodes replay old entries until the log is
+// compacted, so every release must produce these texts for them.
 
-import type { ClusterVersion } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
+import type { ClusterVersion } from "../../../model/cluster-version.js";
+import { introducedIn } from "../../../model/feature-versions.js";
 
 /** The current and the released text. Both have the same values, `{}`, in the same order. */
 const rewordings: readonly (readonly [string, string])[] = [
