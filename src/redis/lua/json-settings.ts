@@ -50,12 +50,11 @@ export function defaultSettings(): Settings {
 
 function integer(name: NameOf<number>, min: number, max = 2 ** 31): Option {
   return (state, index, settings) => {
-    if (lua.lua_isnumber(state, index)) {
+    if (lua.lua_type(state, index) !== lua.LUA_TNIL) {
       const value = lauxlib.luaL_checkinteger(state, index) >>> 0;
-      if (value >= min && value <= max) settings[name] = value;
-      // Earlier releases ignored any string.
-      else if (lua.lua_type(state, index) === lua.LUA_TNUMBER)
+      if (value < min || value > max)
         failAtLine(state, `bad argument #${index} (expected integer between ${min} and ${max})`);
+      settings[name] = value;
     }
     lua.lua_pushnumber(state, settings[name]);
   };

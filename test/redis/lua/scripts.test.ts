@@ -40,6 +40,17 @@ const run = (text: string, memory = memoryWith(1e9)) => {
 
 describe("a script", () => {
   it.each([
+    ["0", "expected integer between"],
+    ["'0'", "expected integer between"],
+    ["'deep'", "number expected"],
+    ["true", "number expected"],
+  ])("cannot set a numeric option of cjson to %s", (value, problem) => {
+    const reply = run(`return select(2, pcall(cjson.encode_max_depth, ${value}))`);
+    expect(fromUtf8(reply as Uint8Array)).toContain(problem);
+    expect(run("return cjson.encode_max_depth('5')")).toBe(5);
+  });
+
+  it.each([
     "local t = {} for i = 1, 5000 do table.insert(t, 1, i) end",
     "local t = {} for i = 1, 5000 do t[i] = i end for i = 1, 5000 do table.remove(t, 1) end",
     "local t = {} for i = 1, 50000 do t[i] = 'x' end while true do table.concat(t) end",
