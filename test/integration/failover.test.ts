@@ -178,8 +178,8 @@ describe("kill -9 during a replay", () => {
     const replay = cachectlJson([...cluster.ctl, ...timeouts, ...args, ...more]);
     await eventually(async () => {
       const metrics = await (await fetch(`http://${cluster.httpOf(victim.id)}/metrics`)).text();
-      const itemGauge = /holdfast_namespace_items\{namespace="replayed"\} (\d+)/.exec(metrics);
-      expect(Number(itemGauge?.[1] ?? 0)).toBeGreaterThan(200);
+      const byRole = metrics.matchAll(/holdfast_cached_items\{namespace="replayed",.*\} (\d+)/g);
+      expect([...byRole].reduce((sum, [, items]) => sum + Number(items), 0)).toBeGreaterThan(200);
     });
     cluster.signal(victim.id, "SIGKILL");
     const { code, json, err } = await replay;

@@ -62,8 +62,6 @@ it("has help text and a conventional Prometheus name for every metric", () => {
   const used = new Set(
     sourcesOfMetrics().match(/(?<=")holdfast_[a-z_]+(?=")|\bholdfast_[a-z_]+(?=: )/g),
   );
-  // The metric's former name, which has its own help text.
-  used.delete("holdfast_namespace_evictions");
   // A field of INFO.
   used.delete("holdfast_version");
   expect(Object.keys(metricHelp).toSorted()).toEqual([...used].toSorted());

@@ -59,8 +59,6 @@ it("reports items, hits and evictions by cause, per cluster and per shard", asyn
 
   const page = async () => (await fetch(`http://${node.httpAddress}/metrics`)).text();
   const metrics = await page();
-  const evictions = 'holdfast_namespace_evictions{namespace="small",cause="max_items"} 1';
-  expect(metrics).toContain(evictions);
   expect(metrics).toContain('holdfast_evictions_total{namespace="small",cause="max_items"} 1');
   expect(metrics).toContain('holdfast_cached_items{namespace="small",role="primary"} 2');
   expect((await cachectl([...endpointFlags, "namespace", "delete", "small"])).code).toBe(0);

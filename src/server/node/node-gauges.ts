@@ -37,22 +37,6 @@ const totals = [
   { name: "holdfast_evicted_age_seconds_total", count: "evictedAgeMs", per: 1000 },
 ] as const;
 
-/**
- * Metric names of the first release: all are gauges, and the replicas of all roles are summed. They
- * are kept for existing dashboards.
- */
-const legacyNames = {
-  items: "items",
-  bytes: "bytes",
-  hits: "hits",
-  misses: "misses",
-  stale: "stale",
-  negative: "negative",
-  evictedAgeMs: "evicted_age_milliseconds",
-  expirations: "expirations",
-  invalidations: "invalidations",
-} as const;
-
 export type NodeGauges = {
   readonly cache: CacheService;
   readonly metrics: PrometheusMetrics;
@@ -106,7 +90,7 @@ export async function measureNode(
   exportRegion(node, metrics);
   const slices = new TimeSlicer();
   const namespaces = [...(await countsByName(node, byNamespace, slices))];
-  for (const publish of [exportContents, exportTotals, exportLegacyNames]) {
+  for (const publish of [exportContents, exportTotals]) {
     if (slices.shouldYield) await slices.pause();
     publish(namespaces, metrics);
   }
@@ -196,22 +180,6 @@ function exportTotals(namespaces: readonly NamespaceRow[], metrics: PrometheusMe
     });
     metrics.setRows({ name, kind: "counter" }, values);
   }
-}
-
-function exportLegacyNames(namespaces: readonly NamespaceRow[], metrics: PrometheusMetrics): void {
-  const help = "Deprecated; use the metrics with a role, a result or _total.";
-  for (const [count, name] of entriesOf(legacyNames)) {
-    const rows = namespaces.map(([namespace, counts]) => {
-      return { labels: { namespace }, value: sumRoles(counts)[count] };
-    });
-    metrics.setRows({ name: `holdfast_namespace_${name}`, kind: "gauge", help }, rows);
-  }
-  const evictions = namespaces.flatMap(([namespace, counts]) =>
-    entriesOf(evictionCauses).map(([count, cause]) => {
-      return { labels: { namespace, cause }, value: sumRoles(counts)[count] };
-    }),
-  );
-  metrics.setRows({ name: "holdfast_namespace_evictions", kind: "gauge", help }, evictions);
 }
 
 function sumRoles({ primary, backup }: Record<Role, NamespaceCounts>): NamespaceCounts {

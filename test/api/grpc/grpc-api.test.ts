@@ -553,7 +553,7 @@ describe("standard services", () => {
     }
     expect((await fetch(`http://${node.httpAddress}/nothing`)).status).toBe(404);
     const metrics = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
-    expect(metrics).toContain('holdfast_namespace_items{namespace="default"}');
+    expect(metrics).toContain('holdfast_cached_items{namespace="default",role="primary"}');
   });
 
   it("sends a health watcher nothing while the status is unchanged", async () => {

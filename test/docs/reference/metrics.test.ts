@@ -37,20 +37,6 @@ const metricsByLabels: Readonly<Record<string, readonly string[]>> = {
   to: ["replication_lag_records"],
 };
 
-/** The gauges of release 0.1.0, and the queries that replace them. */
-const deprecated: Readonly<Record<string, string>> = {
-  holdfast_namespace_items: "holdfast_cached_items",
-  holdfast_namespace_bytes: "holdfast_cached_bytes",
-  holdfast_namespace_hits: 'holdfast_reads_total{result="hit"}',
-  holdfast_namespace_misses: 'holdfast_reads_total{result="miss"}',
-  holdfast_namespace_stale: 'holdfast_reads_total{result="stale"}',
-  holdfast_namespace_negative: 'holdfast_reads_total{result="negative"}',
-  holdfast_namespace_evictions: "holdfast_evictions_total",
-  holdfast_namespace_evicted_age_milliseconds: "holdfast_evicted_age_seconds_total",
-  holdfast_namespace_expirations: "holdfast_expirations_total",
-  holdfast_namespace_invalidations: "holdfast_invalidations_total",
-};
-
 function labelsOf(name: string): string[] {
   const short = name.replace("holdfast_", "");
   const [labels] = Object.entries(metricsByLabels).find(([, names]) => names.includes(short)) ?? [];
@@ -82,11 +68,6 @@ it.each(["node", "origin worker", "purge worker", "link worker"])(
   },
 );
 
-it("lists the deprecated names", () => {
-  const rows = Object.entries(deprecated).map((names) => names.map(code));
-  expectSection(page, "deprecated", table(["Metric", "Replacement"], rows));
-});
-
 it("has every metric of a running node, with its type and labels", async () => {
   await using node = await startOneNode();
   const key = Buffer.from("k");
@@ -95,9 +76,8 @@ it("has every metric of a running node, with its type and labels", async () => {
   const text = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
   const families = [...text.matchAll(/^# TYPE (holdfast_\w+) (\w+)$/gm)];
   const names = families.map(([, name = ""]) => name);
-  expect(names).toEqual(expect.arrayContaining(Object.keys(deprecated)));
+  expect(names).toEqual(expect.arrayContaining(["holdfast_cached_items", "holdfast_reads_total"]));
   for (const [, name = "", type] of families) {
-    if (name in deprecated) continue;
     expect(metricHelp, `${name} is not documented`).toHaveProperty(name);
     expect([name, type, programOf(name)]).toEqual([name, typeOf(name), "node"]);
     const sample = new RegExp(`^${name}(?:_count)?[{ ].*`, "m").exec(text)?.[0];
