@@ -98,7 +98,6 @@ class Step implements ScriptHost {
   #script: "none" | "unwritten" | "written" = "none";
   /** The element limit before the step moves to the background; undefined if it cannot move. */
   readonly slice: number | undefined;
-  readonly hasShardedMessages: boolean;
   readonly #environment: ExecutorEnvironment;
   readonly #call: StepCall;
   readonly #view: StepItems;
@@ -106,7 +105,6 @@ class Step implements ScriptHost {
 
   constructor(environment: ExecutorEnvironment, prepared: PreparedCall, view: StepItems) {
     const call = prepared.step;
-    this.hasShardedMessages = prepared.isOrdered;
     const { tag = emptyBytes } = call;
     if (tag.length > 0) view.allowManyKeys();
     view.countLookups(false, false);

@@ -43,8 +43,6 @@ export type ScriptHost = {
   readonly items: Items;
   /** Messages published by the scripts. They are sent once the step has succeeded. */
   readonly messages: ScriptMessage[];
-  /** Whether the client's node can be notified of a SPUBLISH. */
-  readonly hasShardedMessages: boolean;
   subscribers(channel: Uint8Array, isSharded: boolean): number;
   /** The reply of TIME. */
   time(): Reply;
@@ -215,7 +213,7 @@ function runKeyless(name: string, args: Args, step: ScriptHost, at: number): Rep
   if (name === "time" && args.length === 1) return step.time();
   if (name === "ping" && args.length < 3) return first ?? { kind: "status", text: "PONG" };
   if (name === "echo" && args.length === 2) return first ?? null;
-  const isSharded = name === "spublish" && step.hasShardedMessages;
+  const isSharded = name === "spublish";
   if (name !== "publish" && !isSharded) return undefined;
   if (first === undefined || second === undefined || args.length > 3) {
     return errorReply(wrongArityInScript);

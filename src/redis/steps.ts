@@ -20,8 +20,6 @@ import {
   type ValueOf,
 } from "../base/schema.js";
 import { codedResult, codedResultFormat } from "../model/atomic-operation.js";
-import type { ClusterVersion } from "../model/cluster-version.js";
-import { introducedIn } from "../model/feature-versions.js";
 import { replyOfCode } from "../protocol/resp/reply-code.js";
 import { encodeReplies, type RespVersion } from "../protocol/resp/reply-writer.js";
 import type { Args } from "./types/args.js";
@@ -32,16 +30,10 @@ const args = list(bytes);
 const watched = struct({ key: bytes, mark: text() });
 export type Watched = ValueOf<typeof watched>;
 
-/** Fields added in cluster version 3, which are empty in earlier versions. */
-const v3Bytes = omittable(since(3, bytes, emptyBytes), emptyBytes);
-
-/**
- * Replaces EVALSHA in `mixed` work for a script that may belong to another slot. Older releases
- * read it as EVALSHA, and reject the step with CROSSSLOT in that case.
- */
+/** Replaces EVALSHA in `mixed` work for a script that may belong to another slot. */
 export const tentativeScript = "evalsha_try";
 
-const stepCall = struct({
+const callFields = {
   /** The version of the protocol in which the replies are written. */
   version: intRange<RespVersion>(2, 3),
   /** If any of these keys has changed, the step does nothing. */
@@ -59,72 +51,66 @@ const stepCall = struct({
       /** The key used to choose the step's slot; empty if the script declares no keys. */
       home: bytes,
       /** A recent snapshot of strings in other slots, which the script may GET. */
-      borrowed: omittable(since(3, list(struct({ key: bytes, value: optional(bytes) })), []), []),
+      borrowed: omittable(list(struct({ key: bytes, value: optional(bytes) })), []),
     }),
     /** Returns the current state of keys, for clients that watch them. */
     marks: struct({ keys: args }),
-    /**
-     * Reads a range of elements starting at `from`, or all if it is −1. Since cluster version 3.
-     */
+    /** Reads a range of elements starting at `from`, or all if it is −1. */
     part: struct({ from: signed, most: counter(), command: args }),
     /**
      * Commands that include EVALSHA or EVALSHA_RO, with the scripts that they reference. A failed
-     * script has no effect, and its error is its reply. Since cluster version 3.
+     * script has no effect, and its error is its reply.
      */
     mixed: struct({ commands: list(args), scripts: list(struct({ source: bytes, sha: text() })) }),
-    /**
-     * A no-op that completes once the replicas have all earlier writes. Since cluster version 3.
-     */
+    /** A no-op that completes once the replicas have all earlier writes. */
     copies: struct({}),
-    /** Commands of which only a prefix may run and get replies. Since cluster version 3. */
+    /** Commands of which only a prefix may run and get replies. */
     pipeline: struct({ commands: list(args) }),
-    /**
-     * Reads a key's change marker, number of tags, PTTL and DUMP. Both move kinds need cluster
-     * version 5.
-     */
+    /** Reads a key's change marker, number of tags, PTTL and DUMP. */
     "move-source": struct({ keys: args }),
     /** Writes one side of a cross-slot move to all in-sync replicas, and emits a single event. */
     "move-end": struct({ commands: list(args), event: text() }),
   }),
   /** The prefix of stored keys in a single-slot namespace; otherwise empty. */
-  tag: v3Bytes,
-  /** The namespace's `max_step_elements`. It cannot be raised in versions that lack the setting. */
-  elementsMax: omittable(since(3, counter(), 100_000), 100_000),
+  tag: omittable(bytes, emptyBytes),
+  /** The namespace's `max_step_elements`. */
+  elementsMax: omittable(counter(), 100_000),
   /** Whether the result includes keyspace notification events. */
-  isAnnounced: omittable(since(3, flag, false), false),
+  isAnnounced: omittable(flag, false),
   /** The time limit for long-running scripts, in milliseconds; see lua/budget.ts. */
-  longMs: omittable(since(3, counter(), 0), 0),
+  longMs: omittable(counter(), 0),
+};
+const noTouchFields = struct({
+  ...callFields,
   /** Whether its reads do not count as uses for eviction. */
-  isNoTouch: omittable(since(8, flag, false), false),
+  isNoTouch: omittable(flag, false),
 });
-export type StepCall = ValueOf<typeof stepCall>;
-const call = message(stepCall);
-/** Earlier formats start with the RESP version, which is lower. */
-const v3Format = 16;
-const v3Call = message(stepCall, { what: "a step", format: v3Format }, 3);
+export type StepCall = ValueOf<typeof noTouchFields>;
+
+const basicFormat = 16;
+const basicCall = message<StepCall>(struct(callFields), { what: "a step", format: basicFormat });
 /** A call format whose result also identifies the script that published each message. */
 const orderedFormat = 17;
-const orderedCall = message(stepCall, { what: "a step", format: orderedFormat }, 4);
-const v8Format = 19;
-const v8Call = message(stepCall, { what: "a step", format: v8Format }, 8);
+const orderedCall = message<StepCall>(struct(callFields), {
+  what: "a step",
+  format: orderedFormat,
+});
+const noTouchFormat = 19;
+const noTouchCall = message(noTouchFields, { what: "a step", format: noTouchFormat });
 
 /** A call before it is encoded, or after it was decoded. */
 export class PreparedCall {
   readonly step: StepCall;
-  /** Determines the format that all nodes can read. */
-  readonly #clusterVersion: ClusterVersion;
 
-  constructor(step: StepCall, clusterVersion: ClusterVersion) {
+  constructor(step: StepCall, _clusterVersion?: number) {
     this.step = step;
-    this.#clusterVersion = clusterVersion;
   }
 
   /** @throws {DecodeError} when the bytes are malformed */
   static decode(payload: Uint8Array): PreparedCall {
-    if (payload[0] === v8Format) return new PreparedCall(v8Call.decode(payload), 8);
-    if (payload[0] === orderedFormat) return new PreparedCall(orderedCall.decode(payload), 4);
-    if (payload[0] === v3Format) return new PreparedCall(v3Call.decode(payload), 3);
-    return new PreparedCall(call.decode(payload), 2);
+    if (payload[0] === noTouchFormat) return new PreparedCall(noTouchCall.decode(payload));
+    if (payload[0] === orderedFormat) return new PreparedCall(orderedCall.decode(payload));
+    return new PreparedCall(basicCall.decode(payload));
   }
 
   /** The approximate encoded size, excluding fixed-size fields. */
@@ -138,25 +124,21 @@ export class PreparedCall {
     return this.#format().encodePooled(this.step, this.length + fixedBytes);
   }
 
-  #format(): typeof call {
-    if (this.step.isNoTouch === true) return v8Call;
-    if (this.isOrdered) return orderedCall;
-    return this.#clusterVersion < introducedIn.thirdStepFormat ? call : v3Call;
+  #format(): typeof basicCall {
+    if (this.step.isNoTouch === true) return noTouchCall;
+    return this.#hasScripts ? orderedCall : basicCall;
   }
 
   /** Encodes the result in the format that the sender of the call expects. */
   encodeResult(value: StepResult): Uint8Array {
     const normal = this.step.isAnnounced === true ? eventsResult : result;
-    const format = this.isOrdered ? orderedResult : normal;
+    const format = this.#hasScripts ? orderedResult : normal;
     return format.encodePooled(value, argsBytes(value.replies) + fixedBytes);
   }
 
-  /** Whether the result can describe every message of a script: its position, and its kind. */
-  get isOrdered(): boolean {
+  get #hasScripts(): boolean {
     const { kind } = this.step.work;
-    return (
-      (kind === "mixed" || kind === "script") && this.#clusterVersion >= introducedIn.orderedSteps
-    );
+    return kind === "mixed" || kind === "script";
   }
 }
 
@@ -227,6 +209,7 @@ const trackedKey: Shape<TrackedKey> = struct({
   ttlMs: signed,
 });
 
+/** Records store results. Each of the three formats below has only the fields that it needs. */
 const stepResult = struct({
   /** A watched key has changed. */
   isAborted: flag,
@@ -256,7 +239,7 @@ const result = message(stepResult);
 /**
  * The format for calls that request events. Other results start with a flag, whose value is lower.
  */
-const eventsResult = message(stepResult, { what: "a result", format: v3Format }, 3);
+const eventsResult = message(stepResult, { what: "a result", format: basicFormat }, 3);
 const orderedResult = message(stepResult, { what: "a result", format: orderedFormat }, 4);
 
 export function decodeResult(payload: Uint8Array, version: RespVersion = 2): StepResult {
@@ -266,5 +249,5 @@ export function decodeResult(payload: Uint8Array, version: RespVersion = 2): Ste
     return { isAborted: false, replies, isChanged: true, ...emptyResult };
   }
   if (payload[0] === orderedFormat) return orderedResult.decode(payload);
-  return (payload[0] === v3Format ? eventsResult : result).decode(payload);
+  return (payload[0] === basicFormat ? eventsResult : result).decode(payload);
 }

@@ -21,7 +21,7 @@ function stepOf(lines: readonly Command[]): () => void {
   const key = utf8(`${lines[0]?.[1]}`);
   const commands = lines.map((args) => args.map((arg) => utf8(`${arg}`)).with(1, key.slice()));
   const work = { kind: "commands", commands } as const;
-  const call = new LocalCall({ version: 2, watched: [], isKept: false, work }, 5);
+  const call = new LocalCall({ version: 2, watched: [], isKept: false, work });
   const rest = { isRead: false, writeConcern: undefined, identity: undefined };
   const request: StepRequest = { kind: "step", namespace: "n", key, call, ...rest };
   return () => {

@@ -119,7 +119,7 @@ it("terminates the scan of a set that is rebuilt repeatedly", async () => {
   expect([cursor, seen.size]).toEqual(["0", 1500]);
 });
 
-it("changes more pages at once than a record of cluster version 3 holds", async () => {
+it("changes more pages at once than a short step may", async () => {
   const lists = ["{q}a", "{q}b"];
   // Each of these elements has a page of its own.
   const batch = times(1000, () => "e".repeat(2100));

@@ -112,7 +112,7 @@ function run(line: string, setup: readonly string[], isLinked: boolean): Outcome
 function send(shard: SingleShard, line: string): Outcome {
   const tag = bytesOf("{k}");
   const work = { kind: "commands", commands: [line.split(" ").map(bytesOf)] } as const;
-  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work, tag }, 4);
+  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work, tag });
   const rest = { isRead: false, writeConcern: undefined, identity: undefined };
   const logged = shard.records.length;
   const evaluation = shard.send({ kind: "step", namespace: "n", key: tag, call, ...rest });

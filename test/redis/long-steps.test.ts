@@ -58,7 +58,7 @@ function transact(shard: SingleShard, commands: readonly (readonly string[])[]):
 
 function perform(shard: SingleShard, work: StepCall["work"]): string[] {
   const tag = utf8("{k}");
-  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work, tag }, 4);
+  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work, tag });
   const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
   const evaluation = shard.send({ kind: "step", namespace: "n", key: tag, call, ...rest });
   if (evaluation.kind === "refuse") return [evaluation.message];

@@ -2,11 +2,9 @@
 // the rules of CLIENT LIST and SLOWLOG.
 
 import { utf8 } from "../../base/bytes.js";
-import { counter, flag, list, message, since, struct, text } from "../../base/schema.js";
+import { counter, flag, list, message, struct, text } from "../../base/schema.js";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { CallMethod } from "../../driver/peer-calls.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { remedyFor } from "../../model/redis-rejections.js";
 import { bytesOf } from "../../redis/types/args.js";
 import { queryNodes } from "../../service/admin/query-nodes.js";
@@ -29,21 +27,15 @@ const client = struct({
   user: text(),
   library: text(),
   ageMs: counter(),
-  protocol: since(introducedIn.clientProtocols, text(), ""),
-  requests: since(introducedIn.clientProtocols, counter(), 0),
+  protocol: text(),
+  requests: counter(),
 });
 const slowCommand = struct({ ...common, client: text(), time: counter(), us: counter() });
-const report = struct({ clientCount: counter(), clients: list(client), slow: list(slowCommand) });
-const formatOf = (method: CallMethod, version: number) => ({
-  method,
-  codec: message(report, undefined, version),
-});
-const older = formatOf("redis-activity", introducedIn.clientProtocols - 1);
-const current = formatOf("client-activity", introducedIn.clientProtocols);
-type Report = ReturnType<typeof current.codec.decode>;
+const report = message(
+  struct({ clientCount: counter(), clients: list(client), slow: list(slowCommand) }),
+);
+type Report = ReturnType<typeof report.decode>;
 
-/** Older nodes do not support the method. */
-const versionNeeded = 4;
 const timeoutMs = 1000;
 const clientsPerNodeMax = 500;
 const slowCommandsMax = 128;
@@ -56,11 +48,9 @@ export class ClientActivity {
   constructor(node: NodeDriver, redis: Pick<RedisListener, "services" | "rejections">) {
     this.#node = node;
     this.#redis = redis;
-    for (const { method, codec } of [older, current]) {
-      node.calls.serve(method, ({ payload, reply }) => {
-        reply(codec.encode(this.#report(request.decode(payload))));
-      });
-    }
+    node.calls.serve("client-activity", ({ payload, reply }) => {
+      reply(report.encode(this.#report(request.decode(payload))));
+    });
   }
 
   async view({ name: user = "", mayOperate, readsAll, canRead }: Viewer): Promise<ClientsView> {
@@ -72,17 +62,15 @@ export class ClientActivity {
       .filter((node) => node.id !== self && node.state !== "GONE")
       .map(({ id }) => id);
     const deadline = after(options.ports.clock.now(), timeoutMs);
-    const { method, codec } = state.clusterVersion < introducedIn.clientProtocols ? older : current;
     const call = {
-      method,
+      method: "client-activity",
       payload: request.encode(access),
       deadline,
-      decode: codec.decode,
+      decode: report.decode,
     } as const;
     const counts = this.#redis.rejections();
     const silentNodes = await new Promise<readonly string[]>((done) => {
-      if (state.clusterVersion < versionNeeded) done(others);
-      else queryNodes(calls, others, call, { onResponse: (_from, one) => reports.push(one), done });
+      queryNodes(calls, others, call, { onResponse: (_from, one) => reports.push(one), done });
     });
     const slow = reports.flatMap((one) => one.slow).sort((a, b) => b.time - a.time);
     return {

@@ -222,7 +222,6 @@ export type ClientsView = {
     readonly namespace: string;
     /** The Redis library or the user agent. */
     readonly library: string;
-    /** Empty, with a request count of 0, for other nodes' clients below cluster version 10. */
     readonly protocol: string;
     readonly requests: number;
     readonly ageMs: number;

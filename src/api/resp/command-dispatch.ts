@@ -8,7 +8,6 @@ import type { Respond } from "../../driver/shard/shard-call.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { assertValid, keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
 import type {
   DataReply,
   DataRequest,
@@ -16,7 +15,6 @@ import type {
   RequestIdentity,
   StepRequest,
 } from "../../model/data-request.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isUnevictable, type ReadMode } from "../../model/namespace-config.js";
@@ -97,7 +95,6 @@ export type DataOptions = {
   /** Unique across processes. */
   readonly processName: string;
   readonly map: () => ShardMap;
-  readonly clusterVersion: () => number;
   /** How long a failover currently waits for the lease of a primary. */
   readonly leaseWaitMs: () => Duration;
   readonly meta: NamespaceMetaCache;
@@ -168,8 +165,6 @@ type Routing = Pick<
 >;
 
 const noWatches: readonly Watched[] = [];
-/** The step size limit below cluster version 4, where a step must fit into one peer message. */
-const callBytesMax = limits.messageBytesMax - 128 * 1024;
 
 export class Data {
   readonly options: DataOptions;
@@ -256,7 +251,7 @@ export class Data {
       );
     }
     const isChunked = command.isLong === true && !isRelayed(client, meta);
-    if (isChunked && meta.clusterVersion >= introducedIn.pages) return readInChunks(args, send);
+    if (isChunked) return readInChunks(args, send);
     return andThen(send(commandsOf([args])), onlyReply);
   }
 
@@ -344,18 +339,14 @@ export class Data {
       ? undefined
       : this.checkRedirect(client, key, options.isForReplicas);
     if (moved !== undefined) return moved;
-    const present = meta.clusterVersion;
-    if (present < introducedIn.steps) {
-      return errorOf(versionRequiredError("this command", { needed: introducedIn.steps, present }));
-    }
     const { tracking } = this.options;
     const slot = meta.slotOf(key);
     const starting = tracker && isCached ? tracking.prepareRead(slot) : undefined;
     if (starting !== undefined) return starting.then(() => this.step(client, key, options));
     const isTracked = isCached || (!isRead && tracker !== undefined && filtersOwnWrites(tracker));
-    const call = new LocalCall(callOf(client, options, meta, isTracked), present);
+    const call = new LocalCall(callOf(client, options, meta, isTracked));
     call.keepsResult = options.turn === undefined && options.repeats === undefined;
-    const rejection = checkStepSize(call.length, present);
+    const rejection = checkStepSize(call.length);
     if (rejection !== undefined) return rejection;
     const onResponse =
       tracker && isTracked
@@ -380,7 +371,7 @@ export class Data {
     // Retries, holds and imports depend on checks that a wait for the link would make outdated.
     const sender = client.isImporter || options.hold !== undefined ? undefined : client;
     const response = this.execute(
-      requestOf(client, key, options, call, meta),
+      requestOf(client, key, options, call),
       options.repeats === undefined
         ? { readYourWrites, caller: turn?.caller, queue, onApplied, sender, isSheddable }
         : { readYourWrites, isRepeated: true },
@@ -544,7 +535,7 @@ function callOf(
     elementsMax: meta.config.maxStepElements,
     isAnnounced: !isRead && meta.emitsEvents(),
     longMs: meta.longScriptMs,
-    isNoTouch: isNoTouch === true && meta.clusterVersion >= introducedIn.noTouchSteps,
+    isNoTouch: isNoTouch === true,
   };
 }
 
@@ -553,7 +544,6 @@ function requestOf(
   key: Uint8Array,
   { isRead, turn, repeats, isForReplicas, hold }: StepOptions,
   call: LocalCall,
-  { clusterVersion }: NamespaceMeta,
 ): StepRequest {
   return {
     kind: "step",
@@ -570,7 +560,7 @@ function requestOf(
     waitedMs: turn?.waitedMs ?? 0,
     hold,
     // Copying a key is no change, and must not remove it from other regions and their sources.
-    local: client.copiesKeys ? clusterVersion >= introducedIn.linkedImports : undefined,
+    local: client.copiesKeys ? true : undefined,
   };
 }
 
@@ -585,10 +575,9 @@ export function onlyReply(response: StepResponse): Reply {
 }
 
 /** Returns an error if a step of this size exceeds the limit. */
-export function checkStepSize(bytes: number, clusterVersion: number): Rejection | undefined {
-  const bytesMax = clusterVersion < introducedIn.longSteps ? callBytesMax : limits.longStepBytesMax;
-  if (bytes <= bytesMax) return undefined;
-  const text = `the request exceeds the limit of ${bytesMax} bytes for one slot`;
+export function checkStepSize(bytes: number): Rejection | undefined {
+  if (bytes <= limits.longStepBytesMax) return undefined;
+  const text = `the request exceeds the limit of ${limits.longStepBytesMax} bytes for one slot`;
   return errorOf(new CacheError("ITEM_TOO_LARGE", text));
 }
 

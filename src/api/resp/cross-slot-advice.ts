@@ -5,7 +5,7 @@ import { oneSlotAdvice } from "../../model/redis-rejections.js";
 import { isError, type Reply } from "../../protocol/resp/reply.js";
 import type { Client } from "./client.js";
 
-/** How these errors end, also in earlier releases. */
+/** How these errors end. */
 const hint = "use a namespace with one_slot=true";
 
 type AdvisedClient = Pick<Client, "kind" | "localAddress" | "services"> & {

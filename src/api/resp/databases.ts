@@ -5,14 +5,11 @@ import { isDeepStrictEqual } from "node:util";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
 import {
   defaultNamespaceName,
-  findUnsupportedSetting,
   type NamespaceConfig,
-  newNamespaceConfigAt,
+  newNamespaceConfig,
 } from "../../model/namespace-config.js";
 import { parseNamespaceAssignments } from "../../model/namespace-schema.js";
 import { freeDatabase } from "../../model/redis-rejections.js";
@@ -31,10 +28,6 @@ export type Database = { readonly database: number; readonly namespace: string }
 
 /** The highest database whose namespace is created on its first write. */
 const autoCreatedMax = 15;
-/** The percentage of memory for such a database in versions without the pool. */
-const fixedSharePct = 25;
-/** The first cluster version with namespaces that share the memory. */
-const versionNeeded = 3;
 
 export class Databases {
   readonly #options: DatabasesOptions;
@@ -47,12 +40,12 @@ export class Databases {
   /** A database's namespace, which may not be created yet; undefined for an unknown database. */
   namespaceOf(database: number): string | undefined {
     if (database === 0) return defaultNamespaceName;
-    const { namespaces, clusterVersion } = this.#options.node.state;
+    const { namespaces } = this.#options.node.state;
     const assigned = [...namespaces.values()].find(({ config }) => config.redisDb === database);
     if (assigned !== undefined) return assigned.name;
     const name = `db${database}`;
     const isFree = database > 0 && database <= autoCreatedMax && !namespaces.has(name);
-    return isFree && clusterVersion >= versionNeeded ? name : undefined;
+    return isFree ? name : undefined;
   }
 
   /** The database that an argument of SELECT names. @throws {CommandError} when there is none */
@@ -116,7 +109,7 @@ export class Databases {
     changes: Partial<NamespaceConfig>,
     by: string | undefined,
   ): Promise<CacheError | undefined> {
-    const { namespaces, clusterVersion: present } = this.#options.node.state;
+    const { namespaces } = this.#options.node.state;
     const record = namespaces.get(name);
     if (record === undefined) {
       return Promise.resolve(
@@ -129,9 +122,6 @@ export class Databases {
     if (!checked.ok) {
       return Promise.resolve(new CacheError("INVALID_ARGUMENT", checked.problems.join("; ")));
     }
-    const tooNew = findUnsupportedSetting(config, present);
-    if (tooNew)
-      return Promise.resolve(versionRequiredError(tooNew.what, { needed: tooNew.needed, present }));
     const command = {
       kind: "set-namespace",
       name,
@@ -185,15 +175,13 @@ export class Databases {
   }
 
   #initialConfig(name: string): NamespaceConfig {
-    const { namespaces, clusterVersion } = this.#options.node.state;
+    const { namespaces } = this.#options.node.state;
     const db0Config = namespaces.get(defaultNamespaceName)?.config;
-    const defaults = newNamespaceConfigAt(clusterVersion);
     // In Redis these settings are server-wide.
-    const { keyspaceEvents, eviction } = db0Config ?? defaults;
+    const { keyspaceEvents, eviction } = db0Config ?? newNamespaceConfig;
     const redisDb = numberInName(name) ?? 0;
-    const maxBytesPct = clusterVersion >= introducedIn.grants ? 100 : fixedSharePct;
     const oneSlot = this.areSingleSlot;
-    return { ...defaults, maxBytesPct, redisDb, keyspaceEvents, eviction, oneSlot };
+    return { ...newNamespaceConfig, maxBytesPct: 100, redisDb, keyspaceEvents, eviction, oneSlot };
   }
 
   #changeOptions(): Parameters<AdminService["change"]>[1] {

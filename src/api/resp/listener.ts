@@ -300,7 +300,6 @@ export class RedisListener {
       clock,
       timers: node.options.ports.timers,
       map: () => node.map(),
-      clusterVersion: () => node.state.clusterVersion,
       // Do not redirect clients to a port that could not be bound.
       address: () => (this.#openPorts.has("cluster") ? advertised : ""),
       isConnected: (id) => node.options.ports.transport.peerInfo(id) !== undefined,
@@ -325,8 +324,7 @@ export class RedisListener {
     const { advertised, version, imports, plain } = this.#options;
     const { self, calls, bootId } = node;
     const map = () => node.map();
-    const clusterVersion = () => node.state.clusterVersion;
-    const shared = { self, calls, clock, map, clusterVersion };
+    const shared = { self, calls, clock, map };
     const peers = this.#peers;
     node.onTick((now) => peers.tick(now));
     const cluster = this.#createClusterView();
@@ -456,15 +454,11 @@ export class RedisListener {
     const { pubsub, scripts } = this.#services;
     switch (request.kind) {
       case "address":
+      case "unused-1":
+      case "unused-4":
         return 0;
       case "messages":
         return pubsub.deliver(request.messages);
-      case "publish":
-        return pubsub.deliver([this.#withNamespace(request)]);
-      case "publish-all":
-        return pubsub.deliver(
-          request.messages.map((one) => this.#withNamespace({ ...one, isSharded: false })),
-        );
       case "subscribers":
         pubsub.remote.receive(request);
         return 0;
@@ -480,17 +474,6 @@ export class RedisListener {
         scripts.flush();
         return 0;
     }
-  }
-
-  /**
-   * Infers the namespace of a message from cluster version 3 or lower. Only a keyspace notification
-   * names its database.
-   */
-  #withNamespace(published: Omit<PubSubMessage, "namespace">): PubSubMessage {
-    const database = /^__key(?:space|event)@(\d+)__:/.exec(textOf(published.channel))?.[1];
-    const { databases } = this.#services;
-    const namespace = database === undefined ? undefined : databases.namespaceOf(Number(database));
-    return { ...published, namespace };
   }
 
   #snapshot(): ReturnType<ConstructorParameters<typeof NodeInfo>[0]["snapshot"]> {

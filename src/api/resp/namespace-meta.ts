@@ -2,7 +2,6 @@
 // changes. Hot path: `npm run bench -- mix`.
 
 import { type ControlState, readModeOf } from "../../core/control/state/control-state.js";
-import type { ClusterVersion } from "../../model/cluster-version.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { SlotOf } from "../../redis/commands/command.js";
@@ -14,7 +13,6 @@ import type { Databases } from "./databases.js";
 export type NamespaceMeta = {
   readonly name: string;
   readonly config: NamespaceConfig;
-  readonly clusterVersion: ClusterVersion;
   readonly slotOf: SlotOf;
   /** The hash tag prefixed to the keys of a single-slot namespace. */
   readonly tag: Uint8Array | undefined;
@@ -75,7 +73,7 @@ export class NamespaceMetaCache {
     return this.#last;
   }
 
-  #compute(name: string, { namespaces, clusterVersion, settings }: ControlState): NamespaceMeta {
+  #compute(name: string, { namespaces, settings }: ControlState): NamespaceMeta {
     const { databases, imports, slots, hasEventSubscribers } = this.#options;
     const record = namespaces.get(name);
     const config = databases.configOf(name);
@@ -86,7 +84,6 @@ export class NamespaceMetaCache {
     return {
       name,
       config,
-      clusterVersion,
       slotOf: slots.slotsOf(name),
       tag,
       isRelayed: imports.relays(name),

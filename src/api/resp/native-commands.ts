@@ -1,11 +1,10 @@
 // Translates the most common Redis commands (GET, SET, INCR, DEL and variants) to native data plane
-// requests. They bypass the Redis engine, so they work in every cluster version.
+// requests. They bypass the Redis engine.
 // Hot path: `npm run bench -- mix`.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DataRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { errorReply, ok, type Reply } from "../../protocol/resp/reply.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { setOptions } from "../../redis/commands/strings.js";
@@ -72,11 +71,10 @@ export function runNative(
 
 /**
  * A native delete without a request id may remove a cached item twice, so it is forwarded only
- * where steps are unavailable.
+ * where a step would not reach the origin.
  */
 export function isNativeDelete({ operation }: ItemCommand, meta: NamespaceMeta): boolean {
-  if (operation !== "delete") return false;
-  return meta.config.writePolicy !== "cache" || meta.clusterVersion < introducedIn.steps;
+  return operation === "delete" && meta.config.writePolicy !== "cache";
 }
 
 function setRequest(

@@ -1,15 +1,15 @@
 // Node-to-node messages of the Redis listeners: address discovery, Pub/Sub fan-out, script
-// distribution and client listings. All of them require at least cluster version 2.
+// distribution and client listings.
 
 import {
   bytes,
   counter,
+  encodedAs,
   enumOf,
   flag,
   list,
   message,
   optional,
-  since,
   struct,
   text,
   union,
@@ -17,7 +17,6 @@ import {
 } from "../../base/schema.js";
 import { after, distantPast, type Instant, isSameInterval } from "../../base/time.js";
 import type { PeerCalls } from "../../driver/peer-calls.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { type Incarnation, type NodeId, nodeName } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
@@ -32,11 +31,8 @@ import { countsUpdate, leaseRequest } from "./push/subscriber-updates.js";
 
 /** A message for subscribers. */
 export type PubSubMessage = {
-  /**
-   * The namespace of the database that the message comes from. Only its readers receive it.
-   * Undefined means unknown: below cluster version 4, other nodes do not send it.
-   */
-  readonly namespace: string | undefined;
+  /** The namespace of the database that the message comes from. Only its readers receive it. */
+  readonly namespace: string;
   readonly channel: Uint8Array;
   readonly message: Uint8Array;
   readonly isSharded: boolean;
@@ -49,29 +45,34 @@ export type Viewer = {
   readonly namespaces: readonly string[];
 };
 
+/** Encoded as an optional value that is always present. */
+const namespaceName = encodedAs<string, string | undefined>(optional(text()), {
+  to: (name) => name,
+  from: (name = "") => name,
+});
+
 const requestShape = union({
   /** Requests the receiver's cluster port address. */
   address: struct({}),
-  /** A message for the receiver's subscribers. */
-  publish: struct({ channel: bytes, message: bytes, isSharded: flag }),
+  /** Unused kinds keep the codes of the later ones. */
+  "unused-1": struct({}),
   /** A script to cache, since clients may call it by its hash. */
   script: struct({ source: bytes }),
   "forget-scripts": struct({}),
-  /** Messages for the receiver's subscribers. Since cluster version 3. */
-  "publish-all": struct({ messages: list(struct({ channel: bytes, message: bytes })) }),
-  /** Messages for subscribers that may read their namespace. Since cluster version 4. */
+  "unused-4": struct({}),
+  /** Messages for subscribers that may read their namespace. */
   messages: struct({
     messages: list(
-      struct({ namespace: optional(text()), channel: bytes, message: bytes, isSharded: flag }),
+      struct({ namespace: namespaceName, channel: bytes, message: bytes, isSharded: flag }),
     ),
   }),
-  /** The sender's subscriber counts. Since cluster version 4. */
+  /** The sender's subscriber counts. */
   subscribers: countsUpdate,
-  /** Keys for the receiver's tracking clients. Since cluster version 6. */
+  /** Keys for the receiver's tracking clients. */
   expired: struct({ keys: list(struct({ namespace: text(), key: bytes })) }),
-  /** Requests a lease on the receiver's subscriber table. Since cluster version 6. */
+  /** Requests a lease on the receiver's subscriber table. */
   "table-lease": leaseRequest,
-  /** Asks whether the receiver reaches another node's listener. Since cluster version 10. */
+  /** Asks whether the receiver reaches another node's listener. */
   probe: struct({ node: nodeName }),
 });
 type AnyRequest = ValueOf<typeof requestShape>;
@@ -86,16 +87,15 @@ const peerResponse = message(
   }),
 );
 
-/** Lists a node's subscriptions, its clients, or (version 4) their rejections. */
+/** Lists a node's subscriptions, its clients, or their rejections. */
 const rowsFields = struct({
   of: enumOf(["channel", "pattern", "shard", "client", "rejection"]),
   /** Empty means all. */
   names: list(bytes),
   /** Restricts the result to the connections that this user may see; absent means all. */
-  viewer: since(4, optional(struct({ user: text(), namespaces: list(text()) })), undefined),
+  viewer: optional(struct({ user: text(), namespaces: list(text()) })),
 });
 const rowsRequest = message(rowsFields);
-const filteredRowsRequest = message(rowsFields, undefined, 4);
 export type RowsRequest = ReturnType<typeof rowsRequest.decode>;
 const rowsResponse = message(list(struct({ name: bytes, count: counter() })));
 export type PeerRows = ReturnType<typeof rowsResponse.decode>;
@@ -106,7 +106,6 @@ export type PeersOptions = {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly map: () => ShardMap;
-  readonly clusterVersion: () => number;
   /** This node's cluster port, "host:port"; empty means none. */
   readonly address: () => string;
   /** Whether there is a connection to another node. */
@@ -130,7 +129,6 @@ const addressWaitMs = 200;
 const probeTimeoutMs = 500;
 /** The interval between checks for lost nodes, unless a client triggers a check. */
 const pollMs = 500;
-const versionNeeded = 2;
 
 export class Peers {
   readonly #options: PeersOptions;
@@ -157,11 +155,8 @@ export class Peers {
       isReachedByLeader: (node) => this.#isReachedByLeader(node),
       ping: (node) => this.#ping(node, addressWaitMs),
     });
-    options.calls.serve("door-rows", ({ payload, reply }) => {
-      reply(rowsResponse.encode(rows(rowsRequest.decode(payload))));
-    });
     options.calls.serve("door-rows-4", ({ payload, reply }) => {
-      reply(rowsResponse.encode(rows(filteredRowsRequest.decode(payload))));
+      reply(rowsResponse.encode(rows(rowsRequest.decode(payload))));
     });
     options.calls.serve("door", ({ payload, reply }) => {
       const requested = peerRequest.decode(payload);
@@ -237,23 +232,14 @@ export class Peers {
     messages: readonly PubSubMessage[],
     isRecipient: (node: NodeId) => boolean,
   ): Promise<number> {
-    const [only] = messages;
-    if (this.#options.clusterVersion() >= introducedIn.channelAccess) {
-      return this.broadcast({ kind: "messages", messages }, this.#otherNodes().filter(isRecipient));
-    }
-    // Batches are keyspace notifications, which need cluster version 3 themselves.
-    const isSingle = only !== undefined && messages.length === 1;
-    return this.broadcast(
-      isSingle ? { kind: "publish", ...only } : { kind: "publish-all", messages },
-    );
+    return this.broadcast({ kind: "messages", messages }, this.#otherNodes().filter(isRecipient));
   }
 
   /** Sends expired keys to some nodes, which may include this one. */
   reportExpired(to: readonly NodeId[], keys: readonly ExpiredKey[]): void {
-    const { self, receive, isConnected, clusterVersion } = this.#options;
+    const { self, receive, isConnected } = this.#options;
     const request = { kind: "expired", keys } as const;
     if (to.includes(self)) void receive(request);
-    if (clusterVersion() < introducedIn.expiryReports) return;
     void this.#send(
       request,
       to.filter((node) => node !== self && isConnected(node)),
@@ -262,7 +248,7 @@ export class Peers {
 
   /** The interface for sending this node's subscriber counts to the others. */
   forSubscriberCounts(): Omit<RemoteSubscribersOptions, "names" | "counts"> {
-    const { self, map, calls, clock, timers, clusterVersion, isConnected } = this.#options;
+    const { self, map, calls, clock, timers, isConnected } = this.#options;
     return {
       self,
       map,
@@ -271,11 +257,8 @@ export class Peers {
       isConnected,
       onLoss: (listener) => calls.onLoss(listener),
       requestLease: async (from, request) =>
-        clusterVersion() >= introducedIn.subscriberLeases &&
         (await this.#send({ kind: "table-lease", ...request }, [from])) === 1,
-      confirmsSubscriptions: () => clusterVersion() >= introducedIn.confirmedSubscriptions,
-      reachable: () =>
-        clusterVersion() < introducedIn.channelAccess ? [] : this.#otherNodes().filter(isConnected),
+      reachable: () => this.#otherNodes().filter(isConnected),
       send: (to, update) =>
         new Promise((resolve) => {
           const payload = peerRequest.encode({ kind: "subscribers", ...update });
@@ -309,16 +292,13 @@ export class Peers {
 
   /** Collects the rows of all responsive nodes, summed by name. */
   async rows(request: RowsRequest): Promise<PeerRows> {
-    const { calls, clock, clusterVersion, rows } = this.#options;
+    const { calls, clock, rows } = this.#options;
     const all = [...rows(request)];
-    const needed =
-      request.of === "rejection" ? introducedIn.channelAccess : introducedIn.publishBatches;
     const others = this.#otherNodes().filter((node) => !this.#timedOut.has(node));
-    if (others.length > 0 && clusterVersion() >= needed) {
-      const isFiltered = clusterVersion() >= introducedIn.channelAccess;
+    if (others.length > 0) {
       const requested = {
-        method: isFiltered ? "door-rows-4" : "door-rows",
-        payload: (isFiltered ? filteredRowsRequest : rowsRequest).encode(request),
+        method: "door-rows-4",
+        payload: rowsRequest.encode(request),
         deadline: after(clock.now(), responseTimeoutMs),
         decode: rowsResponse.decode,
       } as const;
@@ -345,17 +325,15 @@ export class Peers {
 
   /** The leader grants the leases, so a primary that it reaches will keep its shards. */
   async #isReachedByLeader(node: NodeId): Promise<boolean> {
-    const { self, clusterVersion } = this.#options;
+    const { self } = this.#options;
     const leader = this.#options.leader();
     if (leader === undefined || leader === self || leader === node) return false;
-    if (clusterVersion() < introducedIn.listenerProbes) return false;
     return (await this.#send({ kind: "probe", node }, [leader], probeTimeoutMs)) === 1;
   }
 
   /** Whether the node responds in time, and its cluster port is open. */
   #ping(to: NodeId, timeoutMs: number): Promise<boolean> {
-    const { calls, clock, clusterVersion } = this.#options;
-    if (clusterVersion() < versionNeeded) return Promise.resolve(false);
+    const { calls, clock } = this.#options;
     const payload = peerRequest.encode({ kind: "address" });
     const deadline = after(clock.now(), timeoutMs);
     return new Promise((resolve) => {
@@ -382,8 +360,8 @@ export class Peers {
   }
 
   #send(body: AnyRequest, nodes: readonly NodeId[], waitMs = responseTimeoutMs): Promise<number> {
-    const { calls, clock, clusterVersion, map, isConnected } = this.#options;
-    if (nodes.length === 0 || clusterVersion() < versionNeeded) return Promise.resolve(0);
+    const { calls, clock, map, isConnected } = this.#options;
+    if (nodes.length === 0) return Promise.resolve(0);
     const request = {
       method: "door",
       payload: peerRequest.encode(body),

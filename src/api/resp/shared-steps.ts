@@ -2,7 +2,6 @@
 // a round trip and a replication record (PROTOCOL §16).
 
 import type { ErrorCode } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { CommandGroup, ItemCommand } from "../../redis/commands/command.js";
 import { mayShareStep } from "../../redis/pipeline-step.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
@@ -58,21 +57,17 @@ export function concurrentCount(
 ): number {
   const { command: first } = queue[0] as SlotCommand;
   const mayOverlap = (command: Command): boolean =>
-    isClientCommand(first) ? command === first : isUnorderedRead(command, client, meta);
+    isClientCommand(first)
+      ? command === first
+      : !isClientCommand(command) && isServedElsewhere(command, client, meta);
   const end = queue.findIndex(({ command, isPaused }) => isPaused || !mayOverlap(command));
   return end < 0 ? queue.length : end;
 }
 
 /**
- * Whether a read need not keep its order relative to other reads: a replica, an origin's loader or
- * an import's source may serve it, or the cluster version cannot batch reads.
+ * Whether a replica, an origin's loader or an import's source may serve a read. It then need not
+ * keep its order relative to other reads.
  */
-function isUnorderedRead(command: Command, client: Client, meta: NamespaceMeta): boolean {
-  if (isClientCommand(command)) return false;
-  if (isServedElsewhere(command, client, meta)) return true;
-  return command.writes !== true && meta.clusterVersion < introducedIn.readPipelineSteps;
-}
-
 function isServedElsewhere(command: ItemCommand, client: Client, meta: NamespaceMeta): boolean {
   if (command.writes === true) return false;
   if (meta.config.origin === "read_through" && readsThrough(command.name)) return true;
@@ -105,6 +100,6 @@ export function batchableCount(
   return end < 0 ? queue.length : Math.max(1, end);
 }
 
-function hasPipelines({ clusterVersion, isRelayed, isUnused }: NamespaceMeta): boolean {
-  return clusterVersion >= introducedIn.pipelineSteps && !isRelayed && !isUnused;
+function hasPipelines({ isRelayed, isUnused }: NamespaceMeta): boolean {
+  return !isRelayed && !isUnused;
 }

@@ -68,7 +68,7 @@ function check(client: Client, namespace: string, command: Command, args: Args):
   const slotOf = data.options.slots.slotsOf(namespace);
   const keys = keysOf(command, args);
   try {
-    command.precheck?.(args, slotOf, data.options.clusterVersion());
+    command.precheck?.(args, slotOf);
   } catch (error) {
     // Redis reports malformed options when the command runs, and runs the other commands.
     if (!(error instanceof CommandError)) throw error;

@@ -2,7 +2,6 @@
 // on one slot become one atomic operation (step), so that a rejection rolls them back together.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
 import { slotCount } from "../../model/slot.js";
 import { errorReply, ok, type Reply } from "../../protocol/resp/reply.js";
@@ -102,8 +101,7 @@ class Planner {
   #position = -1;
 
   constructor(client: Client, isBulk: boolean, watched: WatchedKey | undefined) {
-    const mayPlace = client.services.data.options.clusterVersion() >= introducedIn.scriptSlots;
-    this.#watched = mayPlace ? watched : undefined;
+    this.#watched = watched;
     this.#isBulk = isBulk;
     this.#client = client;
     this.#slots = client.services.data.options.slots;

@@ -3,7 +3,6 @@
 
 import { createHash } from "node:crypto";
 import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { TimeSlicer } from "../../platform/time-slicer.js";
@@ -65,12 +64,6 @@ const scriptsPerStepMax = 256;
 
 /** Matches ITEM_TOO_LARGE errors about a single item rather than the size of a step. */
 const singleItemError = /^ERR (?:value has|the item's footprint)/;
-
-/**
- * Before `introducedIn.scriptRollback`: matches errors of scripts that Redis would have run. Do not
- * reword.
- */
-const nonRedisError = /^CROSSSLOT |has had no effect/;
 
 /**
  * Nothing is awaited before the first step, which therefore takes effect in the turn of its EXEC.
@@ -192,7 +185,7 @@ function slotRejection(
     for (const pieces of unitsOf(step.pieces)) {
       let bytes = 0;
       for (const { args } of pieces) for (const arg of args) bytes += arg.length;
-      const tooLong = checkStepSize(bytes, data.options.clusterVersion());
+      const tooLong = checkStepSize(bytes);
       if (tooLong !== undefined) return tooLong;
     }
   }
@@ -359,17 +352,10 @@ class TransactionRun {
           return this.#runStep(step, watched);
         });
       }
-      if (isOneUnit) return this.#storeUnit(step, pieces, response);
-      const isDivided = isDivisible && "kind" in response && this.#mayDivide(step, response);
+      const isDivided =
+        !isOneUnit && isDivisible && "kind" in response && this.#mayDivide(step, response);
       return isDivided ? this.#runUnits(step, watched) : this.#storeReplies(step, pieces, response);
     });
-  }
-
-  #storeUnit(step: SlotStep, unit: readonly Piece[], response: StepResponse): Reply | undefined {
-    const isOwnError = "kind" in response && this.#isScriptError(unit[0], response);
-    if (!isOwnError) return this.#storeReplies(step, unit, response);
-    unit[0]?.replies.push(response);
-    return undefined;
   }
 
   /** Runs the units of a step one by one. If the first did not run, returns the reason. */
@@ -378,7 +364,7 @@ class TransactionRun {
     for (const [at, part] of unitsOf(step.pieces).entries()) {
       const checksWatches = at === 0 || this.#guard.mayWrite(step.namespace, part);
       const response = await this.#send(step, part, checksWatches ? watched : []);
-      const abortReply = this.#storeUnit(step, part, response);
+      const abortReply = this.#storeReplies(step, part, response);
       if (at === 0) firstFailure = abortReply;
       if (abortReply === watchFailed) break;
     }
@@ -386,18 +372,16 @@ class TransactionRun {
   }
 
   #mayJoin(namespace: string, pieces: readonly Piece[]): boolean {
-    const { clusterVersion, imports } = this.#client.services.data.options;
+    const { imports } = this.#client.services.data.options;
     const scripts = pieces.filter(({ script }) => script !== undefined).length;
     if (scripts === 0) return true;
-    if (scripts > scriptsPerStepMax || clusterVersion() < introducedIn.multiScriptSteps)
-      return false;
-    return !imports.relays(namespace);
+    return scripts <= scriptsPerStepMax && !imports.relays(namespace);
   }
 
   /** Whether the units of a rejected step may succeed one by one. */
   #mayDivide({ namespace, pieces }: SlotStep, { code, text }: Failure): boolean {
-    const { clusterVersion, imports } = this.#client.services.data.options;
-    if (clusterVersion() < introducedIn.scriptRollback || imports.relays(namespace)) {
+    const { imports } = this.#client.services.data.options;
+    if (imports.relays(namespace)) {
       return code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
     }
     if (code !== "ITEM_TOO_LARGE" || singleItemError.test(text)) return false;
@@ -405,14 +389,6 @@ class TransactionRun {
     const hasTooManyKeys = ({ command, args }: Piece): boolean =>
       command.writes === true && !isScript(command) && keysOf(command, args).length > keysMax;
     return !pieces.some(hasTooManyKeys);
-  }
-
-  /** Whether an older primary may have rejected a script for an error that Redis has, too. */
-  #isScriptError(piece: Pick<Piece, "command"> | undefined, error: ErrorReply): boolean {
-    if (piece === undefined || !isScript(piece.command)) return false;
-    const version = this.#client.services.data.options.clusterVersion();
-    if (version >= introducedIn.scriptRollback || nonRedisError.test(error.text)) return false;
-    return "code" in error && error.code === "INVALID_ARGUMENT";
   }
 
   #send(
@@ -466,7 +442,7 @@ class TransactionRun {
     const earlier = command.writes === true ? this.#rejectionOf(namespace, slots) : undefined;
     this.#hasWritten ||= command.writes === true;
     const reply = earlier ?? (await serve(this.#client, single));
-    const isRejection = isError(reply) && "code" in reply && !this.#isScriptError(single, reply);
+    const isRejection = isError(reply) && "code" in reply;
     if (isRejection && earlier === undefined) this.#reject(namespace, slots, reply);
     return reply;
   }

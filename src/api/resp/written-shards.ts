@@ -87,10 +87,7 @@ export class WrittenShards {
     const seen = [...(this.#earlier?.get(shard.id) ?? []), last];
     if (target === undefined || seen.length > epochsMax + 1) return lost;
     const work = { kind: "copies" } as const;
-    const call = new PreparedCall(
-      { version: 2, watched: [], isKept: false, work },
-      data.options.clusterVersion(),
-    );
+    const call = new PreparedCall({ version: 2, watched: [], isKept: false, work });
     const options = {
       isRead: true,
       readMode: "linearizable",

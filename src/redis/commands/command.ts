@@ -62,7 +62,7 @@ export type CommandInfo = {
    * Lets a transaction fail before its first effect.
    * @throws {CacheError} when the command would be rejected for its arguments alone
    */
-  readonly precheck?: ((args: Args, slotOf: SlotOf, clusterVersion: number) => void) | undefined;
+  readonly precheck?: ((args: Args, slotOf: SlotOf) => void) | undefined;
 };
 
 /** A command on items of one slot. It runs alone or as a part of a step. */

@@ -1,7 +1,6 @@
 // The table of all Redis data commands, which run on a shard, with lookup by name.
 
 import { assertValid, tagsProblem } from "../../model/argument-check.js";
-import { tagVersionProblem } from "../../model/tag-limit.js";
 import { bitCommands } from "./bits.js";
 import { blockingListCommands, blockingSetCommands } from "./blocking.js";
 import { type ItemCommand, itemCommands } from "./command.js";
@@ -34,10 +33,7 @@ const taggedCommands = itemCommands("tags", {
     {
       writes: true,
       run: set,
-      precheck: (args, _slotOf, clusterVersion) => {
-        const { tags } = setOptions(args, 0);
-        assertValid(tagsProblem(tags) ?? tagVersionProblem(tags, clusterVersion));
-      },
+      precheck: (args) => assertValid(tagsProblem(setOptions(args, 0).tags)),
     },
   ],
 });

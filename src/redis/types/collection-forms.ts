@@ -32,8 +32,6 @@ export type CollectionForm<View extends Elements<unknown>, Inline extends View> 
   readonly fill: (trees: Trees, inline: Inline) => void;
   /** Whether a value must stay inline although pages would be faster. */
   readonly staysInline?: (value: Uint8Array, size: number) => boolean;
-  /** How many times each element is stored in the pages. */
-  readonly copies: number;
 };
 
 /** Returns the names as keys, in order. These strings sort in the same order as their bytes. */
@@ -54,7 +52,6 @@ export const hashForm: CollectionForm<Hash, SmallHash> = {
   open: (trees, now) => (trees.count > 1 ? new ExpiringHash(trees, now) : new PagedHash(trees)),
   fill: (trees, hash) =>
     trees.at(0).fill(entriesOf(hash.keys(), (name) => hash.get(name) ?? emptyBytes)),
-  copies: 1,
 };
 
 export const setForm: CollectionForm<Members, SmallMembers> = {
@@ -64,7 +61,6 @@ export const setForm: CollectionForm<Members, SmallMembers> = {
   encode: encodeMembers,
   open: (trees) => new PagedMembers(trees),
   fill: (trees, members) => trees.at(0).fill(entriesOf(members, () => emptyBytes)),
-  copies: 1,
 };
 
 export const listForm: CollectionForm<List, SmallList> = {
@@ -75,7 +71,6 @@ export const listForm: CollectionForm<List, SmallList> = {
   open: (trees) => new PagedList(trees),
   fill: (trees, { elements }) =>
     trees.at(0).fill(elements.map((value) => ({ key: emptyBytes, value }))),
-  copies: 1,
 };
 
 export const scoresForm: CollectionForm<Scores, SmallScores> = {
@@ -91,5 +86,4 @@ export const scoresForm: CollectionForm<Scores, SmallScores> = {
     });
     trees.at(1).fill(inOrder);
   },
-  copies: 2,
 };

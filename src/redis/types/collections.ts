@@ -129,13 +129,10 @@ export function decodeScores(value: Uint8Array): SmallScores {
   return scores;
 }
 
-export function encodeStream(trees: InlineTrees): Uint8Array {
-  const writer = new Writer(4096).raw(magic).u8(codes.stream);
-  trees.write(writer);
-  return writer.finishPooled();
-}
-
-/** @throws {DecodeError} when the value does not match its type tag */
+/**
+ * Reads a stream that an earlier release stored as one value.
+ * @throws {DecodeError} when the value does not match its type tag
+ */
 export function decodeStream(value: Uint8Array): InlineTrees {
   return InlineTrees.read(new Reader(value, headBytes));
 }

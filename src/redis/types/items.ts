@@ -28,7 +28,6 @@ import {
   decodePaged,
   decodeStream,
   encodePaged,
-  encodeStream,
   expiresWithElements,
   isPaged,
   kindOf,
@@ -43,8 +42,6 @@ import { WorkMeter } from "./work.js";
 
 /** Larger collections are paged: decoding this many bytes costs as much as updating a few pages. */
 const inlineBytesMax = 1536;
-/** Below cluster version 4, the largest collection that can be converted to pages. */
-const convertBytesMax = limits.stepBytesMax * 0.8;
 /** Reading a smaller value is part of a command's usual cost. */
 const chargedBytesMin = 8192;
 
@@ -251,15 +248,10 @@ export class Items {
     return this.#open(key, hashForm);
   }
 
-  /**
-   * Returns a hash in the form that supports field expiry. @throws {CacheError} during an upgrade
-   */
+  /** Returns a hash in the form that supports field expiry. */
   expiringHash(key: Uint8Array): ExpiringHash {
     const hash = this.hash(key);
     if ("trees" in hash) return new ExpiringHash(hash.trees as Trees, this.now);
-    if (!this.#items.hasPages) {
-      throw unsupported("ERR hash field expiry is unavailable until all nodes run this release");
-    }
     const trees = this.#newTrees();
     hashForm.fill(trees, decodedFormOf<SmallHash>(hash));
     return new ExpiringHash(trees, this.now);
@@ -343,10 +335,6 @@ export class Items {
   putStreamTrees(key: Uint8Array, given: StreamTrees): void {
     let trees = given;
     if (trees instanceof InlineTrees) {
-      if (!this.#items.hasPages) {
-        this.put(key, encodeStream(trees), "keep");
-        return;
-      }
       const paged = this.#newTrees();
       for (let at = 0; at < streamTreeCount; at++) {
         const tree = trees.at(at);
@@ -430,10 +418,8 @@ export class Items {
     const value = isPacked ? collection.bytes : form.encode(decodedFormOf(collection));
     const isSmall =
       value.length <= inlineBytesMax ||
-      (this.#fitsInline(key, value) && form.staysInline?.(value, collection.size) === true) ||
-      // A value stored by an older release may be too large to be rewritten in one step.
-      (value.length * form.copies > convertBytesMax && !this.#items.hasLargeRecords);
-    if (isSmall || !this.#items.hasPages) {
+      (this.#fitsInline(key, value) && form.staysInline?.(value, collection.size) === true);
+    if (isSmall) {
       this.put(key, value, "keep");
       return;
     }

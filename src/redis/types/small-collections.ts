@@ -1,5 +1,5 @@
-// Fully decoded collections: small ones, those of clusters that still run an older release, and
-// intermediate results.
+// Fully decoded collections: small ones, large ones that an earlier release stored without pages,
+// and intermediate results.
 
 import { bytesOf } from "./args.js";
 import type {

@@ -10,9 +10,6 @@ let redis: Redis;
 beforeAll(async () => {
   node = await startRedisNode();
   redis = node.client();
-  await eventually(() => {
-    if (node.running.node.state.clusterVersion < 3) throw new Error("not upgraded yet");
-  });
 });
 afterAll(() => node[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());

@@ -371,7 +371,7 @@ describe("a batched pipeline operation", () => {
   function run(shard: SingleShard, ...lines: readonly string[]) {
     const commands = lines.map((line) => line.split(" ").map(utf8));
     const work = { kind: "pipeline", commands } as const;
-    const call = new PreparedCall({ version: 2, watched: [], isKept: false, work }, 3);
+    const call = new PreparedCall({ version: 2, watched: [], isKept: false, work });
     const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
     const sent = shard.send({ kind: "step", namespace: "n", key: utf8("{k}"), call, ...rest });
     if (sent.kind !== "apply" || sent.step === undefined) throw new Error("nothing was written");

@@ -4,7 +4,6 @@ import { ClusterView } from "../../../src/api/resp/cluster-view.js";
 import { Peers } from "../../../src/api/resp/peers.js";
 import { instant } from "../../../src/base/time.js";
 import type { CallHandler } from "../../../src/driver/peer-calls.js";
-import { introducedIn } from "../../../src/model/feature-versions.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 
@@ -38,9 +37,9 @@ class Listeners {
   readonly #handlers = new Map<NodeId, CallHandler>();
   readonly #view: ClusterView;
 
-  constructor(clusterVersion: number) {
-    const peers = this.#start(a, clusterVersion);
-    for (const id of [b, leader]) this.#start(id, clusterVersion);
+  constructor() {
+    const peers = this.#start(a);
+    for (const id of [b, leader]) this.#start(id);
     this.#view = new ClusterView({ self: a, map: () => map, peers, isServed: () => true });
   }
 
@@ -57,7 +56,7 @@ class Listeners {
     return owners;
   }
 
-  #start(self: NodeId, clusterVersion: number): Peers {
+  #start(self: NodeId): Peers {
     const isConnected = (to: NodeId): boolean => !this.#cuts.has([self, to].sort().join());
     const serve = (method: string, handler: CallHandler): void => {
       if (method === "door") this.#handlers.set(self, handler);
@@ -76,7 +75,6 @@ class Listeners {
       calls: { serve, call } as never,
       clock: { now: () => instant(0), wall: () => 0 },
       timers: { after: (_ms: number, work: () => void) => this.timers.push(work) } as never,
-      clusterVersion: () => clusterVersion,
       address: () => `${self}:6379`,
       isConnected,
       holdsLease: () => this.holdsLease,
@@ -87,8 +85,8 @@ class Listeners {
   }
 }
 
-async function setUp(clusterVersion: number = introducedIn.listenerProbes): Promise<Listeners> {
-  const listeners = new Listeners(clusterVersion);
+async function setUp(): Promise<Listeners> {
+  const listeners = new Listeners();
   expect(await listeners.owners()).toEqual([a, a, b, leader]);
   return listeners;
 }
@@ -120,12 +118,6 @@ it("does not keep a client waiting for a frozen leader", async () => {
   const owners = listeners.owners();
   for (const work of listeners.timers) work();
   expect(await owners).toEqual([a, a, a, leader]);
-});
-
-it("does not ask a leader of an older cluster version", async () => {
-  const listeners = await setUp(introducedIn.listenerProbes - 1);
-  listeners.cut(a, [b]);
-  expect(await listeners.owners()).toEqual([a, a, a, leader]);
 });
 
 it("lists an isolated node's slots under their backups, until it has a lease again", async () => {

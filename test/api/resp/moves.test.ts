@@ -149,24 +149,3 @@ it("serves a client that is blocked on the destination first", async () => {
   expect(await client.pipeline(commands)).toEqual([2, "OK", "b"]);
   expect(await popped).toEqual(["to", "a"]);
 });
-
-it.each<[string, unknown, PlainReply]>([
-  ["GET", "OK", [null, "2"]],
-  ["DECR", indeterminate, ["2", "0"]],
-])(
-  "at cluster version 5, starts again only over its own value after %s",
-  async (use, ...expected) => {
-    const steps = vi.spyOn(Data.prototype, "step");
-    await client.call("WATCH", "from");
-    vi.spyOn((steps.mock.contexts[0] as Data).options, "clusterVersion").mockReturnValue(5);
-    steps.mockRestore();
-    const reply = await renameWith("rename_from", () =>
-      other.pipeline([
-        [use, "to"],
-        ["INCR", "from"],
-      ]),
-    );
-    expect([reply, await values()]).toEqual(expected);
-    await client.call("UNWATCH");
-  },
-);

@@ -35,7 +35,6 @@ async function setUp() {
     } as never,
     clock: { now: () => state.now, wall: () => 0 },
     timers: { after: () => undefined } as never,
-    clusterVersion: () => 2,
     address: () => "127.0.0.1:7551",
     isConnected: () => state.isConnected,
     holdsLease: () => true,
@@ -70,7 +69,8 @@ it("does not redirect to a recently lost node until it is known to be alive", as
 it("stops waiting for a frozen node after one timeout, until it responds again", async () => {
   const { state, peers, pending } = await setUp();
   const bytes = Uint8Array.of(1);
-  const message = { kind: "publish", channel: bytes, message: bytes, isSharded: false } as const;
+  const published = { namespace: "n", channel: bytes, message: bytes, isSharded: false };
+  const message = { kind: "messages", messages: [published] } as const;
   state.isFrozen = true;
   const first = peers.broadcast(message);
   pending.pop()?.({ kind: "timed-out" });

@@ -6,6 +6,19 @@ import { sequence, shardTime } from "../../../src/model/ids.js";
 import { isPageKey } from "../../../src/model/page-key.js";
 import { createStepProgram } from "../../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
+import {
+  encodeHash,
+  encodeList,
+  encodeMembers,
+  encodeScores,
+} from "../../../src/redis/types/collections.js";
+import {
+  SmallHash,
+  SmallList,
+  SmallMembers,
+  SmallScores,
+} from "../../../src/redis/types/small-collections.js";
+import { setRequest } from "../../core/cache/requests.js";
 import { SingleShard } from "../../core/cache/single-shard.js";
 import { type RedisNode, startRedisNode } from "../redis-node.js";
 import { frozenEnv } from "../step-world.js";
@@ -15,7 +28,7 @@ const steps = createStepProgram(frozenEnv());
 /** Runs one command as a shard's primary does; returns the reply as the client gets it. */
 function run(shard: SingleShard, ...args: readonly string[]): string {
   const work = { kind: "commands", commands: [args.map(utf8)] } as const;
-  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work }, 3);
+  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work });
   const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
   const evaluation = shard.send({ kind: "step", namespace: "n", key: utf8("{k}"), call, ...rest });
   if (evaluation.kind === "refuse") return evaluation.message;
@@ -33,13 +46,20 @@ const members = Array.from({ length: 500 }, (_, at) => `member:${at}`);
 
 describe("a collection", () => {
   it("from an older release is read as is, and converted to pages on write", () => {
-    const shard = new SingleShard({ steps, clusterVersion: 2 });
-    run(shard, "HSET", "{k}h", ...members.flatMap((one) => [one, "v"]));
-    run(shard, "SADD", "{k}s", ...members);
-    run(shard, "RPUSH", "{k}l", ...members);
-    run(shard, "ZADD", "{k}z", ...members.flatMap((one, at) => [`${at % 7}`, one]));
-    expect(countPages(shard)).toBe(0);
-    shard.engine.setClusterVersion(3);
+    const shard = new SingleShard({ steps });
+    const [hash, set, scores] = [new SmallHash(), new SmallMembers(), new SmallScores()];
+    for (const [at, one] of members.entries()) {
+      hash.set(one, utf8("v"));
+      set.add(one);
+      scores.set(one, at % 7);
+    }
+    const unpaged = {
+      "{k}h": encodeHash(hash),
+      "{k}s": encodeMembers(set),
+      "{k}l": encodeList(new SmallList(members.map(utf8))),
+      "{k}z": encodeScores(scores),
+    };
+    for (const [key, value] of Object.entries(unpaged)) shard.send(setRequest(key, "", { value }));
     expect(run(shard, "HGET", "{k}h", "member:7")).toBe("$1 v");
     expect(run(shard, "ZRANK", "{k}z", "member:7")).toBe(":66");
     expect(countPages(shard)).toBe(0);

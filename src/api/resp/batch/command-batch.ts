@@ -8,7 +8,6 @@ import { performance } from "node:perf_hooks";
 import { viewOf } from "../../../base/byte-ranges.js";
 import { bytesEqual } from "../../../base/bytes.js";
 import { leaseExpired, readLeaseExpired } from "../../../driver/shard/refusals.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import type { Slot } from "../../../model/ids.js";
 import { noSequence } from "../../../model/sequence.js";
 import { slotCount } from "../../../model/slot.js";
@@ -204,8 +203,7 @@ export class CommandBatch {
   #admitsCommand(client: Client): boolean {
     const { operation, route } = this.#executor;
     const { command, form } = operation.candidate;
-    if (route.readMode === "session" || this.#meta.clusterVersion < introducedIn.longSteps)
-      return false;
+    if (route.readMode === "session") return false;
     if (isClientCommand(command)) {
       // Scripts and transactions wait for all earlier commands.
       if (this.#earlier !== undefined || this.#run !== undefined) return false;

@@ -1,12 +1,10 @@
 // WAIT and WAITAOF: block until enough replicas have the connection's writes.
 
-import { versionRequiredError } from "../../../model/cluster-version.js";
 import { limits } from "../../../model/limits.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import { type Args, bigintOf, CommandError, integerOf } from "../../../redis/types/args.js";
 import { type Client, clientCommands } from "../client.js";
 
-const versionNeeded = 3;
 /** The longest delay that a Node.js timer supports. */
 const timerMsMax = 2 ** 31 - 1;
 
@@ -37,9 +35,6 @@ async function awaitReplicas(
   if (ms < 0) throw new CommandError("ERR timeout is negative");
   if (ms >= 2 ** 63 - Date.now()) throw new CommandError("ERR timeout is out of range");
   const { data } = client.services;
-  const present = data.options.clusterVersion();
-  if (present < versionNeeded)
-    throw versionRequiredError("WAIT", { needed: versionNeeded, present });
   // A transaction waits for the current in-sync replicas, but not for additional ones.
   const mayWait = !client.isExecuting;
   const waiter = client.waits.begin(mayWait ? Math.min(ms, timerMsMax) : limits.defaultDeadlineMs);

@@ -3,7 +3,6 @@
 // read.
 
 import { CacheError } from "../../../model/cache-error.js";
-import { introducedIn } from "../../../model/feature-versions.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import type { ItemCommand } from "../../../redis/commands/command.js";
 import { type Args, CommandError } from "../../../redis/types/args.js";
@@ -12,14 +11,13 @@ import { errorOf } from "../command-dispatch.js";
 import type { NamespaceMeta } from "../namespace-meta.js";
 import { attemptWithHolds } from "./held-move.js";
 import { Move } from "./move.js";
-import { attemptWithoutHolds } from "./optimistic-move.js";
 
 const attemptsMax = 8;
 const moveCommands = new Set(["rename", "renamenx", "copy"]);
 
 export function mayMove(client: Client, { name }: ItemCommand, meta: NamespaceMeta): boolean {
   if (client.kind !== "proxy" || client.isImporter || meta.isRelayed) return false;
-  return moveCommands.has(name) && meta.clusterVersion >= introducedIn.crossSlotMoves;
+  return moveCommands.has(name);
 }
 
 /** @throws {CommandError | CacheError} when it fails without effect */
@@ -30,19 +28,17 @@ export async function moveAcrossSlots(
 ): Promise<Reply> {
   const move = new Move(client, name, args);
   const { data } = client.services;
-  const hasHolds = data.options.clusterVersion() >= introducedIn.keyHolds;
   try {
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const reply = await (hasHolds
-        ? attemptWithHolds(move, data.newHoldOwner())
-        : attemptWithoutHolds(move));
+      const reply = await attemptWithHolds(move, data.newHoldOwner());
       if (reply !== undefined) return reply;
     }
-    const cause = hasHolds ? "their holds were lost repeatedly" : "kept changing";
-    throw new CommandError(`TRYAGAIN the keys are in different slots, and ${cause}`);
+    throw new CommandError(
+      "TRYAGAIN the keys are in different slots, and their holds were lost repeatedly",
+    );
   } catch (error) {
     const isReply = error instanceof CommandError || error instanceof CacheError;
-    if (!move.written || !isReply) throw error;
+    if (!move.isWritten || !isReply) throw error;
     const text = "the destination was written, but the rename did not complete";
     return errorOf(new CacheError("INDETERMINATE", `${text}: ${error.message}`));
   }

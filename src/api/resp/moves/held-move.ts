@@ -4,6 +4,7 @@
 //   hold both keys → read the source → write the destination → delete the source → release
 //   └─────── a lost hold: no effect, start again ────────────┘ └ a lost hold: the version decides
 
+import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../../model/cache-error.js";
 import { hasReason } from "../../../model/error-reason.js";
 import { holdMs, type KeyHold } from "../../../model/key-hold.js";
@@ -30,7 +31,7 @@ export async function attemptWithHolds(move: Move, owner: string): Promise<Reply
       action: move.isCopy ? "require" : "prepare-delete",
     });
     if (value === undefined || (isOccupied && !move.replaces)) return 0;
-    await move.writeDestination(value, { hold: holds.required });
+    await move.writeDestination(value, holds.required);
     if (move.isCopy || (await removeSource(move, value, holds))) return move.successReply;
     throw new CommandError("the hold on the source was lost, and the source has changed");
   } catch (error) {
@@ -65,7 +66,7 @@ async function withRetries(remove: () => Promise<boolean>): Promise<boolean> {
       const isRefused = error instanceof CacheError && error.outcome === "refused";
       if (!isRefused || isHoldLost(error) || performance.now() >= deadline) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, deleteRetry.intervalMs));
+    await delay(deleteRetry.intervalMs);
   }
 }
 

@@ -17,7 +17,6 @@ import type { StepOptions } from "../command-dispatch.js";
 export type MovedValue = {
   /** Changes whenever the key does. */
   readonly mark: string;
-  readonly hasTags: boolean;
   /** −1 means no expiry. */
   readonly ttlMs: number;
   readonly payload: Uint8Array;
@@ -32,8 +31,8 @@ export class Move {
   /** Whether an existing destination is overwritten. */
   readonly replaces: boolean;
   readonly successReply: Reply;
-  /** The payload that the destination has received. */
-  written: Uint8Array | undefined;
+  /** Whether the destination has received the value. */
+  isWritten = false;
   readonly #client: Client;
 
   constructor(client: Client, name: string, args: Args) {
@@ -46,38 +45,33 @@ export class Move {
   }
 
   /** The mark of a key, which is empty if the key is absent. */
-  async markOf(key: Uint8Array, hold?: KeyHold): Promise<string> {
+  async markOf(key: Uint8Array, hold: KeyHold): Promise<string> {
     const [mark] = (await this.#runStep(key, { kind: "marks", keys: [key] }, { hold })) ?? [];
     return mark instanceof Uint8Array ? textOf(mark) : "";
   }
 
-  async read(key: Uint8Array, hold?: KeyHold): Promise<MovedValue | undefined> {
-    const [mark, tags, ttl, payload] =
-      (await this.#runStep(key, { kind: "move-source", keys: [key] }, { hold })) ?? [];
-    if (!(payload instanceof Uint8Array && mark instanceof Uint8Array)) return undefined;
-    return { mark: textOf(mark), hasTags: tags !== 0, ttlMs: Number(ttl), payload };
-  }
-
   /** Returns undefined if COPY finds no source. @throws {CommandError} when it cannot be moved */
-  async readSource(hold?: KeyHold): Promise<MovedValue | undefined> {
-    const value = await this.read(this.from, hold);
-    if (value === undefined && !this.isCopy) throw new CommandError("ERR no such key");
+  async readSource(hold: KeyHold): Promise<MovedValue | undefined> {
+    const { from } = this;
+    const [mark, tags, ttl, payload] =
+      (await this.#runStep(from, { kind: "move-source", keys: [from] }, { hold })) ?? [];
+    if (!(payload instanceof Uint8Array && mark instanceof Uint8Array)) {
+      if (this.isCopy) return undefined;
+      throw new CommandError("ERR no such key");
+    }
     // An invalidation could reach the destination's shard before the value, and the source's after.
-    if (value?.hasTags)
-      throw new CommandError(`${crossSlot}: a tagged value cannot leave its slot`);
-    return value;
+    if (tags !== 0) throw new CommandError(`${crossSlot}: a tagged value cannot leave its slot`);
+    return { mark: textOf(mark), ttlMs: Number(ttl), payload };
   }
 
-  /** Returns false if a watched key has changed. */
-  async writeDestination({ ttlMs, payload }: MovedValue, conditions: Conditions): Promise<boolean> {
+  async writeDestination({ ttlMs, payload }: MovedValue, hold: KeyHold): Promise<void> {
     const { to } = this;
     const ttl = bytesOf(`${ttlMs === -1 ? 0 : Math.max(1, ttlMs)}`);
     const commands = [[bytesOf("RESTORE"), to, ttl, payload, bytesOf("REPLACE")]];
     if (ttlMs === -1) commands.push([bytesOf("PERSIST"), to]);
     const event = this.isCopy ? "copy_to" : "rename_to";
-    if (!(await this.#runStep(to, { kind: "move-end", commands, event }, conditions))) return false;
-    this.written = payload;
-    return true;
+    await this.#runStep(to, { kind: "move-end", commands, event }, { hold });
+    this.isWritten = true;
   }
 
   /** Returns false if the source has changed since it was read. */

@@ -10,7 +10,7 @@ import type { PeerPolls, PolledUpdate } from "../../../service/invalidation/peer
 import type { ReadPosition } from "../../../service/invalidation/subscription.js";
 
 export type PollPorts = {
-  readonly polls: Pick<PeerPolls, "send" | "hasLongPolls">;
+  readonly polls: Pick<PeerPolls, "send">;
   readonly clock: Clock;
   readonly timers: Timers;
 };
@@ -80,7 +80,7 @@ export class PollConnection implements NearConnection {
       if (!this.#isFollowed(shard)) this.#positions.delete(shard);
     }
     const echoed = { following: this.#subscriptionId, answers: this.#probe, mark: 0 };
-    const isLong = this.#probe === 0 && polls.hasLongPolls;
+    const isLong = this.#probe === 0;
     const poll = { positions: [...this.#positions.values()], isLong };
     const sentAt = clock.now();
     this.#probe = 0;

@@ -134,7 +134,7 @@ export class PubSub {
         const items = glob ? ["pmessage", glob, channel, message] : [kind, channel, message];
         // A client that subscribes again during the delivery must not get the message twice.
         for (const one of [...subscribers]) {
-          if (!subscribers.has(one) || one.kind === excluded || !mayReceive(one, namespace))
+          if (!subscribers.has(one) || one.kind === excluded || !one.may("read", namespace))
             continue;
           one.push({ kind: "push", items });
           receivers++;
@@ -161,7 +161,7 @@ export class PubSub {
     let count = this.remote.count(channel, isSharded, (user) => this.#mayRead(user, namespace));
     for (const { glob, value: subscribers } of this.#candidates(channel, isSharded)) {
       if (glob !== undefined && !matchesGlob(glob, channel)) continue;
-      for (const one of subscribers) if (mayReceive(one, namespace)) count++;
+      for (const one of subscribers) if (one.may("read", namespace)) count++;
     }
     return count;
   }
@@ -201,10 +201,6 @@ export class PubSub {
   clients(viewer: Viewer | undefined): Promise<PeerRows> {
     return this.#peers.rows({ of: "client", names: [], viewer });
   }
-}
-
-function mayReceive(subscriber: Subscriber, namespace: string | undefined): boolean {
-  return namespace === undefined || subscriber.may("read", namespace);
 }
 
 function countsByUser(subscribers: Iterable<Subscriber>): Counts {

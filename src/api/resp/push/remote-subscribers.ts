@@ -1,6 +1,6 @@
-// Records which Pub/Sub channels have subscribers on the other nodes (cluster version 4). These
-// tables decide which nodes a message skips (PROTOCOL §16), and let PUBLISH count subscribers in a
-// script, which cannot wait for the network.
+// Records which Pub/Sub channels have subscribers on the other nodes. These tables decide which
+// nodes a message skips (PROTOCOL §16), and let PUBLISH count subscribers in a script, which
+// cannot wait for the network.
 
 import { distantPast, type Instant, isSameInterval } from "../../../base/time.js";
 import { matchesGlob } from "../../../model/glob.js";
@@ -21,8 +21,6 @@ import {
 } from "./subscriber-updates.js";
 
 export type RemoteSubscribersOptions = SubscriberUpdatesOptions & {
-  /** Whether all nodes propagate a subscription to keyspace notifications before confirming it. */
-  readonly confirmsSubscriptions: () => boolean;
   /** Resolves with whether the node has granted the lease. */
   readonly requestLease: (from: NodeId, request: LeaseRequest) => Promise<boolean>;
   /** Registers a listener for lost messages and connections. */
@@ -131,8 +129,8 @@ export class RemoteSubscribers {
 
   /** Whether any client in the cluster may be subscribed to keyspace notifications. */
   hasEventSubscribers(): boolean {
-    const { self, confirmsSubscriptions } = this.#options;
-    if (this.#eventNames.size > 0 || !confirmsSubscriptions()) return true;
+    const { self } = this.#options;
+    if (this.#eventNames.size > 0) return true;
     const map = this.#options.map();
     if (this.#events?.map === map) return this.#events.hasSubscribers;
     const hasSubscribers = [...map.nodes.values()].some(({ id, state, incarnation }) => {

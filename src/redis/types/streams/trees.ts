@@ -1,8 +1,7 @@
 // The storage of a stream: ordered key-value trees, paged so that an update writes one or two pages
-// (../paged/entry-tree.ts). New streams start inline, and stay so while the cluster has nodes of an
-// older release.
+// (../paged/entry-tree.ts). A new stream is inline until it is first stored.
 
-import type { Reader, Writer } from "../../../base/binary.js";
+import type { Reader } from "../../../base/binary.js";
 import type { Entry, EntryTree, TreePosition } from "../paged/entry-tree.js";
 
 /** The trees of one stream, by number. */
@@ -72,7 +71,7 @@ class InlineTree implements EntryTree {
   }
 }
 
-/** A stream's trees, stored as a single value. */
+/** A stream's trees without pages. */
 export class InlineTrees implements StreamTrees {
   readonly #trees: InlineTree[];
 
@@ -84,13 +83,6 @@ export class InlineTrees implements StreamTrees {
   at(number: number): InlineTree {
     while (this.#trees.length <= number) this.#trees.push(new InlineTree());
     return this.#trees[number] as InlineTree;
-  }
-
-  write(writer: Writer): void {
-    writer.list(this.#trees, (to, tree) => {
-      to.varint(tree.size);
-      for (const { key, value } of tree.entries(0, tree.size)) to.bytes(key).bytes(value);
-    });
   }
 
   /** @throws {DecodeError} when the bytes are malformed */

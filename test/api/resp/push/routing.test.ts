@@ -30,13 +30,11 @@ class Cluster {
   readonly requests: string[] = [];
   readonly #members = new Map(ids.map((id) => [id, { id, state: "ACTIVE", incarnation: 0 }]));
   readonly #nodes = new Map<NodeId, Node>();
-  readonly #version: number;
   #inFlight: (PeerMessage & { from: NodeId; to: NodeId })[] = [];
   readonly #timers = new Set<{ at: number; work: () => void }>();
   #now = 0;
 
-  constructor(version: number) {
-    this.#version = version;
+  constructor() {
     for (const id of ids) this.start(id);
   }
 
@@ -69,7 +67,6 @@ class Cluster {
       isConnected,
       timers: { after } as never,
       map: () => ({ nodes: this.#members, shards: [] }) as never,
-      clusterVersion: () => this.#version,
       address: () => "",
       holdsLease: () => true,
       leader: () => undefined,
@@ -130,6 +127,7 @@ class Cluster {
       kind: "proxy",
       subscribed: noSubscriptions(),
       subscribedBytes: 0,
+      may: () => true,
       push: ({ items }: { items: Uint8Array[] }) =>
         received.push(textOf(items.at(-1) as Uint8Array)),
     } as unknown as Subscriber;
@@ -145,7 +143,7 @@ class Cluster {
 
   publish(at: NodeId, kind: ChannelKind, name: string, text = ""): Promise<number> {
     const fields = { channel: bytesOf(name), message: bytesOf(text), isSharded: kind === "shard" };
-    return this.#node(at).pubsub.publish([{ namespace: undefined, ...fields }]);
+    return this.#node(at).pubsub.publish([{ namespace: "n", ...fields }]);
   }
 
   /** Publishes on node a. Returns the number of receivers, followed by the requests. */
@@ -159,8 +157,8 @@ class Cluster {
 }
 
 /** A cluster in which node a has just published. */
-async function started(version = 6): Promise<Cluster> {
-  const cluster = new Cluster(version);
+async function started(): Promise<Cluster> {
+  const cluster = new Cluster();
   await cluster.trace("first");
   return cluster;
 }
@@ -174,10 +172,6 @@ it.each(kinds)("sends a message only to nodes with a %s subscription", async (ki
   expect(await cluster.trace("room", kind)).toEqual([0]);
   await cluster.run(50, 200);
   expect(cluster.requests, "idle traffic").toEqual([]);
-});
-
-it("sends every message to all nodes below cluster version 6", async () => {
-  expect(await (await started(5)).trace("room")).toEqual([0, "messages b", "messages c"]);
 });
 
 it("keeps publishing without a wait while an unrelated node hangs", async () => {
