@@ -15,7 +15,6 @@ import {
   waitMsOf,
 } from "../model/data-request.js";
 import { hasReason } from "../model/error-reason.js";
-import { introducedIn } from "../model/feature-versions.js";
 import { IdentitySource } from "../model/identity-source.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { clientId } from "../model/ids.js";
@@ -27,7 +26,7 @@ import type { PeerTransport } from "../ports/peer-transport.js";
 import type { AdminService } from "./admin/admin-service.js";
 import { acceptsStale, isFinal, replicaReadOf } from "./bounded-loads.js";
 import type { DataNode } from "./data-node.js";
-import { type ForwardResponse, forwardFormatOf } from "./forward.js";
+import { type ForwardResponse, forwardRequest, forwardResponse } from "./forward.js";
 import { ForwardBatches, mayBatch } from "./forward-batches.js";
 import { ForwardPacer } from "./forward-pacer.js";
 import { HotReadCache } from "./hot-read-cache.js";
@@ -53,7 +52,7 @@ import {
 } from "./request-context.js";
 import { asIndeterminate, mayRetry, RefusalCache } from "./request-errors.js";
 import { shardOf } from "./request-shard.js";
-import { EarlierAttempts, resendTimer } from "./resends.js";
+import { EarlierAttempts } from "./resends.js";
 
 /** The maximum parked requests to resume per turn. Thousands would block the event loop. */
 const resumeBatchMax = 512;
@@ -363,28 +362,23 @@ export class CacheService {
     if (caller !== undefined) caller.onDisconnect = () => cancelForwardedWait(this.#node, forward);
     context.forwarded = forward;
     this.#forwards.add(context);
-    const { clusterVersion } = this.#node.state;
-    if (clusterVersion >= introducedIn.forwardBatches && mayBatch(context, now)) {
+    if (mayBatch(context, now)) {
       this.#batches.add(to, epoch, request, deadline, forward);
       return;
     }
     this.#node.metrics.count("holdfast_forwards_total");
-    const waitMs = context.isLongRunning
-      ? limits.longDeadlineMs + waitMsOf(request)
-      : waitMsOf(request);
-    const { serveBy, isOverdue } = resendTimer(this.#node, deadline, waitMs);
-    const { method, requestCodec, responseCodec } = forwardFormatOf(clusterVersion);
-    const payload = requestCodec.encodePooled({ epoch, request, trace });
-    const { decode } = responseCodec;
+    const payload = forwardRequest.encodePooled({ epoch, request, trace });
+    const { decode } = forwardResponse;
     const late =
       context.request.kind === "load"
         ? (lateResponse: ForwardResponse) => this.#releaseUndelivered(context.request, lateResponse)
         : undefined;
     const onResend = (reason: ResendReason): void => this.#resend(forward, reason);
-    const call = { to, method, payload, deadline, decode, late, serveBy, isOverdue, onResend };
+    const call = { to, method: "data-10", payload, deadline, decode, late, onResend } as const;
     this.#node.calls.call(call, (outcome) => this.#completeForward(forward, outcome));
     // A blocked request gets no prompt reply, so the parked ones must not wait for that.
-    if (waitMs > 0 && context.forwarded === forward) this.#unreachableShards.delete(shard.id);
+    const mayBlock = context.isLongRunning || waitMsOf(request) > 0;
+    if (mayBlock && context.forwarded === forward) this.#unreachableShards.delete(shard.id);
   }
 
   /** Stops waiting for this attempt, which may have taken effect. */

@@ -6,7 +6,6 @@
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
-import type { ClusterVersion } from "../model/cluster-version.js";
 import {
   type DataReply,
   type DataRequest,
@@ -15,27 +14,13 @@ import {
   valueBytesOf,
   waitMsOf,
 } from "../model/data-request.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { DataNode } from "./data-node.js";
-import {
-  type CallFormat,
-  type ForwardResponse,
-  formatAt,
-  forwardResponseShape,
-} from "./forward.js";
+import { type ForwardResponse, forwardResponseShape, forwardVersion } from "./forward.js";
 import type { RequestContext } from "./request-context.js";
-import { resendTimer } from "./resends.js";
 
-const formats: readonly [CallFormat, ...CallFormat[]] = [
-  { method: "data-batch", version: introducedIn.forwardBatches },
-  { method: "data-batch-6", version: 6 },
-  { method: "data-batch-7", version: 7 },
-  { method: "data-batch-8", version: 8 },
-  { method: "data-batch-10", version: 10 },
-];
-
+const method = "data-batch-10";
 /** A request with larger values is not batched. */
 const batchedBytesMax = 16 * 1024;
 /** Milliseconds by which a batch may time out before one of its requests. */
@@ -97,12 +82,9 @@ export class ForwardBatches<Handle> {
   constructor(node: DataNode, options: ForwardBatchesOptions<Handle>) {
     this.#node = node;
     this.#options = options;
-    for (const { method, version } of formats) {
-      node.calls.serve(method, ({ payload, remaining, reply }) => {
-        const deadline = after(node.clock.now(), remaining);
-        this.#run(decodeRequests(payload, version), version, deadline, reply);
-      });
-    }
+    node.calls.serve(method, ({ payload, remaining, reply }) => {
+      this.#run(decodeRequests(payload), after(node.clock.now(), remaining), reply);
+    });
   }
 
   add(to: NodeId, epoch: number, request: DataRequest, deadline: Instant, handle: Handle): void {
@@ -123,13 +105,11 @@ export class ForwardBatches<Handle> {
   }
 
   #batchFor(to: NodeId, deadline: Instant): Batch<Handle> {
-    const { version } = formatAt(formats, this.#node.state.clusterVersion);
     for (const batch of this.#open) {
-      if (batch.writer.version !== version) continue;
       const slack = deadline - batch.deadline;
       if (batch.to === to && slack >= 0 && slack <= deadlineSlackMs) return batch;
     }
-    const batch = { to, deadline, writer: new Writer().withVersion(version), requests: [] };
+    const batch = { to, deadline, writer: new Writer().withVersion(forwardVersion), requests: [] };
     if (this.#open.push(batch) === 1) this.#node.timers.soon(this.sendAll);
     return batch;
   }
@@ -157,13 +137,12 @@ export class ForwardBatches<Handle> {
       isResent = true;
       for (const handle of requests) if (handle !== undefined) this.#options.resend(handle, reason);
     };
-    const timer = resendTimer(this.#node, deadline);
     const payload = writer.finishPooled();
     const isComplete = (): boolean => pending === 0;
-    const { method, version } = formatAt(formats, writer.version);
-    const decode = (part: Uint8Array): ResponsePart => decodeResponses(part, version);
     this.#node.metrics.count("holdfast_forwards_total", pending);
-    const call = { to, method, payload, deadline, decode, isComplete, onResend, ...timer } as const;
+    const decode = decodeResponses;
+    // ⚑ slow-reply-is-awaited
+    const call = { to, method, payload, deadline, decode, isComplete, onResend } as const;
     this.#node.calls.call(call, (outcome) => {
       if (outcome.kind !== "answered") {
         for (let at = 0; at < requests.length; at++) complete(at, outcome);
@@ -175,7 +154,6 @@ export class ForwardBatches<Handle> {
 
   #run(
     requests: readonly ReceivedRequest[],
-    version: ClusterVersion,
     deadline: Instant,
     reply: (part: Uint8Array) => void,
   ): void {
@@ -198,7 +176,7 @@ export class ForwardBatches<Handle> {
         // Combined with other responses, this one might exceed the message size limit.
         if (response.ok && bytesIn(response.reply) >= messageBytes) flush();
         if (part === undefined && isDeferred) this.#node.timers.soon(flush);
-        part ??= new Writer().withVersion(version);
+        part ??= new Writer().withVersion(forwardVersion);
         forwardResponseShape.write(part.varint(at), response);
         if (part.length >= messageBytes) flush();
       });
@@ -208,7 +186,7 @@ export class ForwardBatches<Handle> {
     if (postponed.length === 0) return;
     this.#node.timers.soon(() => {
       // After the deadline, the sender has given up on this call.
-      if (this.#node.clock.now() < deadline) this.#run(postponed, version, deadline, reply);
+      if (this.#node.clock.now() < deadline) this.#run(postponed, deadline, reply);
     });
   }
 }
@@ -223,8 +201,8 @@ function bytesIn(reply: DataReply): number {
 }
 
 /** @throws {DecodeError} before any request has run */
-function decodeRequests(payload: Uint8Array, version: ClusterVersion): ReceivedRequest[] {
-  const reader = new Reader(payload).withVersion(version);
+function decodeRequests(payload: Uint8Array): ReceivedRequest[] {
+  const reader = new Reader(payload).withVersion(forwardVersion);
   const requests: ReceivedRequest[] = [];
   while (reader.remaining > 0) {
     const at = requests.length;
@@ -234,8 +212,8 @@ function decodeRequests(payload: Uint8Array, version: ClusterVersion): ReceivedR
   return requests;
 }
 
-function decodeResponses(payload: Uint8Array, version: ClusterVersion): ResponsePart {
-  const reader = new Reader(payload).withVersion(version);
+function decodeResponses(payload: Uint8Array): ResponsePart {
+  const reader = new Reader(payload).withVersion(forwardVersion);
   const responses: ResponsePart[number][] = [];
   while (reader.remaining > 0) {
     responses.push({ at: reader.varint(), response: forwardResponseShape.read(reader) });

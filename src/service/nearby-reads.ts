@@ -11,12 +11,11 @@ import {
   type ReplicaReply,
   readMode,
 } from "../model/data-request.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId, Sequence } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import { allReplicasOf, type Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
-import { type CallFormat, formatAt } from "./forward.js";
+import { forwardVersion } from "./forward.js";
 import type { ReplicaReads } from "./replica-reads.js";
 import { shardOf } from "./request-shard.js";
 
@@ -24,13 +23,7 @@ import { shardOf } from "./request-shard.js";
 const requestTimeoutMs = 150;
 const backoffMs = 1000;
 
-const formats: readonly [CallFormat, ...CallFormat[]] = [
-  { method: "near-read", version: introducedIn.nearbyReads },
-  { method: "near-read-6", version: 6 },
-  { method: "near-read-7", version: 7 },
-  { method: "near-read-8", version: 8 },
-  { method: "near-read-10", version: 10 },
-];
+const method = "near-read-10";
 
 /** The read, including fields that forwarded requests normally omit. */
 const requestShape = struct({
@@ -41,8 +34,9 @@ const requestShape = struct({
   /** Whether the requesting node is partitioned. */
   isCutOff: flag,
 });
+const requestFormat = message(requestShape, undefined, forwardVersion);
 /** Undefined if the remote replica cannot serve the read either. */
-const responseShape = optional(dataReply);
+const responseFormat = message(optional(dataReply), undefined, forwardVersion);
 
 export class NearbyReads {
   readonly #node: DataNode;
@@ -51,13 +45,6 @@ export class NearbyReads {
 
   constructor(node: DataNode, replicas: ReplicaReads) {
     this.#node = node;
-    for (const format of formats) this.#serve(format, replicas);
-  }
-
-  #serve({ method, version }: CallFormat, replicas: ReplicaReads): void {
-    const node = this.#node;
-    const requestFormat = message(requestShape, undefined, version);
-    const responseFormat = message(responseShape, undefined, version);
     node.calls.serve(method, ({ payload, reply }) => {
       const { request: requested, isCutOff, ...mode } = requestFormat.decode(payload);
       const now = node.clock.now();
@@ -81,11 +68,7 @@ export class NearbyReads {
   /** Chooses a node for this read; undefined if only the primary can serve it. */
   neighbourFor({ readMode: mode }: ReplicaRead, shard: Shard): NodeId | undefined {
     const node = this.#node;
-    if (
-      (mode ?? "linearizable") === "linearizable" ||
-      node.state.clusterVersion < introducedIn.nearbyReads
-    )
-      return undefined;
+    if ((mode ?? "linearizable") === "linearizable") return undefined;
     if (node.shard(shard.id) !== undefined) return undefined;
     const { nodes } = node.map();
     const region = nodes.get(node.self)?.region;
@@ -106,11 +89,10 @@ export class NearbyReads {
     const { atLeast = noSequence, maxStalenessMs } = request;
     const { calls, clock } = this.#node;
     const isCutOff = this.#node.isCutOff();
-    const { method, version } = formatAt(formats, this.#node.state.clusterVersion);
     const call = {
       to,
       method,
-      payload: message(requestShape, undefined, version).encode({
+      payload: requestFormat.encode({
         request,
         readMode: request.readMode,
         atLeast,
@@ -118,7 +100,7 @@ export class NearbyReads {
         isCutOff,
       }),
       deadline: earlier(deadline, after(clock.now(), requestTimeoutMs)),
-      decode: message(responseShape, undefined, version).decode,
+      decode: responseFormat.decode,
     } as const;
     calls.call(call, (outcome) => {
       if (outcome.kind === "answered") this.#skippedUntil.delete(to);

@@ -11,29 +11,21 @@ import { after, type Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { CacheError } from "../model/cache-error.js";
-import type { ClusterVersion } from "../model/cluster-version.js";
 import { type DataRequest, dataRequest, valueBytesOf } from "../model/data-request.js";
-import { introducedIn } from "../model/feature-versions.js";
 import { IdentitySource } from "../model/identity-source.js";
 import { clientId, type NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Timers } from "../ports/timers.js";
 import type { ClientCache } from "./client-cache.js";
 import type { DataNode } from "./data-node.js";
-import { type CallFormat, formatAt, forwardFormatOf } from "./forward.js";
+import { forwardResponse, forwardVersion } from "./forward.js";
 import { type ForwardPacer, saturatedBytesMax } from "./forward-pacer.js";
 import type { ConnectionQueue, ExecuteOptions, QueuedRequest } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
-import { EarlierAttempts, hasPrimaryFailed, resendTimer } from "./resends.js";
+import { EarlierAttempts, hasPrimaryFailed } from "./resends.js";
 
-const formats: readonly [CallFormat, ...CallFormat[]] = [
-  { method: "ordered", version: introducedIn.orderedRequests },
-  { method: "ordered-6", version: 6 },
-  { method: "ordered-7", version: 7 },
-  { method: "ordered-8", version: 8 },
-  { method: "ordered-10", version: 10 },
-];
-const batchRequest = list(dataRequest);
+const method = "ordered-10";
+const batchRequest = message(list(dataRequest), undefined, forwardVersion);
 /** The responses to the first requests of the batch. The others have not started. */
 const batchResponse = message(list(bytes));
 
@@ -59,12 +51,9 @@ export class OrderedRequests implements ClientCache {
     this.#timers = node.timers;
     this.#pacer = pacer;
     this.#identities = new IdentitySource(clientId(`batch-${node.bootId}`));
-    for (const { method, version } of formats) {
-      const { decode } = message(batchRequest, undefined, version);
-      node.calls.serve(method, ({ payload, remaining, reply }) => {
-        this.#serve(decode(payload), version, after(node.clock.now(), remaining), reply);
-      });
-    }
+    node.calls.serve(method, ({ payload, remaining, reply }) => {
+      this.#serve(batchRequest.decode(payload), after(node.clock.now(), remaining), reply);
+    });
   }
 
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
@@ -175,7 +164,7 @@ export class OrderedRequests implements ClientCache {
     const primary = shard?.primary?.node;
     if (primary === undefined || primary === node.self || node.isCutOffFrom(primary))
       return undefined;
-    return node.state.clusterVersion < introducedIn.orderedRequests ? undefined : primary;
+    return primary;
   }
 
   /** The longest prefix of requests whose primaries are closer to `to` than to this node. */
@@ -202,18 +191,15 @@ export class OrderedRequests implements ClientCache {
       // ⚑ batch-has-identities
       one.request = { ...one.request, identity: this.#identities.next() };
     }
-    const { method, version } = formatAt(formats, this.#node.state.clusterVersion);
     const requests = batch.map(({ request }) => request);
-    const payload = message(batchRequest, undefined, version).encodePooled(requests);
+    const payload = batchRequest.encodePooled(requests);
     this.#pacer.charge(to, payload.length);
     const deadline = after(clock.now(), batch[0]?.timeoutMs ?? limits.defaultDeadlineMs);
     const decode = (encoded: Uint8Array): ShardResult[] =>
-      batchResponse.decode(encoded).map(forwardFormatOf(version).responseCodec.decode);
+      batchResponse.decode(encoded).map(forwardResponse.decode);
     const shards = batch.map(({ request }) => shardOf(this.#node.map(), request));
-    const { serveBy, isOverdue: isLate } = resendTimer(this.#node, deadline, batchMs);
-    const isOverdue = (now: Instant): boolean =>
-      isLate?.(now) === true ||
-      (shards[0] !== undefined && hasPrimaryFailed(this.#node, shards[0]));
+    const isOverdue = (): boolean =>
+      shards[0] !== undefined && hasPrimaryFailed(this.#node, shards[0]);
     let isResent = false;
     const endAttempts = (responses: readonly ShardResult[]): void => {
       for (const [at, { options }] of batch.entries()) {
@@ -233,14 +219,11 @@ export class OrderedRequests implements ClientCache {
       if (reason === "lost") endAttempts([]);
     };
     metrics.count("holdfast_forwards_total");
-    calls.call(
-      { to, method, payload, deadline, decode, serveBy, isOverdue, onResend },
-      (outcome) => {
-        if (isResent) endAttempts(outcome.kind === "answered" ? outcome.answer : []);
-        else if (outcome.kind === "timed-out") this.#timeOut(batch.length, queue);
-        else this.#completeBatch(batch, queue, outcome);
-      },
-    );
+    calls.call({ to, method, payload, deadline, decode, isOverdue, onResend }, (outcome) => {
+      if (isResent) endAttempts(outcome.kind === "answered" ? outcome.answer : []);
+      else if (outcome.kind === "timed-out") this.#timeOut(batch.length, queue);
+      else this.#completeBatch(batch, queue, outcome);
+    });
   }
 
   #timeOut(count: number, queue: ConnectionQueue): void {
@@ -282,7 +265,6 @@ export class OrderedRequests implements ClientCache {
   /** Runs another node's batch up to its first error. */
   #serve(
     requests: readonly DataRequest[],
-    version: ClusterVersion,
     end: Instant,
     reply: (payload: Uint8Array) => void,
   ): void {
@@ -295,7 +277,7 @@ export class OrderedRequests implements ClientCache {
       const request = requests[responses.length];
       if (request === undefined) return;
       this.#run(request, options, (executed) => {
-        const encoded = forwardFormatOf(version).responseCodec.encodePooled(
+        const encoded = forwardResponse.encodePooled(
           executed.ok ? executed : { shard: undefined, ...executed },
         );
         size += encoded.length;

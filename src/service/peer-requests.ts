@@ -8,7 +8,7 @@ import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
 import type { DataNode } from "./data-node.js";
-import { type ForwardFormat, type ForwardResponse, forwardFormats } from "./forward.js";
+import { type ForwardResponse, forwardRequest, forwardResponse } from "./forward.js";
 import type { ExecuteOptions, Forward } from "./request-context.js";
 import { shardRecordOf } from "./request-errors.js";
 import { WaitingPeers } from "./waiting-peers.js";
@@ -18,7 +18,7 @@ const cancelRequest = message(
   struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
 );
 
-/** A no-op cancellation, used as a probe: every version with blocking commands responds to it. */
+/** A no-op cancellation, used as a probe. */
 const probeRequest = cancelRequest.encode({
   shard: 0 as ShardId,
   clientId: "" as ClientId,
@@ -42,14 +42,14 @@ export class PeerRequests {
     this.#waiting = new WaitingPeers(node, (to, onReply) =>
       sendCancel(node, to, probeRequest, onReply),
     );
-    for (const format of forwardFormats) this.#serve(format);
+    this.#serve();
     this.#serveCancellations();
   }
 
-  #serve({ method, requestCodec, responseCodec }: ForwardFormat): void {
+  #serve(): void {
     const node = this.#node;
-    node.calls.serve(method, (call) => {
-      const forward = requestCodec.decode(call.payload);
+    node.calls.serve("data-10", (call) => {
+      const forward = forwardRequest.decode(call.payload);
       const deadline = after(node.clock.now(), call.remaining);
       const { epoch, trace } = forward;
       const isBlocking = waitMsOf(forward.request) > 0;
@@ -67,7 +67,7 @@ export class PeerRequests {
         wait?.end();
         // The forwarder has given up.
         if (node.clock.now() >= deadline) this.#router.abandon(forward.request, executed);
-        call.reply(responseCodec.encodePooled(this.#responseOf(forward.request, executed)));
+        call.reply(forwardResponse.encodePooled(this.#responseOf(forward.request, executed)));
       });
     });
   }

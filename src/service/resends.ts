@@ -4,26 +4,10 @@
 // Invariant: a slow reply is no reason to resend, and a reply that cannot be replayed reaches its
 // client if it arrives by the deadline.
 
-import { after, type Duration, earlier, type Instant } from "../base/time.js";
-import type { PeerCall } from "../driver/peer-calls.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { hasReason } from "../model/error-reason.js";
-import { introducedIn } from "../model/feature-versions.js";
 import type { Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
-
-/** Older peers drop replies silently, so a call to them is repeated after this time. */
-const olderPeerMs: Duration = 1000;
-
-export type ResendTimer = Pick<PeerCall<unknown>, "isOverdue"> & { readonly serveBy: Instant };
-
-/** @param waitMs how long the request may legitimately block at the peer */
-export function resendTimer(node: DataNode, deadline: Instant, waitMs: Duration = 0): ResendTimer {
-  // ⚑ slow-reply-is-awaited
-  if (node.state.clusterVersion >= introducedIn.lossNotices) return { serveBy: deadline };
-  const serveBy = earlier(deadline, after(node.clock.now(), olderPeerMs + waitMs));
-  return { serveBy, isOverdue: (now) => now >= serveBy };
-}
 
 /** Whether a shard's primary was replaced or is partitioned. After a handover it still responds. */
 export function hasPrimaryFailed(node: DataNode, { id, epoch, primary }: Shard): boolean {

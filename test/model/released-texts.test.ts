@@ -5,7 +5,7 @@ import { errorMessage } from "../../src/api/grpc/error-status.js";
 import { type ErrorReason, errorFor, hasReason } from "../../src/model/error-reason.js";
 import * as texts from "../../src/model/released-texts.js";
 import { errorOfMessage } from "../../src/sdk/call/call-failure.js";
-import { forwardFormats } from "../../src/service/forward.js";
+import { forwardResponse } from "../../src/service/forward.js";
 
 const released: Record<ErrorReason, string> = {
   "load-backoff":
@@ -20,14 +20,14 @@ const released: Record<ErrorReason, string> = {
 };
 const reasons = Object.keys(released) as ErrorReason[];
 
-it.each(reasons)("sends %s as released, to clients and in every peer format", (reason) => {
+it.each(reasons)("sends %s as released, to clients and to peers", (reason) => {
   const error = errorFor(reason);
   expect(`${error.code} ${error.message}`).toBe(released[reason]);
-  const forwarded = forwardFormats.map(({ responseCodec: codec }) => {
-    const response = codec.decode(codec.encode({ ok: false, error, shard: undefined }));
-    return response.ok ? expect.unreachable() : response.error;
-  });
-  for (const received of [errorOfMessage(errorMessage(error)), ...forwarded]) {
+  const response = forwardResponse.decode(
+    forwardResponse.encode({ ok: false, error, shard: undefined }),
+  );
+  const forwarded = response.ok ? expect.unreachable() : response.error;
+  for (const received of [errorOfMessage(errorMessage(error)), forwarded]) {
     expect(reasons.filter((one) => hasReason(received, one))).toEqual([reason]);
   }
 });

@@ -28,8 +28,7 @@ function pair(padding = "") {
     const transport = { send, onLoss: () => undefined } as unknown as PeerTransport;
     const calls = new PeerCalls({ clock, transport, identity: { unique: () => "0".repeat(32) } });
     const timers = { soon: (work: () => void) => turns.push(work) };
-    const state = { clusterVersion: 5 };
-    const node = { state, clock, calls, timers, metrics: { count: () => undefined } };
+    const node = { clock, calls, timers, metrics: { count: () => undefined } };
     const batches = new ForwardBatches<string>(node as unknown as DataNode, {
       resend: () => undefined,
       onComplete: (key, outcome) => {

@@ -1,6 +1,6 @@
 // The order in which writes cross a saturated link, and which of them are shed.
 
-import { expect, it } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import { deleteRequest, setRequest } from "../../src/api/grpc/request-translation.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
@@ -11,11 +11,13 @@ import { nodeId } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
 import { CacheService } from "../../src/service/cache-service.js";
-import { forwardFormatOf } from "../../src/service/forward.js";
+import { forwardRequest } from "../../src/service/forward.js";
+import { ForwardBatches } from "../../src/service/forward-batches.js";
 import type { ExecuteOptions } from "../../src/service/request-context.js";
 
-const version = 3;
 const ignore = (): undefined => undefined;
+
+afterEach(() => void vi.restoreAllMocks());
 
 /** @param line the kind and the key */
 function requestOf(line: string, bytes: number): DataRequest {
@@ -51,7 +53,10 @@ function setUp() {
     return sizes.push(request.kind === "set" ? request.value.length : 0) > 0;
   };
   const call = ({ payload }: { payload: Uint8Array }) =>
-    record(forwardFormatOf(version).requestCodec.decode(payload).request);
+    record(forwardRequest.decode(payload).request);
+  vi.spyOn(ForwardBatches.prototype, "add").mockImplementation((_to, _epoch, request) => {
+    record(request);
+  });
   const node = {
     self: "n1",
     bootId: "1".repeat(32),
@@ -61,7 +66,7 @@ function setUp() {
     background: { recordRequest: ignore },
     metrics: { count: ignore },
     availability: { isUnavailable: ignore, recordFailure: ignore },
-    state: { clusterVersion: version, namespaces: new Map(), settings: { leaseMs: 1000 } },
+    state: { namespaces: new Map(), settings: { leaseMs: 1000 } },
     map: () => map,
     shard: () => ({ execute: record, mayServe: () => true }),
     isCutOff: ignore,

@@ -5,7 +5,6 @@ import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
 import { initialControlState } from "../../src/core/control/state/control-state.js";
 import { shardMapOf } from "../../src/core/control/state/shard-map-view.js";
-import { supportedVersions } from "../../src/model/cluster-version.js";
 import type { GetReply, GetRequest } from "../../src/model/data-request.js";
 import { epoch, mapVersion, nodeId, shardId } from "../../src/model/ids.js";
 import { CacheService } from "../../src/service/cache-service.js";
@@ -43,8 +42,7 @@ function region() {
   let respond = (_question: Query): void => undefined;
   const node = (side: keyof typeof cutOff, calls: object): DataNode => {
     const clock = { now: () => instant(0) };
-    const state = { clusterVersion: supportedVersions.newest };
-    return { state, clock, calls, map: () => map, isCutOff: () => cutOff[side] } as never;
+    return { clock, calls, map: () => map, isCutOff: () => cutOff[side] } as never;
   };
   const replicas = {
     read: () => undefined,
@@ -86,7 +84,6 @@ it("tries another local node while the first is unresponsive", () => {
   let now = 0;
   const node = {
     self: "n4",
-    state: { clusterVersion: 3 },
     clock: { now: () => instant(now) },
     map: () => ({ nodes }),
     shard: () => undefined,
@@ -125,13 +122,14 @@ it.each([
     if (to === backup.node) done({ kind: "answered", answer });
   };
   const ignore = () => undefined;
+  const due: (() => void)[] = [];
   const node = {
     background: { recordRequest: () => undefined },
     self: self.node,
     bootId: "1".repeat(32),
-    state: { clusterVersion: 3 },
     clock: { now: () => instant(0) },
     calls: { serve: ignore, call },
+    timers: { soon: (work: () => void) => due.push(work) },
     metrics: { count: ignore },
     map: () => map,
     shard: () => undefined,
@@ -147,5 +145,6 @@ it.each([
     { deadline: instant(5000), mayForward: true, epoch: row.routedBy },
     (executed) => events.push(executed.ok ? "replied" : executed.error.code),
   );
+  for (const work of due) work();
   expect(events).toEqual(["asked nearby", row.outcome]);
 });

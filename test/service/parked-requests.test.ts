@@ -77,9 +77,10 @@ function setUp() {
     bootId: "1".repeat(32),
     clock,
     calls,
+    traced: { log: () => undefined },
     metrics: { count: () => undefined, gauge: () => undefined },
     map: () => map,
-    state: { clusterVersion: 1, namespaces: new Map([["n", { config: { eviction: "none" } }]]) },
+    state: { namespaces: new Map([["n", { config: { eviction: "none" } }]]) },
     isLeaving: () => false,
     shard: () => undefined,
     isCutOff: () => false,
@@ -94,7 +95,9 @@ function setUp() {
   const service = new CacheService(node as unknown as DataNode, { read: () => undefined });
   const get = (key: string, overrides: Partial<ExecuteOptions> = {}): void => {
     const request = { kind: "get", namespace: "n", key: utf8(key), readMode: undefined } as const;
-    const options = { deadline: instant(5000), mayForward: true, epoch: 0, ...overrides };
+    // A traced request is not batched, so that each call stands for one request.
+    const trace = new Uint8Array(25);
+    const options = { deadline: instant(5000), mayForward: true, epoch: 0, trace, ...overrides };
     service.execute(request, options, (executed) => results.push(executed));
   };
   const ticks = async (count: number): Promise<void> => {

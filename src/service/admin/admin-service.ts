@@ -9,22 +9,15 @@ import {
   largestFittingSize,
 } from "../../core/control/commands/budget.js";
 import type { Command, CommandResult, SetNamespace } from "../../core/control/commands/command.js";
-import { firstVersionOf } from "../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import { totalReplicas } from "../../core/control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { type ControlPlaneRequest, requestText } from "../../driver/raft/voter-changes.js";
 import { unknownNamespace } from "../../driver/shard/refusals.js";
 import { CacheError } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
 import type { LinkHealth } from "../../model/links.js";
-import {
-  findUnsupportedSetting,
-  type NamespaceConfig,
-  newNamespaceConfigAt,
-} from "../../model/namespace-config.js";
+import { type NamespaceConfig, newNamespaceConfig } from "../../model/namespace-config.js";
 import {
   includesField,
   namespaceNameProblem,
@@ -33,7 +26,7 @@ import {
 import { reportedReturns } from "./awaited-nodes.js";
 import { ControlReader, flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { DelayMeter } from "./delay-meter.js";
-import { type NodeReport, nodeReportFormat } from "./node-report.js";
+import { type NodeReport, nodeReport, nodeReportRequest } from "./node-report.js";
 import { queryNodes } from "./query-nodes.js";
 import { readReplicaBuilds } from "./read-replica-builds.js";
 import { Waiters } from "./waiters.js";
@@ -102,7 +95,6 @@ export type AdminServiceOptions = {
   ) => void;
 };
 
-const emptyPayload = new Uint8Array(0);
 /** The timeout for other nodes' reports. */
 const reportTimeoutMs = 1000;
 
@@ -120,8 +112,8 @@ export class AdminService {
     this.#hasKeys = options.hasKeys;
     this.#links = options.links;
     this.#pid = options.pid;
-    this.#node.calls.serve("status", ({ payload, reply }) => {
-      reply(nodeReportFormat(payload).encode(this.localReport()));
+    this.#node.calls.serve("status", ({ reply }) => {
+      reply(nodeReport.encode(this.localReport()));
     });
     this.#reader = new ControlReader(this.#node, this.#waiters);
     this.#node.onProgress(() => this.#waiters.check());
@@ -164,11 +156,12 @@ export class AdminService {
     const deadline = after(this.#node.options.ports.clock.now(), reportTimeoutMs);
     const reports = new Map<NodeId, NodeReport>([[this.#node.self, this.localReport()]]);
     const others = this.#knownNodes().filter((id) => id !== this.#node.self);
-    const { clusterVersion } = this.#node.state;
-    const isFull = clusterVersion >= introducedIn.fullNodeReports;
-    const payload = isFull ? Uint8Array.of(clusterVersion) : emptyPayload;
-    const { decode } = nodeReportFormat(payload);
-    const request = { method: "status", payload, deadline, decode } as const;
+    const request = {
+      method: "status",
+      payload: nodeReportRequest,
+      deadline,
+      decode: nodeReport.decode,
+    } as const;
     let asOf: StateAge | undefined;
     let hasResponded = false;
     const finish = (): void => {
@@ -203,12 +196,6 @@ export class AdminService {
     options: AdminChangeOptions,
     respond: (changed: ChangeResult) => void,
   ): void {
-    const needed = firstVersionOf(command.kind);
-    const current = this.#node.state.clusterVersion;
-    if (current < needed) {
-      respond({ ok: false, error: versionRequiredError("this", { needed, present: current }) });
-      return;
-    }
     if (options.dryRun === true) {
       this.#dryRun(command, options.deadline, respond);
       return;
@@ -256,12 +243,11 @@ export class AdminService {
     respond: (changed: ChangeResult) => void,
   ): void {
     const problem = namespaceNameProblem(request.name);
-    const { clusterVersion, settings } = this.#node.state;
-    const defaults = newNamespaceConfigAt(clusterVersion);
-    let parsed = this.#configOf(request.config, defaults);
+    const { settings } = this.#node.state;
+    let parsed = this.#configOf(request.config, newNamespaceConfig);
     if (settings.oneSlotDatabases && parsed.ok && parsed.config.redisDb > 0) {
       // This is only a default, and a namespace with an origin cannot have it.
-      const inOneSlot = this.#configOf(request.config, { ...defaults, oneSlot: true });
+      const inOneSlot = this.#configOf(request.config, { ...newNamespaceConfig, oneSlot: true });
       if (inOneSlot.ok) parsed = inOneSlot;
     }
     if (problem !== undefined) respond(refusedChange("INVALID_ARGUMENT", problem));
@@ -368,21 +354,14 @@ export class AdminService {
     return { kind: "change", command };
   }
 
-  /** Applies assignments to `base`. Fails if the cluster version cannot store the result. */
+  /** Applies assignments to `base`. */
   #configOf(
     assignments: Readonly<Record<string, string>>,
     base: NamespaceConfig,
   ): { ok: true; config: NamespaceConfig } | { ok: false; error: CacheError } {
     const list = Object.entries(assignments).map(([field, value]) => `${field}=${value}`);
     const parsed = parseNamespaceAssignments(list, base);
-    if (!parsed.ok) return refusedChange("INVALID_ARGUMENT", parsed.problems.join("; "));
-    const current = this.#node.state.clusterVersion;
-    const tooNew = findUnsupportedSetting(parsed.config, current);
-    if (tooNew === undefined) return parsed;
-    return {
-      ok: false,
-      error: versionRequiredError(tooNew.what, { needed: tooNew.needed, present: current }),
-    };
+    return parsed.ok ? parsed : refusedChange("INVALID_ARGUMENT", parsed.problems.join("; "));
   }
 
   /** Hands a shard over to another in-sync replica and waits for completion. */

@@ -2,15 +2,13 @@
 
 import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { ShardId } from "../../model/ids.js";
 import { ClusterTraffic } from "../traffic/cluster-traffic.js";
 import {
   slotsMax,
   type TrafficHistory,
-  trafficCallOf,
   trafficRequest,
+  trafficResponse,
 } from "../traffic/traffic-history.js";
 import type { AdminService, StatusReport } from "./admin-service.js";
 import type { HotKeyReport, HotKeyReports } from "./hot-key-reports.js";
@@ -87,7 +85,7 @@ export class ClusterWatch {
     this.#nextTrafficAt = after(now, trafficMs);
     this.#requestTraffic(now);
     this.#deps.hotKeys.query(after(now, responseTimeoutMs), (response) => {
-      this.#update({ hotKeys: response instanceof CacheError ? [] : response.keys });
+      this.#update({ hotKeys: response.keys });
     });
   }
 
@@ -103,17 +101,15 @@ export class ClusterWatch {
     const local = history.since(traffic.firstOpenSlot(node.self));
     traffic.addReport(node.self, local);
     traffic.dropBefore(local.present - slotsMax);
-    const { nodes, shards, clusterVersion } = node.state;
-    if (clusterVersion < introducedIn.clusterWatch) return;
-    const { method, responseCodec } = trafficCallOf(clusterVersion);
+    const { nodes, shards } = node.state;
     traffic.countItemsOf(new Set(shards.map(({ primary }) => primary?.node)));
     for (const { id, state } of nodes.values()) {
       if (id === node.self || state === "GONE") continue;
       const request = {
-        method,
+        method: "traffic-with-codes",
         payload: trafficRequest.encode({ from: traffic.firstOpenSlot(id) }),
         deadline: earlier(after(now, responseTimeoutMs), this.#nextTrafficAt),
-        decode: responseCodec.decode,
+        decode: trafficResponse.decode,
       } as const;
       const onResponse = traffic.addReport.bind(traffic);
       queryNodes(node.calls, [id], request, { onResponse, done: () => undefined });

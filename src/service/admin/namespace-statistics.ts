@@ -8,7 +8,6 @@ import {
   message,
   omittable,
   optional,
-  since,
   struct,
   text,
   type ValueOf,
@@ -17,7 +16,6 @@ import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { unknownNamespace } from "../../driver/shard/refusals.js";
 import type { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import {
   type NamespaceCounts,
@@ -44,15 +42,12 @@ const row = struct({
   /** Undefined means the sum of the whole cluster. */
   shard: optional(counter<ShardId>()),
   counts: namespaceCounts,
-  /** Write-behind changes that the origin lacks. Undefined if older nodes do not report them. */
-  unflushed: omittable(since(6, optional(counter()), undefined), undefined),
+  /** Write-behind changes that the origin lacks. */
+  unflushed: omittable(optional(counter()), undefined),
 });
 export type StatsRow = ValueOf<typeof row>;
 export const statsResponse = message(list(row));
-const responses = {
-  "namespace-stats": statsResponse,
-  "namespace-stats-6": message(list(row), undefined, introducedIn.unflushedCounts),
-} as const;
+const method = "namespace-stats-6";
 
 /** Sorted by namespace and shard. Totals exclude unresponsive nodes. */
 export type Statistics = {
@@ -74,11 +69,9 @@ export class NamespaceStatistics {
   }) {
     this.#node = options.node;
     this.#admin = options.admin;
-    for (const method of ["namespace-stats", "namespace-stats-6"] as const) {
-      this.#node.calls.serve(method, ({ payload, reply }) => {
-        reply(responses[method].encode(rowsOf(this.#node, statsRequest.decode(payload))));
-      });
-    }
+    this.#node.calls.serve(method, ({ payload, reply }) => {
+      reply(statsResponse.encode(rowsOf(this.#node, statsRequest.decode(payload))));
+    });
   }
 
   /**
@@ -106,20 +99,17 @@ export class NamespaceStatistics {
       const others = [...state.nodes.values()]
         .filter((node) => node.id !== self && node.state !== "GONE")
         .map((node) => node.id);
-      const hasUnflushed = state.clusterVersion >= introducedIn.unflushedCounts;
-      const method = hasUnflushed ? "namespace-stats-6" : "namespace-stats";
       const call = {
         method,
         payload: statsRequest.encode(request),
         deadline: earlier(deadline, after(options.ports.clock.now(), responseTimeoutMs)),
-        decode: responses[method].decode,
+        decode: statsResponse.decode,
       } as const;
       queryNodes(calls, others, call, {
         onResponse: (_from, rows) => take(rows),
         done: (silent) => {
           const rows = [...sums.values()].sort(byNamespaceAndShard);
-          const known = hasUnflushed ? rows : rows.map((row) => ({ ...row, unflushed: undefined }));
-          respond({ rows: known, silent, asOf });
+          respond({ rows, silent, asOf });
         },
       });
     });

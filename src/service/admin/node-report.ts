@@ -5,17 +5,14 @@ import {
   enumOf,
   flag,
   list,
-  type Message,
   message,
   omittable,
   optional,
-  since,
   struct,
   text,
   type ValueOf,
 } from "../../base/schema.js";
 import type { Role } from "../../core/raft/ready.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, nodeNameOrNone, type ShardId } from "../../model/ids.js";
 import { linkHealth } from "../../model/links.js";
 
@@ -48,30 +45,21 @@ const report = struct({
   bytesUsed: counter(),
   /** Shards that the node serves as primary with a valid lease. */
   serving: list(counter<ShardId>()),
-  delays: omittable(since(introducedIn.fullNodeReports, optional(delays), undefined), undefined),
-  disk: omittable(since(introducedIn.fullNodeReports, optional(disk), undefined), undefined),
-  links: omittable(
-    since(introducedIn.fullNodeReports, optional(list(linkHealth)), undefined),
-    undefined,
-  ),
+  delays: omittable(optional(delays), undefined),
+  disk: omittable(optional(disk), undefined),
+  links: omittable(optional(list(linkHealth)), undefined),
   /** From the leader: how long shards will still wait before they start without absent nodes. */
-  coldStarts: omittable(
-    since(introducedIn.coldStartReports, optional(list(coldStart)), undefined),
-    undefined,
-  ),
-  warnings: omittable(
-    since(introducedIn.warningReports, optional(list(text())), undefined),
-    undefined,
-  ),
+  coldStarts: omittable(optional(list(coldStart)), undefined),
+  warnings: omittable(optional(list(text())), undefined),
   /** From the leader: how long it will still await each absent node. */
-  returns: omittable(
-    since(introducedIn.returnReports, optional(list(awaitedNode)), undefined),
-    undefined,
-  ),
+  returns: omittable(optional(list(awaitedNode)), undefined),
 });
 export type NodeReport = ValueOf<typeof report>;
 
-/** The format that a request asks for. Its payload is a cluster version, or empty for the first. */
-export function nodeReportFormat([version = 1]: Uint8Array): Message<NodeReport> {
-  return message(report, undefined, version);
+export const nodeReport = message(report);
+/** The payload of a request: the cluster version of the report's format. */
+export const nodeReportRequest = Uint8Array.of(10);
+
+export function nodeReportFormat(_request: Uint8Array): typeof nodeReport {
+  return nodeReport;
 }

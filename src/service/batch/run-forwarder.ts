@@ -7,7 +7,6 @@
 // Hot path: `npm run bench -- mix`.
 
 import { after, type Instant } from "../../base/time.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { IdentitySource } from "../../model/identity-source.js";
 import { clientId, type NodeId, type Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -25,8 +24,6 @@ import {
 
 /** No further run joins a frame of this size. */
 const frameMax = { commands: 256, bytes: 128 * 1024 };
-/** Declines a whole frame of cluster version 4, whose sender then forwards each command alone. */
-const olderFrameDeclined = new Uint8Array(512);
 
 type Frame = {
   readonly to: NodeId;
@@ -58,12 +55,11 @@ export class RunForwarder {
     this.#node = node;
     this.identities = new IdentitySource(clientId(`commands-${node.bootId}`));
     node.calls.serve("runs", ({ payload, reply }) => reply(serveFrame(this.executor, payload)));
-    node.calls.serve("data-commands", ({ reply }) => reply(olderFrameDeclined));
     node.onProgress(() => this.#onMapChange());
   }
 
   get isAvailable(): boolean {
-    return this.#node.state.clusterVersion >= introducedIn.forwardedRuns && !this.#node.isCutOff();
+    return !this.#node.isCutOff();
   }
 
   /** The slot's shard, if its primary is another node that accepts a command of this size. */

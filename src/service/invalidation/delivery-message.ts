@@ -8,12 +8,10 @@ import {
   message,
   omittable,
   optional,
-  since,
   struct,
   text,
   type ValueOf,
 } from "../../base/schema.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
 
 /** A node or near cache, and the milliseconds until it confirmed; undefined means not in time. */
@@ -28,34 +26,28 @@ const requestShape = struct({
   /** Whether a caller waits for the response. Otherwise it is only for later traces. */
   isAwaited: flag,
   /** The invalidated namespace; empty means unknown. */
-  namespace: omittable(since(3, text(), ""), ""),
+  namespace: omittable(text(), ""),
 });
 export type DeliveryRequest = ValueOf<typeof requestShape> & {
-  /** Whether no tag and no whole namespace was invalidated. Sent from cluster version 4. */
+  /** Whether no tag and no whole namespace was invalidated. */
   readonly isKeysOnly?: boolean;
-  /** Whether it was withheld from linked clusters. Sent from cluster version 4. */
+  /** Whether it was withheld from linked clusters. */
   readonly isLocal?: boolean;
-  /** Whether the whole namespace was invalidated. Older nodes ignore this flag. */
+  /** Whether the whole namespace was invalidated. */
   readonly isFlush?: boolean;
 };
 export type InvalidationScope = Pick<DeliveryRequest, "namespace" | "isKeysOnly">;
-export const deliveryRequest = message(requestShape);
-/** Older formats begin with the position count, which is never 0. */
-const deliveryRequestV3 = message(
-  requestShape,
-  { what: "an invalidation progress request", format: 0 },
-  3,
-);
+const deliveryRequest = message(requestShape, {
+  what: "an invalidation progress request",
+  format: 0,
+});
 
-/** @param clusterVersion selects a format that all nodes can read */
-export function encodeRequest(request: DeliveryRequest, clusterVersion: number): Uint8Array {
-  const bytes = (
-    clusterVersion < introducedIn.thirdDeliveryFormat ? deliveryRequest : deliveryRequestV3
-  ).encode(request);
+export function encodeRequest(request: DeliveryRequest): Uint8Array {
+  const bytes = deliveryRequest.encode(request);
   const flags =
     (request.isKeysOnly ? 1 : 0) | (request.isLocal ? 2 : 0) | (request.isFlush ? 4 : 0);
-  if (clusterVersion < introducedIn.deliveryFlags || flags === 0) return bytes;
-  // A second leading 0 announces the flags.
+  if (flags === 0) return bytes;
+  // A second 0 announces the flags, since the position count is never 0.
   return concatBytes([Uint8Array.of(0, 0, flags), bytes]);
 }
 
@@ -63,9 +55,9 @@ export function decodeRequest(bytes: Uint8Array): DeliveryRequest {
   if (bytes[0] === 0 && bytes[1] === 0) {
     const [, , flags = 0] = bytes;
     const scope = { isKeysOnly: (flags & 1) !== 0, isLocal: (flags & 2) !== 0 };
-    return { isFlush: (flags & 4) !== 0, ...scope, ...deliveryRequestV3.decode(bytes.subarray(3)) };
+    return { isFlush: (flags & 4) !== 0, ...scope, ...deliveryRequest.decode(bytes.subarray(3)) };
   }
-  return (bytes[0] === 0 ? deliveryRequestV3 : deliveryRequest).decode(bytes);
+  return deliveryRequest.decode(bytes);
 }
 
 /** A primary's response, once all have confirmed, or at the deadline. */

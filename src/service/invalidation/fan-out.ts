@@ -7,7 +7,6 @@ import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { CallOutcome } from "../../driver/peer-calls.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { skipTags, type TagProbe } from "../../driver/shard/tag-skipping.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, type ShardId, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard, SlotRange } from "../../model/shard-map.js";
@@ -16,13 +15,14 @@ import { hashedTag, tagLogSlotOf } from "../../model/tag-skips.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import type { ExecuteOptions, WaitOptions } from "../request-context.js";
-import { hasPrimaryFailed, resendTimer } from "../resends.js";
+import { hasPrimaryFailed } from "../resends.js";
 import { awaitedLinks, type DeliveryObserver } from "./delivery-status.js";
 import {
+  decodeResults,
+  encodeResults,
   type FanOutRequest,
+  invalidateRequest,
   type PartResult,
-  responseFormatOf,
-  responseFormats,
   type SharedRequest,
 } from "./fan-out-message.js";
 import { confirmedPart, partOf, type ReceiptPart } from "./receipt-part.js";
@@ -43,6 +43,7 @@ type OnResponse = (part: ReceiptPart, requested: SlotRange, at: number) => void;
 type Observer = Pick<DeliveryObserver, "hasOtherRecipients" | "isDelivered">;
 type Notices = Pick<RoundNotices, "take" | "receive">;
 
+const method = "invalidate-6";
 const anyEpoch = 0;
 const prepareIntervalMs = 1000;
 
@@ -72,23 +73,21 @@ export class FanOut {
     this.#observer = observer;
     this.#notices = notices;
     node.onTick((now) => this.#prepareFilters(now));
-    for (const { method, requestCodec, encode } of responseFormats) {
-      node.calls.serve(method, ({ payload, remaining, reply }) => {
-        const now = node.clock.now();
-        const deadline = after(now, remaining * serveTimeFraction);
-        const request = requestCodec.decode(payload);
-        // ⚑ round-carries-notices
-        if (request.closed !== undefined) notices.receive(request.closed, now);
-        const isUrgent = this.#open(request.request, now);
-        const { mapVersion } = node.map();
-        let pending = request.parts.length;
-        const results = new Array<ReceiptPart>(pending);
-        this.#run(request, { deadline, mayForward: false }, (part, _slots, at) => {
-          results[at] = part;
-          if (--pending === 0) reply(encode(results, mapVersion, isUrgent));
-        });
+    node.calls.serve(method, ({ payload, remaining, reply }) => {
+      const now = node.clock.now();
+      const deadline = after(now, remaining * serveTimeFraction);
+      const request = invalidateRequest.decode(payload);
+      // ⚑ round-carries-notices
+      if (request.closed !== undefined) notices.receive(request.closed, now);
+      const isUrgent = this.#open(request.request, now);
+      const { mapVersion } = node.map();
+      let pending = request.parts.length;
+      const results = new Array<ReceiptPart>(pending);
+      this.#run(request, { deadline, mayForward: false }, (part, _slots, at) => {
+        results[at] = part;
+        if (--pending === 0) reply(encodeResults(results, mapVersion, isUrgent));
       });
-    }
+    });
     node.onStop(() => {
       this.#isStopped = true;
     });
@@ -101,7 +100,6 @@ export class FanOut {
     done: (parts: readonly ReceiptPart[]) => void,
   ): void {
     const { waiting, isBarrier, recipients, slots } = terms;
-    const maySkip = this.#node.state.clusterVersion >= introducedIn.tagSkips;
     const all = this.#node.map().shards;
     const shards = slots ? all.filter((shard) => overlaps(slots, shard.slots)) : all;
     const options = { mayForward: true, epoch: anyEpoch, ...waiting };
@@ -126,9 +124,9 @@ export class FanOut {
     }
     // Local parts run first, so that their records share a frame with the calls to the backups.
     this.#open(request, this.#node.clock.now());
-    this.#run({ request, maySkip, isBarrier, parts: local }, options, onResponse);
+    this.#run({ request, maySkip: true, isBarrier, parts: local }, options, onResponse);
     for (const [to, parts] of byNode)
-      this.#send(to, { request, maySkip, isBarrier, parts }, options, onResponse, recipients);
+      this.#send(to, { request, maySkip: true, isBarrier, parts }, options, onResponse, recipients);
   }
 
   /** A shard that skips its part never sees the request, but must reject derived fills too. */
@@ -146,20 +144,18 @@ export class FanOut {
   ): void {
     const { request, parts } = query;
     const { deadline } = options;
-    const { clock, calls, state } = this.#node;
+    const { clock, calls } = this.#node;
     const serveBy = earlier(deadline, after(clock.now(), responseTimeoutMs));
-    const { method, requestCodec, decode: read, isUrgent } = responseFormatOf(state.clusterVersion);
     const message = recipients ? { closed: this.#notices.take(to), ...query } : query;
-    const payload = requestCodec.encodePooled(message);
+    const payload = invalidateRequest.encodePooled(message);
     if (recipients?.has(to) === false) recipients.set(to, false);
     const { mapVersion } = this.#node.map();
     const decode = (response: Uint8Array): PartResult[] => {
-      if (isUrgent?.(response)) recipients?.set(to, true);
-      return read(response, parts, mapVersion);
+      const { isUrgent, results } = decodeResults(response, parts, mapVersion);
+      if (isUrgent) recipients?.set(to, true);
+      return results;
     };
-    const timer = resendTimer(this.#node, deadline);
-    const isOverdue = (now: Instant): boolean =>
-      timer.isOverdue?.(now) === true || parts.some((shard) => hasPrimaryFailed(this.#node, shard));
+    const isOverdue = (): boolean => parts.some((shard) => hasPrimaryFailed(this.#node, shard));
     let isConcluded = false;
     const conclude = (outcome: CallOutcome<readonly PartResult[]>): void => {
       if (isConcluded) return;
@@ -258,7 +254,6 @@ export class FanOut {
     const node = this.#node;
     if (now - this.#preparedAt < prepareIntervalMs) return;
     this.#preparedAt = now;
-    if (node.state.clusterVersion < introducedIn.tagSkips) return;
     for (const { id, epoch, primary } of node.map().shards) {
       const driver = primary?.node === node.self ? node.shard(id) : undefined;
       if (driver !== undefined) node.tagFilters.prepare(driver, epoch);

@@ -236,7 +236,7 @@ export class Receipts {
       this.#observer.observe(request, deadline, onResponse);
       return;
     }
-    const payload = encodeRequest(request, this.#node.state.clusterVersion);
+    const payload = encodeRequest(request);
     const call = {
       to,
       method: "reach",

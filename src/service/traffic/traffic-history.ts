@@ -2,10 +2,9 @@
 // console sums the histories of all nodes.
 
 import { latencyBuckets } from "../../base/latencies.js";
-import { counter, list, message, since, struct, text, type ValueOf } from "../../base/schema.js";
+import { counter, list, message, struct, text, type ValueOf } from "../../base/schema.js";
 import { distantPast, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
 import {
   type NamespaceCounts,
@@ -32,7 +31,7 @@ const row = struct({
   items: counter(),
   bytes: counter(),
   /** The code of one of the failures; empty means none, or not known. */
-  failureCode: since(3, text(), ""),
+  failureCode: text(),
 });
 export type TrafficRow = ValueOf<typeof row>;
 
@@ -44,14 +43,7 @@ export const trafficRequest = message(struct({ from: counter() }));
 /** `present` is the current, incomplete interval. Intervals without changes are omitted. */
 const responseShape = struct({ present: counter(), slots: list(slot) });
 export type TrafficResponse = ValueOf<typeof responseShape>;
-/** Returns the peer call that fetches traffic history at a cluster version. */
-export function trafficCallOf(clusterVersion: number) {
-  return clusterVersion < introducedIn.thirdTrafficFormat ? calls[0] : calls[1];
-}
-const calls = [
-  { method: "traffic", responseCodec: message(responseShape) },
-  { method: "traffic-with-codes", responseCodec: message(responseShape, undefined, 3) },
-] as const;
+export const trafficResponse = message(responseShape);
 
 /** Totals of a namespace since the node started. */
 type Totals = {
@@ -76,11 +68,9 @@ export class TrafficHistory {
     this.#meter = meter;
     this.#current = this.#slotNow();
     this.#baseline = this.#totals();
-    for (const { method, responseCodec: format } of calls) {
-      node.calls.serve(method, ({ payload, reply }) => {
-        reply(format.encode(this.since(trafficRequest.decode(payload).from)));
-      });
-    }
+    node.calls.serve("traffic-with-codes", ({ payload, reply }) => {
+      reply(trafficResponse.encode(this.since(trafficRequest.decode(payload).from)));
+    });
     node.onTick((now) => {
       if (now < this.#checkAt) return;
       this.#checkAt = (now + 1000) as Instant;

@@ -60,7 +60,7 @@ function successFor(request: DataRequest): ShardResult {
 }
 
 /** Three nodes. n3 is unreachable, and n2 rejects shard `refused` in a combined request. */
-function setUp(refused: number, clusterVersion: number) {
+function setUp(refused: number) {
   let now: Instant = instant(0);
   const sent: string[] = [];
   const retried: number[] = [];
@@ -91,7 +91,7 @@ function setUp(refused: number, clusterVersion: number) {
     const clock = { now: () => now };
     const isCutOffFrom = (): boolean => false;
     const node = { self, clock, calls: all.get(self), map: () => map, isCutOffFrom };
-    const state = { clusterVersion, namespaces: new Map() };
+    const state = { namespaces: new Map() };
     const idle = {
       state,
       shard: () => undefined,
@@ -129,30 +129,27 @@ function setUp(refused: number, clusterVersion: number) {
   return { fanOut, sent, retried, advance };
 }
 
-it.each([3, 4, 5, 6])(
-  "calls each node once, and retries failed shards (version %i)",
-  async (version) => {
-    const { fanOut, sent, retried, advance } = setUp(4, version);
-    const received: number[] = [];
-    fanOut.execute(shared, { waiting: { deadline: instant(5000) }, isBarrier: true }, (parts) => {
-      for (const { shard, ...part } of parts) {
-        const { slots } = shards[shard] ?? {};
-        expect(part).toMatchObject({
-          slots,
-          epoch: 5,
-          sequence: 7,
-          achieved: 1,
-          isDelivered: false,
-        });
-        received.push(shard);
-      }
-    });
-    expect(sent).toEqual(["n2", "n3"]);
-    await advance(10);
-    // n2 completed three of its four shards, and the rejected one was retried.
-    expect(retried).toEqual([4]);
-    await advance(version < 5 ? 1000 : 5000);
-    expect(retried).toEqual([4, 1, 3, 5, 7]);
-    expect(received.toSorted()).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
-  },
-);
+it("calls each node once, and retries failed shards", async () => {
+  const { fanOut, sent, retried, advance } = setUp(4);
+  const received: number[] = [];
+  fanOut.execute(shared, { waiting: { deadline: instant(5000) }, isBarrier: true }, (parts) => {
+    for (const { shard, ...part } of parts) {
+      const { slots } = shards[shard] ?? {};
+      expect(part).toMatchObject({
+        slots,
+        epoch: 5,
+        sequence: 7,
+        achieved: 1,
+        isDelivered: false,
+      });
+      received.push(shard);
+    }
+  });
+  expect(sent).toEqual(["n2", "n3"]);
+  await advance(10);
+  // n2 completed three of its four shards, and the rejected one was retried.
+  expect(retried).toEqual([4]);
+  await advance(5000);
+  expect(retried).toEqual([4, 1, 3, 5, 7]);
+  expect(received.toSorted()).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
+});

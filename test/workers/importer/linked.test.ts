@@ -4,7 +4,7 @@ import type { Epoch } from "../../../src/model/ids.js";
 import { relayedChanges } from "../../../src/redis/commands/relayed-changes.js";
 import { bytesOf, textOf } from "../../../src/redis/types/args.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
-import { forwardFormatOf } from "../../../src/service/forward.js";
+import { forwardRequest } from "../../../src/service/forward.js";
 import { clusterAsRedis } from "../../../src/workers/importer/cluster-side.js";
 import {
   clusterOf,
@@ -36,7 +36,7 @@ it.each([
 });
 
 it("tells another node that a delete is only for links", () => {
-  const { encode, decode } = forwardFormatOf(8).requestCodec;
+  const { encode, decode } = forwardRequest;
   const request = { kind: "delete", namespace: "n", key: bytesOf("k"), linksOnly: true } as const;
   expect(decode(encode({ epoch: 1 as Epoch, request })).request).toMatchObject({ linksOnly: true });
 });
