@@ -68,6 +68,7 @@ export function memoryOrigin(cache: CacheClient, tables: readonly string[]): Ori
       writesFor: names,
       flushesFor: names,
       mappings: tasks.mappings,
+      jobs: names.map((name) => ({ kind: "origin", name, active: true })),
     }),
     perform: (task) => tasks.perform(task),
   });

@@ -188,7 +188,10 @@ function requestOf({ path, requestSerialize }: Method): Buffer {
   if (path.endsWith("/Session")) {
     return Buffer.from(cache.v1.SessionRequest.encode({ operations: [{ tag: 1, get }] }).finish());
   }
-  if (path.endsWith("/Work")) return requestSerialize({ worker: { loadsFor: ["orders"] } });
+  if (path.endsWith("/Work"))
+    return requestSerialize({
+      worker: { loadsFor: ["orders"], jobs: [{ kind: "origin", name: "orders" }] },
+    });
   if (path.endsWith("/Report")) return requestSerialize({ worker: { name: "purge" } });
   if (path.endsWith("/Import")) return requestSerialize({ namespace: "orders" });
   const more = /Subscribe|ExportShard/.test(path) ? { namespaces: ["orders"], probe: 1 } : {};

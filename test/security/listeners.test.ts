@@ -104,7 +104,7 @@ async function waiters(token: string, name: string): Promise<Map<string, Listene
   const { node, authority } = cluster.first;
   const { work, import: importing } = services.originServiceDefinition;
   for (const [method, opening] of [
-    [work, { worker: { loadsFor: ["shop"] } }],
+    [work, { worker: { loadsFor: ["shop"], jobs: [{ kind: "origin", name: "shop" }] } }],
     [importing, { namespace: "shop" }],
   ] as const) {
     const client = clientAs(node.address, authority.ca, { token });

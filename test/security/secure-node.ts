@@ -69,7 +69,6 @@ export async function startSecureNode(flags: Record<string, string> = {}): Promi
   const node = await startOneNode({ flags: { ...(await authority.flagsOf("n1")), ...flags } });
   const tls = { ca: authority.ca, ...(await authority.issue({ kind: "user", name: "admin" })) };
   const admin = await connect({ endpoints: [node.address], tls });
-  // Users exist from cluster version 2 on, which a new cluster reaches automatically.
   await eventually(() => admin.admin.users.list());
   await eventually(() => admin.admin.users.create("early"));
   return {

@@ -71,6 +71,13 @@ export class ImportStreams {
     const isSettled = await new Promise<boolean>((resolve) => {
       this.#backend.gate.awaitSettled(header, deadline, resolve);
     });
+    const isImporter = header.term > 0;
+    if (!isSettled && isImporter && !this.#backend.gate.hasImporter(namespace, header.term)) {
+      const text =
+        "this node has not accepted the importer as a worker; " +
+        "if it is older than 1.0.0-rc.3, upgrade it to the release of the nodes";
+      throw new CacheError("DEADLINE_EXCEEDED", text);
+    }
     if (!isSettled) {
       const text =
         "timed out waiting for this node to apply the settings of namespace " +
@@ -78,7 +85,6 @@ export class ImportStreams {
       throw new CacheError("DEADLINE_EXCEEDED", text);
     }
     if (!this.#calls.has(call)) return;
-    const isImporter = header.term > 0;
     // An importer waits for each key's reply before sending more for that key, and ordering its
     // transactions would cost a round trip to the replicas for each.
     const options = { rateLimiter: undefined, isOneShot: false, isUnordered: true };

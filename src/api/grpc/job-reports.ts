@@ -5,45 +5,44 @@ import { oneLine } from "../../base/one-line.js";
 import type { cache } from "../../gen/messages.js";
 import { limits } from "../../model/limits.js";
 import { type JobKind, type JobReport, jobKinds } from "../../model/worker-jobs.js";
-import type { WorkerReport } from "../../service/health/job-watch.js";
 
 /** Whether the worker's user has a permission on a namespace, or without one on any. */
 export type Permits = (action: "read" | "write", namespace?: string) => boolean;
 
+/** The term with which an importer offers to create a namespace. */
+const reservationTerm = 1;
 const nameLengthMax = 200;
 const jobsMax = jobKinds.length * limits.namespacesMax;
 
 /** @param user undefined if security is off */
-export function workerReportOf(
+export function reportedJobs(
   worker: cache.v1.OriginWorker,
   permits: Permits,
   user?: string,
-): WorkerReport {
-  const isEarlier = worker.jobs.length === 0;
-  const claimed = isEarlier ? impliedJobs(worker) : worker.jobs.slice(0, jobsMax);
-  const jobs = claimed.flatMap(({ kind, name, active, problem }): JobReport | never[] => {
-    // A later release may have more kinds.
-    if (!isJobKind(kind) || !(kind === "purge" ? permits("read") : permits("write", name)))
-      return [];
-    const cause = problem && oneLine(`worker ${worker.name}: ${problem}`);
-    const owner = kind === "purge" ? user : undefined;
-    return { kind, name: oneLine(name, nameLengthMax), user: owner, active, problem: cause };
-  });
-  if (!isEarlier || worker.state !== "following") return { jobs };
-  return { jobs, mayFollow: (namespace) => permits("write", namespace) };
+): JobReport[] {
+  return worker.jobs
+    .slice(0, jobsMax)
+    .flatMap(({ kind, name, active, problem }): JobReport | never[] => {
+      // A later release may have more kinds.
+      if (!isJobKind(kind) || !(kind === "purge" ? permits("read") : permits("write", name)))
+        return [];
+      const cause = problem && oneLine(`worker ${worker.name}: ${problem}`);
+      const owner = kind === "purge" ? user : undefined;
+      return { kind, name: oneLine(name, nameLengthMax), user: owner, active, problem: cause };
+    });
 }
 
 function isJobKind(kind: string): kind is JobKind {
   return jobKinds.some((one) => one === kind);
 }
 
-/** The jobs of a worker of an earlier release, which reports only its capabilities. */
-function impliedJobs({ loadsFor, relaysFor, state, trouble }: cache.v1.OriginWorker): JobReport[] {
-  const jobsOf = (kind: JobKind, names: readonly string[], problem: string): JobReport[] =>
-    names.map((name) => ({ kind, name, active: true, problem }));
-  return [
-    ...jobsOf("origin", loadsFor, ""),
-    ...jobsOf("import", Object.keys(relaysFor), trouble),
-    ...(state === "failing" ? jobsOf("cdc", loadsFor, trouble) : []),
-  ];
+/**
+ * Whether a worker offers tasks without the jobs that they imply, as those before 1.0.0-rc.3 do.
+ * They would ignore conditions and fences. An importer's reservation is no job.
+ */
+export function isOutdated(worker: cache.v1.OriginWorker): boolean {
+  const { jobs, loadsFor, writesFor, flushesFor, relaysFor } = worker;
+  if (jobs.length > 0) return false;
+  const relays = Object.values(relaysFor).some((term) => term > reservationTerm);
+  return relays || loadsFor.length + writesFor.length + flushesFor.length > 0;
 }

@@ -2,10 +2,11 @@
 // list workers, inspect items and retry or discard rejected write-behind changes.
 
 import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
+import { oneLine } from "../../base/one-line.js";
 import type { Random } from "../../base/random.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import type { cache } from "../../gen/messages.js";
-import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type { FlushPart, FlushRow } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
@@ -21,7 +22,7 @@ import { type RefusedItems, settleRefused } from "../../service/origin/refused-i
 import { sampleKeys } from "../../service/origin/sample-keys.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
-import { type Permits, workerReportOf } from "./job-reports.js";
+import { isOutdated, type Permits, reportedJobs } from "./job-reports.js";
 import { checkRange, namespaceName } from "./request-fields.js";
 import { type CallContext, type Reply, unary } from "./unary.js";
 
@@ -33,11 +34,11 @@ export type OriginBackend = {
   readonly cache: Pick<CacheService, "execute">;
   readonly map: () => ShardMap;
   readonly random: Random;
-  readonly clusterVersion: () => number;
   readonly namespaces: ReclaimParts["namespaces"];
 };
 
 const path = "/cache.v1.OriginService/Work";
+const warningEveryMs = 60_000;
 const noRoleText = "a worker needs the role reader on a namespace";
 
 export class OriginStreams {
@@ -46,6 +47,7 @@ export class OriginStreams {
   /** Each stream, with a function that ends it if its caller has lost a permission. */
   readonly #calls = new Map<Call, () => void>();
   #closeReason: string | undefined;
+  #warnedAt: Instant = distantPast;
 
   constructor(context: CallContext, backend: OriginBackend) {
     this.#context = context;
@@ -142,6 +144,17 @@ export class OriginStreams {
     }
   }
 
+  /** Such a worker reconnects several times a second, and does not log the reason. */
+  #refuseOutdated({ name }: cache.v1.OriginWorker): CacheError {
+    const { clock, logger } = this.#context;
+    const hint = "upgrade it to the release of the nodes";
+    if (clock.now() - this.#warnedAt >= warningEveryMs) {
+      this.#warnedAt = clock.now();
+      logger.warn("refused a worker older than 1.0.0-rc.3", { worker: oneLine(name), hint });
+    }
+    return invalid(`this worker is older than 1.0.0-rc.3; ${hint}`);
+  }
+
   /** Without a namespace, whether the caller has the permission on any. */
   #permits(call: Call, action: "read" | "write", namespace?: string): boolean {
     const allowed = this.#context.guard.view(callerOf(call), action);
@@ -151,8 +164,8 @@ export class OriginStreams {
   }
 
   #accept(call: Call, takesTasks: boolean): void {
-    const { workers, jobs, clusterVersion } = this.#backend;
-    const send = (task: AssignedTask) => void call.write(taskMessage(task, clusterVersion()));
+    const { workers, jobs } = this.#backend;
+    const send = (task: AssignedTask) => void call.write(taskMessage(task));
     const link = takesTasks ? workers.join(send) : undefined;
     const permits: Permits = (action, namespace) => this.#permits(call, action, namespace);
     const onClose = (): void => {
@@ -184,11 +197,12 @@ export class OriginStreams {
           this.#authorize(call, worker);
           if (!takesTasks && !permits("read"))
             throw new CacheError("PERMISSION_DENIED", noRoleText);
+          if (isOutdated(worker)) throw this.#refuseOutdated(worker);
           if (accepted === undefined) call.write({});
           accepted = worker;
           link?.updateView(worker);
-          const report = workerReportOf(worker, permits, callerOf(call).name);
-          jobs.report(call, report, this.#context.clock.now());
+          const reported = reportedJobs(worker, permits, callerOf(call).name);
+          jobs.report(call, reported, this.#context.clock.now());
         }
         if (result) link?.complete(result.id, outcomeOf(result));
       } catch (error) {
@@ -207,10 +221,12 @@ function respondWith(
   };
 }
 
-function taskMessage(
-  { id, namespace, task, waitMs }: AssignedTask,
-  clusterVersion: number,
-): cache.v1.OriginTask.$Properties {
+function taskMessage({
+  id,
+  namespace,
+  task,
+  waitMs,
+}: AssignedTask): cache.v1.OriginTask.$Properties {
   const header = { id, namespace, deadlineMs: waitMs };
   switch (task.kind) {
     case "load":
@@ -231,11 +247,7 @@ function taskMessage(
     case "flush":
       return {
         ...header,
-        flush: {
-          parts: task.parts.map(partMessage),
-          mayDelay: true,
-          mapsByKey: clusterVersion >= introducedIn.keyMappings,
-        },
+        flush: { parts: task.parts.map(partMessage), mayDelay: true, mapsByKey: true },
       };
   }
 }

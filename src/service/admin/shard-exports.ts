@@ -5,7 +5,6 @@
 import { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
-import { storedOutcome } from "../../core/cache/write/write-context.js";
 import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
 import type { StreamRecord } from "../../core/replication/message.js";
 import { encodeStreamRecord, estimatedSize } from "../../core/replication/stream-record.js";
@@ -15,16 +14,12 @@ import type { NodeDriver } from "../../driver/node.js";
 import { unknownNamespace } from "../../driver/shard/refusals.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
-import type { ClusterVersion } from "../../model/cluster-version.js";
-import { type DataRecord, flattenRecord } from "../../model/data-record.js";
-import { introducedIn } from "../../model/feature-versions.js";
+import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { itemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
-import { isUnevictableItem, type NamespaceConfig } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
-import { fewTagsMax } from "../../model/tag-limit.js";
 
 /** See ExportShardRequest. */
 export type ExportRequest = {
@@ -52,12 +47,6 @@ type Session = {
   /** The newest format that the caller reads. */
   readonly version: ClusterVersion;
   readonly ids: readonly NamespaceId[];
-  /** The eviction policies of the namespaces, if the caller drops items with many tags. */
-  readonly atRisk: ReadonlyMap<NamespaceId, NamespaceConfig["eviction"]>;
-  /** How many such items it drops that eviction could drop too. */
-  omitted: number;
-  /** Whether it would drop an unevictable one. */
-  isLossy: boolean;
   readonly shard: Shard;
   readonly driver: ShardDriver;
   readonly stopObserving: () => void;
@@ -93,7 +82,7 @@ export class ShardExports {
   next(request: ExportRequest): ExportPart {
     const session = request.session === "" ? this.#open(request) : this.#resume(request);
     const { driver, shard, ids } = session;
-    const { clock, logger } = this.#node.options.ports;
+    const { clock } = this.#node.options.ports;
     const now = clock.now();
     session.expiresAt = after(now, idleMs);
     const frames: ExportFrame[] = [];
@@ -109,25 +98,16 @@ export class ShardExports {
       wall: clock.wall(),
     };
     if (session.end === undefined) frames.push(...scan(session, position));
-    if (session.isLossy) {
-      this.#close(session);
-      const text = `this cachectl cannot export items with more than ${fewTagsMax} tags; update it`;
-      throw invalid(text);
-    }
     // Otherwise the export could contain writes that a failover rolls back.
     const done = session.end !== undefined && replica.acked() >= position.last;
     if (done) this.#close(session);
-    if (done && session.omitted > 0) {
-      const text = `an export omitted cached items with more than ${fewTagsMax} tags`;
-      logger.warn(`${text}; update its cachectl`, { shard: shard.id, items: session.omitted });
-    }
     const progress = session.cursor / scanEnd;
     return { session: session.id, frames, lastSlot: shard.slots.hi, progress, done, ...position };
   }
 
   #open({ namespaces, slot, clusterVersion }: ExportRequest): Session {
     const { state, options } = this.#node;
-    if (clusterVersion < introducedIn.shardExports) {
+    if (clusterVersion < supportedVersions.oldest) {
       throw invalid("this cachectl is older than the cluster; update it");
     }
     const shard = state.shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
@@ -139,15 +119,11 @@ export class ShardExports {
       throw new CacheError("OVERLOADED", `a node exports at most ${sessionsMax} shards at a time`);
     }
     const populated = new Set(driver.store.populatedNamespaces());
-    const atRisk = clusterVersion < introducedIn.manyTags ? [...state.namespaces.values()] : [];
     const session: Session = {
       id: options.ports.identity.unique(),
       names: namespaces.join(),
       version: clusterVersion,
       ids,
-      atRisk: new Map(atRisk.map(({ id, config }) => [id, config.eviction])),
-      omitted: 0,
-      isLossy: false,
       shard,
       driver,
       stopObserving: driver.replica.observe((entry) => this.#buffer(session, entry)),
@@ -188,9 +164,6 @@ export class ShardExports {
 
   #buffer(session: Session, entry: StreamRecord): void {
     if (entry.record.kind !== "time" && !affects(entry.record, session.ids)) return;
-    // An earlier `cachectl` cannot decode this record, which affects only locks.
-    const isUnknown = session.version < introducedIn.settledFlushes;
-    if (isUnknown && entry.record.kind === "settle-flushes") return;
     let bytes = estimatedSize(entry);
     let slowest = session;
     for (const other of this.#sessions.values()) {
@@ -198,57 +171,12 @@ export class ShardExports {
       if (other.records.length > slowest.records.length) slowest = other;
     }
     if (bytes > bufferedBytesMax) this.#close(slowest);
-    if (!this.#sessions.has(session.id)) return;
-    const { sequence, time, record } = entry;
-    checkTagCounts(
-      session,
-      flattenRecord(record).filter((one) => one.kind === "set"),
-    );
-    const readable = inVersion(record, session.version);
-    encodeStreamRecord(
-      session.records,
-      readable === record ? entry : { sequence, time, record: readable },
-    );
+    if (this.#sessions.has(session.id)) encodeStreamRecord(session.records, entry);
   }
 
   #close({ id, stopObserving }: Session): void {
     stopObserving();
     this.#sessions.delete(id);
-  }
-}
-
-/**
- * Backup jobs with the `cachectl` of an earlier release must keep working, so they get records
- * without the later fields and outcomes. None of these affects an item's value.
- */
-function inVersion(record: DataRecord, version: number): DataRecord {
-  if (record.kind === "dirty" && record.pending && version < introducedIn.pendingChanges) {
-    return inVersion({ ...record, pending: undefined }, version);
-  }
-  if ("result" in record && record.result && version < introducedIn.largeResults) {
-    return inVersion({ ...record, result: undefined }, version);
-  }
-  if (!("dedupe" in record) || !record.dedupe) return record;
-  const isReloadableDelete = record.dedupe.outcome.status === "COPY_DELETED";
-  if (version >= introducedIn[isReloadableDelete ? "reloadableDeletes" : "writeClaims"])
-    return record;
-  return { ...record, dedupe: { ...record.dedupe, outcome: storedOutcome } };
-}
-
-function checkTagCounts(
-  session: Session,
-  items: Iterable<{
-    readonly namespace: NamespaceId;
-    readonly tags: readonly string[];
-    readonly expiresAt: number;
-  }>,
-): void {
-  if (session.atRisk.size === 0) return;
-  for (const { namespace, tags, expiresAt } of items) {
-    if (tags.length <= fewTagsMax) continue;
-    const eviction = session.atRisk.get(namespace) ?? "none";
-    if (isUnevictableItem(eviction, expiresAt !== 0)) session.isLossy = true;
-    else session.omitted++;
   }
 }
 
@@ -264,7 +192,6 @@ function* scan(session: Session, position: Position): Iterable<ExportFrame> {
     chunks++
   ) {
     const { items, to } = driver.store.walkAll(session.cursor, remainingBytes, undefined, ids);
-    checkTagCounts(session, items);
     const writer = new Writer(items.bytes.length + 8);
     itemRun.write(writer, items);
     yield { kind: frameKinds.items, body: writer.finish() };

@@ -18,12 +18,6 @@ import { absentWorkerText, failingWorkerText, type JobGroup } from "./job-texts.
 
 type State = Pick<ControlState, "namespaces" | "settings">;
 
-export type WorkerReport = {
-  readonly jobs: readonly JobReport[];
-  /** For a worker of an earlier release that follows a database, but does not say for what. */
-  readonly mayFollow?: ((namespace: string) => boolean) | undefined;
-};
-
 /** A frozen worker, or one whose machine has died, leaves its connection open. */
 const reportValidMs: Duration = 5000;
 /** Longer than a worker's restart. */
@@ -35,15 +29,18 @@ const inheritedMs: Duration = 10_000;
 
 export class JobWatch {
   /** By connection. */
-  readonly #reports = new Map<object, WorkerReport & { readonly at: Instant }>();
+  readonly #reports = new Map<
+    object,
+    { readonly jobs: readonly JobReport[]; readonly at: Instant }
+  >();
   readonly #inactive = new ConditionAges();
   readonly #failing = new ConditionAges();
   /** The problems with which workers have disconnected, by job. */
   readonly #inherited = new Map<string, { readonly job: JobReport; readonly at: Instant }>();
   #configured: { readonly of: State["namespaces"]; readonly jobs: readonly Job[] } | undefined;
 
-  report(connection: object, report: WorkerReport, at: Instant): void {
-    this.#reports.set(connection, { at, ...report });
+  report(connection: object, jobs: readonly JobReport[], at: Instant): void {
+    this.#reports.set(connection, { at, jobs });
   }
 
   disconnect(connection: object): void {
@@ -58,22 +55,16 @@ export class JobWatch {
   /** The reported jobs that the cluster has yet to register, and has room for. */
   unregistered({ namespaces, settings }: State, now: Instant): RegisteredJob[] {
     const { jobs: known = [] } = settings;
-    const reported = this.#validReports(now)
-      .flatMap(({ jobs }) => jobs)
+    const reported = this.#reportedJobs(now)
       .flatMap(({ kind, name, user }) => (isRegisteredKind(kind) ? { kind, name, user } : []))
       .filter(({ kind, name }) => kind !== "cdc" || namespaces.has(name));
     return withinLimits([...known, ...reported]).slice(known.length);
   }
 
   check(state: State, now: Instant, elapsedMs: Duration): Warning[] {
-    const reports = this.#validReports(now);
-    const reported = reports.flatMap(({ jobs }) => jobs);
+    const reported = this.#reportedJobs(now);
     const active = new Set(reported.filter((job) => job.active).map(jobKey));
-    const mayBeFollowed = ({ kind, name }: Job): boolean =>
-      kind === "cdc" && reports.some((report) => report.mayFollow?.(name));
-    const inactive = this.#expected(state).filter(
-      (job) => !active.has(jobKey(job)) && !mayBeFollowed(job),
-    );
+    const inactive = this.#expected(state).filter((job) => !active.has(jobKey(job)));
     // One failing worker counts even beside healthy ones, since it gets its share of the work.
     const troubled = withinLimits(reported.filter((job) => job.problem));
     const inherited = withinLimits(this.#inheritedProblems(now));
@@ -95,8 +86,10 @@ export class JobWatch {
     return Array.from(this.#inherited.values(), ({ job }) => job);
   }
 
-  #validReports(now: Instant): WorkerReport[] {
-    return [...this.#reports.values()].filter(({ at }) => now - at < reportValidMs);
+  #reportedJobs(now: Instant): JobReport[] {
+    return [...this.#reports.values()].flatMap(({ at, jobs }) =>
+      now - at < reportValidMs ? jobs : [],
+    );
   }
 
   #expected({ namespaces, settings: { jobs = [] } }: State): Job[] {

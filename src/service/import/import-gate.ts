@@ -5,7 +5,6 @@
 import { utf8 } from "../../base/bytes.js";
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { ImportPhase, LinkMode, NamespaceConfig } from "../../model/namespace-config.js";
 import {
   type ImportMarker,
@@ -31,7 +30,6 @@ export type ImportGateDeps = {
   readonly namespaces: () => Namespaces;
   readonly workers: Pick<OriginWorkers, "submit" | "views">;
   readonly cache: Pick<ClientCache, "execute">;
-  readonly clusterVersion: () => number;
   readonly clock: Clock;
   readonly timers: Timers;
 };
@@ -109,9 +107,7 @@ export class ImportGate {
 
   /** Which relayed changes need {@link invalidateLinked}. */
   linkOf(namespace: string): LinkMode {
-    const { namespaces, clusterVersion } = this.#deps;
-    const link = namespaces().get(namespace)?.config.link ?? "none";
-    return link === "none" || clusterVersion() < introducedIn.linkedImports ? "none" : link;
+    return this.#deps.namespaces().get(namespace)?.config.link ?? "none";
   }
 
   /** Logs invalidations for linked clusters, after the source server has changed these keys. */
@@ -179,12 +175,24 @@ export class ImportGate {
     return () => void this.#writes.delete(write);
   }
 
+  /** Whether an importer with at least this term is among this node's workers. */
+  hasImporter(namespace: string, term: number): boolean {
+    return this.#deps.workers
+      .views()
+      .some(({ relaysFor }) => (relaysFor?.[namespace] ?? 0) >= term);
+  }
+
   /**
    * Responds once this node has the given settings version and all earlier writes have finished, or
-   * with false at the deadline.
+   * with false at the deadline. An importer, which has a term, must also have been accepted as a
+   * worker. Otherwise a refused one could still roll back, and delete lost keys from its source.
    */
   awaitSettled(
-    { namespace, configVersion }: { readonly namespace: string; readonly configVersion: number },
+    {
+      namespace,
+      configVersion,
+      term,
+    }: { readonly namespace: string; readonly configVersion: number; readonly term: number },
     deadline: Instant,
     respond: (isSettled: boolean) => void,
   ): void {
@@ -199,7 +207,8 @@ export class ImportGate {
       const haveEnded = (): boolean => !earlier.some((write) => this.#writes.has(write));
       pollUntil(haveEnded, () => respond(true));
     };
-    pollUntil(() => this.#versionOf(namespace) >= configVersion, awaitWrites);
+    const isAccepted = (): boolean => term === 0 || this.hasImporter(namespace, term);
+    pollUntil(() => this.#versionOf(namespace) >= configVersion && isAccepted(), awaitWrites);
   }
 
   #versionOf(namespace: string): number {

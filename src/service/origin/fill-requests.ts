@@ -3,7 +3,6 @@
 
 import type { DataReply, FillRequest, LoadRequest, SetRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
-import { tagsMaxAt } from "../../model/tag-limit.js";
 import type { OriginItem } from "./origin-workers.js";
 
 /** Identifies an item. */
@@ -27,8 +26,6 @@ export function leaseRequest({ namespace, key }: ItemName, ms: number): LoadRequ
 /** Options of a write that also apply to the cached item. */
 type FillFields = Partial<Pick<SetRequest, "ttl" | "ttlJitterPct" | "graceMs" | "writeConcern">> & {
   readonly tags?: readonly string[];
-  /** Decides how many tags the item may have. */
-  readonly clusterVersion?: number;
 };
 
 /**
@@ -59,7 +56,7 @@ export function fillRequest(
           : { kind: "value", value: item.value },
     ttl: item?.ttlMs ?? fields.ttl ?? "default",
     ttlJitterPct: fields.ttlJitterPct,
-    tags: tags.slice(0, tagsMaxAt(fields.clusterVersion ?? 0)),
+    tags: tags.slice(0, limits.tagsPerItemMax),
     graceMs: fields.graceMs,
     writeConcern: fields.writeConcern,
     identity: undefined,

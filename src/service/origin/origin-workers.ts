@@ -31,9 +31,6 @@ export type OriginTask =
   /** For the source Redis of an import; see model/relay. */
   | { readonly kind: "relay"; readonly payload: Uint8Array; readonly isRead: boolean };
 
-/** What a task needs of a worker. `update` is a conditional write. */
-type Ability = OriginTask["kind"] | "update";
-
 /** An item as stored in the origin. */
 export type OriginItem = {
   readonly value: Uint8Array;
@@ -71,9 +68,8 @@ export type WorkerView = {
   readonly loadsFor: readonly string[];
   readonly writesFor: readonly string[];
   readonly flushesFor: readonly string[];
-  /** By namespace. Workers up to release 0.5.0 declare none. */
+  /** By namespace. */
   readonly mappings?: Readonly<Record<string, TableMapping>>;
-  readonly canReclaim?: boolean;
   /** Namespaces whose requests it relays to the source Redis, with its term. */
   readonly relaysFor?: Readonly<Record<string, number>>;
 };
@@ -171,10 +167,6 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     return isRow && this.#workerFor("load", namespace) !== undefined;
   }
 
-  canWriteConditionally(namespace: string): boolean {
-    return this.#workerFor("update", namespace) !== undefined;
-  }
-
   #recordMappings(view: View): void {
     if (this.#mappings.size > limits.namespacesMax) this.#mappings.clear();
     for (const namespace of view.flushesFor) {
@@ -257,8 +249,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
 
   #assign(pending: PendingTask): void {
     const { id, namespace, task, deadline } = pending;
-    const ability = task.kind === "write" && task.condition ? "update" : task.kind;
-    const worker = this.#workerFor(ability, namespace);
+    const worker = this.#workerFor(task.kind, namespace);
     const now = this.#clock.now();
     if (pending.isAwaited?.() === false) {
       const error = new CacheError("DEADLINE_EXCEEDED", "the caller cancelled the request");
@@ -267,7 +258,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
       if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(pending);
       else pending.done(unassigned(new CacheError("OVERLOADED", queueFullText)));
     } else if (worker === undefined) {
-      pending.done(unassigned(noWorkerError(ability, namespace)));
+      pending.done(unassigned(noWorkerError(task.kind, namespace)));
     } else if (isFull(worker)) {
       pending.done(unassigned(workerFullError(worker)));
     } else {
@@ -279,14 +270,12 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 
   /** The least busy worker that can do the task. */
-  #workerFor(kind: Ability, namespace: string): Worker<View> | undefined {
+  #workerFor(kind: OriginTask["kind"], namespace: string): Worker<View> | undefined {
     if (kind === "relay") return this.#importerOf(namespace);
     let best: Worker<View> | undefined;
     for (const worker of this.#workers) {
       if (worker.view === undefined || !namespacesFor(kind, worker.view).includes(namespace))
         continue;
-      // An older worker would ignore the condition.
-      if (kind === "update" && declaredMapping(worker.view, namespace) === undefined) continue;
       if (best === undefined || worker.tasks.size < best.tasks.size) best = worker;
     }
     return best;
@@ -355,13 +344,13 @@ function workerFullError({ view }: Worker<WorkerView>): CacheError {
   return new CacheError("OVERLOADED", `origin worker ${view?.name} has too many tasks`);
 }
 
-function noWorkerError(kind: Ability, namespace: string): CacheError {
+function noWorkerError(kind: OriginTask["kind"], namespace: string): CacheError {
   const text = `no origin worker that can ${kind} items of ${namespace} is connected to this node`;
   return new CacheError("ORIGIN_FAILED", text);
 }
 
-function namespacesFor(kind: Ability, view: WorkerView): readonly string[] {
-  if (kind === "write" || kind === "update") return view.writesFor;
+function namespacesFor(kind: OriginTask["kind"], view: WorkerView): readonly string[] {
+  if (kind === "write") return view.writesFor;
   return kind === "flush" || kind === "reclaim" ? view.flushesFor : view.loadsFor;
 }
 

@@ -16,7 +16,6 @@ export type OriginDeps = {
   readonly cache: Pick<CacheService, "execute">;
   readonly workers: Omit<OriginWorkers, "join" | "views">;
   readonly clock: Clock;
-  readonly clusterVersion: () => number;
 };
 
 type OriginRead = GetRequest & Pick<LoadRequest, "needsBase">;
@@ -102,9 +101,7 @@ export class ReadThrough {
     }
     const { cache, clock } = this.#deps;
     const options = { deadline: after(clock.now(), fillTimeoutMs), mayForward: true, epoch: 0 };
-    const fill = fillRequest(request, lease, loaded, {
-      clusterVersion: this.#deps.clusterVersion(),
-    });
+    const fill = fillRequest(request, lease, loaded);
     cache.execute(fill, options, (filled) => {
       // Others would wait for a value that is not stored.
       if (!filled.ok) releaseLease(cache, clock, { ...request, lease });

@@ -3,16 +3,13 @@
 
 import type { Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
-import { CacheError, invalid } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
+import { CacheError } from "../../model/cache-error.js";
 import { mayHaveUnflushed } from "../admin/removal-loss.js";
 import type { OriginWorkers } from "./origin-workers.js";
 
 export type ReclaimParts = {
   readonly workers: Pick<OriginWorkers, "submit" | "views">;
   readonly namespaces: () => ControlState["namespaces"];
-  readonly clusterVersion: () => number;
 };
 
 type Reclaimed = { readonly namespace: string; readonly slots: number };
@@ -24,9 +21,10 @@ export function reclaimOrigins(
   done: (reclaimed: readonly Reclaimed[] | CacheError) => void,
 ): void {
   const names = [...parts.namespaces().values()].filter(mayHaveUnflushed).map(({ name }) => name);
-  const obstacle = obstacleOf(parts, names);
-  if (obstacle !== undefined) {
-    done(obstacle);
+  const flushed = new Set(parts.workers.views().flatMap(({ flushesFor }) => flushesFor));
+  const unserved = names.find((name) => !flushed.has(name));
+  if (unserved !== undefined) {
+    done(new CacheError("ORIGIN_FAILED", `no origin worker of ${unserved} is connected`));
     return;
   }
   const reclaimed: Reclaimed[] = [];
@@ -45,22 +43,4 @@ export function reclaimOrigins(
     });
   };
   next();
-}
-
-/** Older nodes and workers would let a delayed batch use the new generation. */
-function obstacleOf(
-  { workers, clusterVersion }: ReclaimParts,
-  namespaces: readonly string[],
-): CacheError | undefined {
-  const [needed, present] = [introducedIn.registrations, clusterVersion()];
-  if (present < needed) return versionRequiredError("reclaiming origins", { needed, present });
-  for (const namespace of namespaces) {
-    const flushing = workers.views().filter(({ flushesFor }) => flushesFor.includes(namespace));
-    if (flushing.length === 0) {
-      return new CacheError("ORIGIN_FAILED", `no origin worker of ${namespace} is connected`);
-    }
-    const older = flushing.find(({ canReclaim }) => !canReclaim);
-    if (older !== undefined) return invalid(`origin worker ${older.name} is too old; upgrade it`);
-  }
-  return undefined;
 }

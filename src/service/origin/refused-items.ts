@@ -2,9 +2,7 @@
 
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
 import type { RejectedWritesReply, RejectedWritesRequest } from "../../model/data-request.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { slot } from "../../model/ids.js";
 import { slotCount, slotOf } from "../../model/slot.js";
 import type { CacheService } from "../cache-service.js";
@@ -13,7 +11,6 @@ export type RefusedItems = RejectedWritesReply["items"];
 
 export type RefusedParts = {
   readonly cache: Pick<CacheService, "execute">;
-  readonly clusterVersion: () => number;
 };
 
 /**
@@ -22,7 +19,7 @@ export type RefusedParts = {
  * @param done called once, by the deadline at the latest, with the items as they were before
  */
 export function settleRefused(
-  { cache, clusterVersion }: RefusedParts,
+  { cache }: RefusedParts,
   options: Pick<RejectedWritesRequest, "namespace" | "action"> & {
     readonly keys: readonly Uint8Array[];
     readonly deadline: Instant;
@@ -30,16 +27,6 @@ export function settleRefused(
   done: (items: RefusedItems | CacheError) => void,
 ): void {
   const { namespace, action, keys, deadline } = options;
-  const present = clusterVersion();
-  if (present < introducedIn.refusedItems) {
-    done(
-      versionRequiredError("listing rejected changes", {
-        needed: introducedIn.refusedItems,
-        present,
-      }),
-    );
-    return;
-  }
   const items: RefusedItems[number][] = [];
   const query = (
     target: Pick<RejectedWritesRequest, "key" | "slot">,

@@ -15,16 +15,13 @@ import type {
   WriteClaim,
 } from "../../model/data-request.js";
 import { errorFor, hasReason } from "../../model/error-reason.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
-import { tagVersionProblem } from "../../model/tag-limit.js";
 import { releaseLease } from "../release-lease.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
 import type { TaskOutcome } from "./origin-workers.js";
 import { fillTimeoutMs, type OriginDeps } from "./read-through.js";
-import { claimWithMark } from "./write-marks.js";
 
 type WriteRequest = SetRequest | DeleteRequest;
 
@@ -67,12 +64,6 @@ export class WriteThrough {
       respond({ ok: false, error: invalid(text) });
       return;
     }
-    const problem =
-      request.kind === "set" && tagVersionProblem(request.tags, this.#deps.clusterVersion());
-    if (problem) {
-      respond({ ok: false, error: new CacheError(problem.code, problem.message) });
-      return;
-    }
     const claim = { token: random.u32() * 2 ** 16 + (random.u32() >>> 16), ifVersion: undefined };
     const write = {
       request,
@@ -86,10 +77,7 @@ export class WriteThrough {
     workers.whenWritable({ namespace, deadline: options.deadline }, (refusal) => {
       if (refusal !== undefined) respond({ ok: false, error: refusal });
       else if (condition.kind === "none") this.#claim(write);
-      else if (!workers.canWriteConditionally(namespace)) {
-        const text = "conditional writes with write_through need a newer origin worker";
-        respond({ ok: false, error: invalid(text) });
-      } else if (version === 0) this.#claim({ ...write, condition: { value: undefined } });
+      else if (version === 0) this.#claim({ ...write, condition: { value: undefined } });
       else this.#claimIfVersion(write, version);
     });
   }
@@ -127,7 +115,6 @@ export class WriteThrough {
   }
 
   #claim(write: Write): void {
-    const { cache, clusterVersion } = this.#deps;
     const { request, options, claim } = write;
     const { namespace, key, identity } = request;
     // After a change from write-behind, an unflushed change of the key has to be written first.
@@ -139,8 +126,7 @@ export class WriteThrough {
       else this.#onClaimError(write, result.error);
     };
     // ⚑ claim-is-atomic
-    if (clusterVersion() >= introducedIn.writeClaims) cache.execute(identified, options, done);
-    else claimWithMark(cache, request.kind === "set" ? identified : anonymous, options, done);
+    this.#deps.cache.execute(identified, options, done);
   }
 
   #onClaim(write: Write, claimed: DeleteReply): void {
@@ -201,8 +187,7 @@ export class WriteThrough {
 
   #fill(write: Write, claimed: DeleteReply, lease: number, outcome: TaskOutcome): void {
     const { request, respond } = write;
-    const clusterVersion = this.#deps.clusterVersion();
-    const fields = request.kind === "set" ? { clusterVersion, ...request } : {};
+    const fields = request.kind === "set" ? request : {};
     const item = outcome.kind === "item" && outcome.ttlMs !== 0 ? outcome : undefined;
     const loaded = outcome.kind === "item" && item === undefined ? "unused" : item;
     const fill = { ...fillRequest(request, lease, loaded, fields), isWrite: true };

@@ -1,7 +1,7 @@
 // Every kind of job in every state of its workers: whether, when and how it is reported.
 
 import { describe, expect, it } from "vitest";
-import { workerReportOf } from "../../../src/api/grpc/job-reports.js";
+import { reportedJobs } from "../../../src/api/grpc/job-reports.js";
 import { instant } from "../../../src/base/time.js";
 import type { Command } from "../../../src/core/control/commands/command.js";
 import { cache } from "../../../src/gen/messages.js";
@@ -70,7 +70,7 @@ function watching(machine: Machine, kind: JobKind) {
       const report = reports[at] ?? "gone";
       if (report === "gone") watch.disconnect(connection);
       else if (report !== "silent") {
-        watch.report(connection, { jobs: [{ kind, name, ...report }] }, instant(now));
+        watch.report(connection, [{ kind, name, ...report }], instant(now));
       }
     }
     return watch.check(machine.state, instant(now), 1000);
@@ -143,7 +143,7 @@ describe("purge jobs of several users", () => {
           const worker = new cache.v1.OriginWorker({ name: "w", jobs: [job] });
           watch.report(
             job,
-            workerReportOf(worker, (action) => action === "read", user),
+            reportedJobs(worker, (action) => action === "read", user),
             instant(now),
           );
         }
@@ -190,34 +190,12 @@ describe("purge jobs of several users", () => {
 
 describe("a worker's report", () => {
   const reportOf = (fields: object, permitted: string) =>
-    workerReportOf(new cache.v1.OriginWorker(fields), (action) => action === permitted);
+    reportedJobs(new cache.v1.OriginWorker(fields), (action) => action === permitted);
 
   it("claims only the jobs that its user may do", () => {
     const jobs = [...jobKinds, "later"].map((kind) => ({ kind, name, ...working }));
-    const kindsFor = (action: string) => reportOf({ jobs }, action).jobs.map(({ kind }) => kind);
+    const kindsFor = (action: string) => reportOf({ jobs }, action).map(({ kind }) => kind);
     expect(kindsFor("read")).toEqual(["purge"]);
     expect(kindsFor("write")).toEqual(["origin", "import", "cdc"]);
-  });
-
-  it("of an earlier release covers no CDC that its user may not write", () => {
-    const { state } = expecting("cdc");
-    const watch = new JobWatch();
-    const worker = new cache.v1.OriginWorker({ state: "following" });
-    const report = workerReportOf(worker, (_action, namespace) => namespace !== name);
-    const seen = Array.from({ length: 40 }, (_, at) => {
-      watch.report(watch, report, instant(at * 1000));
-      return watch.check(state, instant(at * 1000), 1000);
-    });
-    expect(seen.at(-1)).toMatchObject([{ kind: "worker_absent" }]);
-  });
-
-  it.each(["origin", "import", "cdc"] as const)("of an earlier release covers %s", (kind) => {
-    const { state } = expecting(kind);
-    const watch = new JobWatch();
-    const earlier = { state: "following", loadsFor: [name], relaysFor: { [name]: 2 } };
-    for (let now = 0; now < 60_000; now += 1000) {
-      watch.report(watch, reportOf(earlier, "write"), instant(now));
-      expect(watch.check(state, instant(now), 1000)).toEqual([]);
-    }
   });
 });

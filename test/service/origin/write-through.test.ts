@@ -7,15 +7,14 @@ import type { ClientCache } from "../../../src/service/client-cache.js";
 import { ImportGate } from "../../../src/service/import/import-gate.js";
 import { ImportedCache } from "../../../src/service/import/imported-cache.js";
 import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
-import { claimWithMark } from "../../../src/service/origin/write-marks.js";
 import { WriteThrough } from "../../../src/service/origin/write-through.js";
 import { isCancelled } from "../../../src/service/request-context.js";
 
-const node = { random: new Random(1), clusterVersion: () => 7 };
+const node = { random: new Random(1) };
 const granted = { fence: {}, claim: { kind: "granted" } };
 
 /** A node's write listener, with a fake clock. */
-function setUp(condition = "none") {
+function setUp() {
   let now = instant(1000);
   let tick = (_now: Instant): void => undefined;
   const clock = { now: () => now } as ConstructorParameters<typeof OriginWorkers>[0];
@@ -33,7 +32,7 @@ function setUp(condition = "none") {
     kind: "set",
     namespace: "users",
     tags,
-    condition: { kind: condition },
+    condition: { kind: "none" },
   } as SetRequest;
   const options = { deadline: after(now, 5000), mayForward: true, epoch: 0 };
   writes.write(request, options, (executed) => results.push(executed));
@@ -69,15 +68,6 @@ it("starts a write once a suitable worker connects", () => {
   advance(5000);
   expect(requests).toEqual(["delete"]);
   expect(results).toEqual([]);
-});
-
-it("rejects a conditional write that a released worker would apply unconditionally", () => {
-  const { workers, requests, results } = setUp("if-present");
-  const all = ["users"];
-  const worker = workers.join(() => expect.unreachable());
-  worker.updateView({ name: "0.5.0", loadsFor: all, writesFor: all, flushesFor: all });
-  expect(results).toMatchObject([{ ok: false, error: { code: "INVALID_ARGUMENT" } }]);
-  expect(requests).toEqual([]);
 });
 
 it("invalidates the item after the origin was written, even if the caller has cancelled", () => {
@@ -152,23 +142,3 @@ it.each([
   worker.updateView({ ...view, relaysFor: { users: 1 } });
   expect(sent).toBe(Number(staysAwaited));
 });
-
-it.each([
-  [9, undefined, "taken"],
-  [9, 0, "taken"],
-  [11, undefined, "granted"],
-  [11, 0, "mismatch"],
-])(
-  "reads a mark at %i, for version %s, as %s before cluster version 7",
-  (marked, ifVersion, expected) => {
-    const execute: ClientCache["execute"] = (request, _options, respond) => {
-      expect(request).not.toHaveProperty("claim");
-      const fence = { sequence: request.kind === "delete" ? 10 : marked };
-      respond({ ok: true, reply: { kind: request.kind, fence } as never });
-    };
-    const results: unknown[] = [];
-    const request = { kind: "delete", identity: {}, claim: { token: 1, ifVersion } };
-    claimWithMark({ execute }, request as never, {} as never, (result) => results.push(result));
-    expect(results).toMatchObject([{ reply: { claim: { kind: expected } } }]);
-  },
-);

@@ -1,8 +1,9 @@
 // Client-side caching (CLIENT TRACKING): which invalidations a client receives.
 import { connect } from "node:net";
 import type { Redis } from "ioredis";
-import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { connect as connectSdk } from "../../../../src/sdk/index.js";
+import { ImportGate } from "../../../../src/service/import/import-gate.js";
 import { ChangeWatch } from "../../../../src/workers/importer/change-watch.js";
 import { clusterAsRedis, clusterOf } from "../../../../src/workers/importer/cluster-side.js";
 import { eventually } from "../../../eventually.js";
@@ -185,6 +186,7 @@ it("does not track for a client that disconnects during its transaction", async 
 
 it("sends an importer all earlier changes before each of several concurrent PONGs", async () => {
   await using client = await connectSdk({ endpoints: [endpoint.endpoint] });
+  using _accepted = vi.spyOn(ImportGate.prototype, "hasImporter").mockReturnValue(true);
   const side = clusterAsRedis(clusterOf(client), {
     namespace: "default",
     term: 1,
