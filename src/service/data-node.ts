@@ -37,10 +37,7 @@ export type DataNode = {
   readonly openRounds: OpenRounds;
   /** 32 random hexadecimal digits, new in every process. */
   readonly bootId: string;
-  readonly state: Pick<
-    ControlState,
-    "clusterId" | "clusterVersion" | "history" | "namespaces" | "nodes" | "settings"
-  >;
+  readonly state: Pick<ControlState, "clusterId" | "history" | "namespaces" | "nodes" | "settings">;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;
   /** The local replicas, if this process's lease is valid for `forMs` after `now`. */

@@ -5,9 +5,7 @@
 import { emptyBytes } from "../base/bytes.js";
 import type { Instant } from "../base/time.js";
 import { CacheError } from "../model/cache-error.js";
-import { versionRequiredError } from "../model/cluster-version.js";
 import type { ScanReply } from "../model/data-request.js";
-import { introducedIn } from "../model/feature-versions.js";
 import { type ShardId, slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
@@ -57,7 +55,6 @@ export type KeyScanOptions = {
   readonly slots?: Pick<OneSlots, "homeOf">;
   readonly clock: Clock;
   readonly map: () => ShardMap;
-  readonly clusterVersion: () => number;
 };
 
 /** The time after which a scan returns partial results. */
@@ -92,11 +89,6 @@ export class KeyScan {
     deadline: Instant,
     respond: (response: ScannedKeys | CacheError) => void,
   ): void {
-    const present = this.#options.clusterVersion();
-    if (present < introducedIn.keyScans) {
-      respond(versionRequiredError("listing keys", { needed: introducedIn.keyScans, present }));
-      return;
-    }
     const home = this.#options.slots?.homeOf(request.namespace);
     if (home === undefined) {
       new Page(this.#options, { request, deadline, respond }).advance();

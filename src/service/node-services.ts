@@ -67,7 +67,6 @@ export function createNodeServices<Worker extends WorkerView>(
   const dataNode = dataNodeOf(node);
   const namespaces = () => node.state.namespaces;
   const map = () => node.map();
-  const clusterVersion = () => node.state.clusterVersion;
   const slots = new OneSlots(namespaces);
   const linkHealth = (): LinkHealth[] => [
     ...outgoingLinks.localStatus().map((link) => ({ isIncoming: false, ...link })),
@@ -93,8 +92,8 @@ export function createNodeServices<Worker extends WorkerView>(
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
   node.onTick(() => withOrigins.tick());
   const backend = createAdminServices(node, admin, splitAbove);
-  const keys: KeyScan = new KeyScan({ cache: shards, slots, clock, map, clusterVersion });
-  const gateDeps = { clusterVersion, workers: origins.workers, clock, timers, namespaces };
+  const keys: KeyScan = new KeyScan({ cache: shards, slots, clock, map });
+  const gateDeps = { workers: origins.workers, clock, timers, namespaces };
   const gate = new ImportGate({ cache: new OneSlotCache(shards, slots), ...gateDeps });
   const policies = new Policies({ ...backend, hasKeys: (...query) => hasKeys(keys, ...query) });
   const imported = { gate, clock, timers, map };
@@ -141,9 +140,8 @@ function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache
   });
   // Inverted, because the driver's generator uses the same seed.
   const random = new Random(~node.options.seed);
-  const clusterVersion = () => node.state.clusterVersion;
   const namespaces = () => node.state.namespaces;
-  return { workers, flushes, cache, random, clusterVersion, namespaces, map: () => node.map() };
+  return { workers, flushes, cache, random, namespaces, map: () => node.map() };
 }
 
 function createAdminServices(node: NodeDriver, admin: AdminService, above: number | undefined) {

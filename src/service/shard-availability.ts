@@ -14,7 +14,7 @@ import type { Epoch, NodeId, ShardId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 
-/** Asks for a shard's position. Nodes of the first release also use this for bounded reads. */
+/** Asks for a shard's position. */
 export const positionRequest = message(counter<ShardId>());
 /** Undefined means that the node does not serve the shard. */
 export const positionResponse = message(optional(position));

@@ -122,7 +122,7 @@ function scanOf(shards: Shards): KeyScan {
   let now: Instant = instant(0);
   const clock = { now: () => ++now as Instant, wall: () => 0 };
   const cache = { execute: shards.execute };
-  return new KeyScan({ cache, clock, map: () => shards.map(), clusterVersion: () => 2 });
+  return new KeyScan({ cache, clock, map: () => shards.map() });
 }
 
 /** Lists all pages. `betweenResponses` may change the shards between responses. */

@@ -5,7 +5,6 @@ import { after, type Duration, distantPast, type Instant } from "../../base/time
 import { LagMonitor } from "../../core/control/lease/lag-monitor.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { isValidLease } from "../../model/cluster-settings.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Clock } from "../../ports/clock.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 
@@ -46,9 +45,8 @@ export function adaptLeases(
     adjust(now);
   };
   const adjust = (now: Instant): void => {
-    const { settings, clusterVersion } = node.state;
-    if (isChanging || node.leader !== node.self || clusterVersion < introducedIn.adaptiveLeases)
-      return;
+    const { settings } = node.state;
+    if (isChanging || node.leader !== node.self) return;
     // No timer was late, and there is no baseline lease to restore.
     if (now >= watchUntil && settings.leaseUsualMs === undefined) return;
     const desired = slowness.targetLease(settings, now);

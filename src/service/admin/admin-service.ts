@@ -15,9 +15,14 @@ import type { NodeDriver } from "../../driver/node.js";
 import { type ControlPlaneRequest, requestText } from "../../driver/raft/voter-changes.js";
 import { unknownNamespace } from "../../driver/shard/refusals.js";
 import { CacheError } from "../../model/cache-error.js";
+import { supportedVersions, versionRequiredError } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
 import type { LinkHealth } from "../../model/links.js";
-import { type NamespaceConfig, newNamespaceConfig } from "../../model/namespace-config.js";
+import {
+  findUnsupportedSetting,
+  type NamespaceConfig,
+  newNamespaceConfig,
+} from "../../model/namespace-config.js";
 import {
   includesField,
   namespaceNameProblem,
@@ -354,14 +359,20 @@ export class AdminService {
     return { kind: "change", command };
   }
 
-  /** Applies assignments to `base`. */
+  /** Applies assignments to `base`. Fails if the cluster version cannot store the result. */
   #configOf(
     assignments: Readonly<Record<string, string>>,
     base: NamespaceConfig,
   ): { ok: true; config: NamespaceConfig } | { ok: false; error: CacheError } {
     const list = Object.entries(assignments).map(([field, value]) => `${field}=${value}`);
     const parsed = parseNamespaceAssignments(list, base);
-    return parsed.ok ? parsed : refusedChange("INVALID_ARGUMENT", parsed.problems.join("; "));
+    if (!parsed.ok) return refusedChange("INVALID_ARGUMENT", parsed.problems.join("; "));
+    // The applied state is older while the node replays its log.
+    const present = Math.max(this.#node.state.clusterVersion, supportedVersions.oldest);
+    const tooNew = findUnsupportedSetting(parsed.config, present);
+    if (tooNew === undefined) return parsed;
+    const error = versionRequiredError(tooNew.what, { needed: tooNew.needed, present });
+    return { ok: false, error };
   }
 
   /** Hands a shard over to another in-sync replica and waits for completion. */

@@ -5,7 +5,6 @@ import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { holdsItems } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { CacheError } from "../../model/cache-error.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
 import { expectationOf, type Member, type Shard } from "../../model/shard-map.js";
 import type { AdminChangeOptions, AdminService } from "./admin-service.js";
@@ -63,8 +62,7 @@ export class AutoSplit {
       this.#hotHalf = undefined;
       return;
     }
-    hotKeys.query(deadline, (response) => {
-      const nodeLoads = response instanceof CacheError ? { busy: new Map(), keys: [] } : response;
+    hotKeys.query(deadline, (nodeLoads) => {
       resharding.reports(deadline, (state, shards) => {
         if (node.leader === node.self) this.#evaluate(state, { at, shards, nodeLoads });
       });

@@ -8,8 +8,7 @@ import type { NodeDriver } from "../../driver/node.js";
 import { encodeBackup } from "../../driver/raft/cluster-backup.js";
 import { CacheError } from "../../model/cache-error.js";
 import { parseClusterSettings, type SettingsChange } from "../../model/cluster-settings.js";
-import { type ClusterVersion, versionRequiredError } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
 import {
   type AdminChangeOptions,
   type AdminService,
@@ -26,16 +25,6 @@ export type VersionStatus = {
   readonly next: ClusterVersion | undefined;
   /** The obstacles to the next version, one sentence each. If empty, the upgrade is imminent. */
   readonly waitsFor: readonly string[];
-};
-
-/** The cluster versions that introduced settings. */
-const settingMinVersions = {
-  return_wait: 3,
-  auto_balance: 3,
-  auto_split: 3,
-  journal: 4,
-  recovery_timeout: 4,
-  redis_events: 5,
 };
 
 export class ClusterAdmin {
@@ -65,20 +54,9 @@ export class ClusterAdmin {
     respond: (changed: ChangeResult) => void,
   ): void {
     const parsed = parseClusterSettings(settings);
-    const { clusterVersion: present } = this.#node.state;
-    const unsupported = Object.entries(settingMinVersions).find(
-      ([name, needed]) => Object.hasOwn(settings, name) && present < needed,
-    );
     if ("problems" in parsed)
       respond(refusedChange("INVALID_ARGUMENT", parsed.problems.join("; ")));
-    else if (unsupported !== undefined) {
-      respond({
-        ok: false,
-        error: versionRequiredError(unsupported[0], { needed: unsupported[1], present }),
-      });
-    } else {
-      this.change(parsed.change, options, respond);
-    }
+    else this.change(parsed.change, options, respond);
   }
 
   /** Applies settings that have already been validated individually. */
@@ -99,15 +77,6 @@ export class ClusterAdmin {
     options: Pick<AdminChangeOptions, "deadline" | "dryRun">,
     done: (error: CacheError | undefined) => void,
   ): void {
-    const { clusterVersion: present } = this.#node.state;
-    if (change.links && present < 4) {
-      done(versionRequiredError("links", { needed: 4, present }));
-      return;
-    }
-    if (change.autoVerify === false && present < introducedIn.verification) {
-      done(versionRequiredError("auto_verify", { needed: introducedIn.verification, present }));
-      return;
-    }
     const misplaced = this.#voterPlacementProblem(change);
     if (misplaced !== undefined) {
       done(new CacheError("CONFLICT", misplaced));
@@ -142,13 +111,7 @@ export class ClusterAdmin {
 
   /** Whether the change moves home without declaring the current home region lost. */
   #movesHome({ home = "", givenUp = "" }: SettingsChange): boolean {
-    const { settings, clusterVersion } = this.#node.state;
-    return (
-      clusterVersion >= introducedIn.homeVotes &&
-      home !== "" &&
-      home !== settings.home &&
-      givenUp === ""
-    );
+    return home !== "" && home !== this.#node.state.settings.home && givenUp === "";
   }
 
   /** Why the leader cannot place the voters as the new home region requires. */

@@ -12,14 +12,11 @@ import {
 } from "../../base/schema.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { CacheError } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, nodeName, type ShardId } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
 import { OneSlots } from "../single-slot-namespaces.js";
 import type { AdminService } from "./admin-service.js";
-import { flagIfUnconfirmed, type StateAge } from "./control-reader.js";
+import type { StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
 
 /** Mirrors HotKey in admin.proto. */
@@ -76,26 +73,12 @@ export class HotKeyReports {
   }
 
   /** Queries all nodes and responds within about a second. */
-  query(
-    deadline: Instant,
-    respond: (response: ClusterHotKeys | CacheError) => void,
-    wantsBusiest = false,
-  ): void {
+  query(deadline: Instant, respond: (response: ClusterHotKeys) => void, isBusiest = false): void {
     this.#admin.read(deadline, (state, asOf) => {
       const { self, calls, options } = this.#node;
       const others = [...state.nodes.values()]
         .filter((node) => node.id !== self && node.state !== "GONE")
         .map((node) => node.id);
-      const { clusterVersion: present } = state;
-      if (others.length > 0 && present < introducedIn.hotKeyReports) {
-        const error = versionRequiredError("hotkeys", {
-          needed: introducedIn.hotKeyReports,
-          present,
-        });
-        respond(flagIfUnconfirmed(error, asOf));
-        return;
-      }
-      const isBusiest = wantsBusiest && present >= introducedIn.busiestKeys;
       const keys = [...this.#localReport(isBusiest)];
       const busy = new Map([[self, this.#node.hotKeys.busy]]);
       const request = {

@@ -5,7 +5,6 @@
 import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { CacheError } from "../../model/cache-error.js";
 import type { Epoch, NodeId, ShardId } from "../../model/ids.js";
 import type { AdminService } from "./admin-service.js";
 import type { ClusterHotKeys, HotKeyReports } from "./hot-key-reports.js";
@@ -100,7 +99,7 @@ export class HotNodeOffload {
       return;
     }
     hotKeys.query(after(now, intervalMs), (response) => {
-      if (node.leader !== node.self || response instanceof CacheError) return;
+      if (node.leader !== node.self) return;
       const isIdle = [...response.busy.values()].every((busy) => busy < idleUtilization);
       if (isIdle && response.keys.length + this.#offloaded.size === 0)
         this.#nextAt = after(now, idleMs);

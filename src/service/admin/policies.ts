@@ -3,7 +3,7 @@
 // applying would.
 
 import type { Instant } from "../../base/time.js";
-import { type ApplyPolicy, firstVersionOf } from "../../core/control/commands/command.js";
+import type { ApplyPolicy } from "../../core/control/commands/command.js";
 import { linksAfterPolicy } from "../../core/control/commands/links.js";
 import {
   differingSettings,
@@ -15,7 +15,6 @@ import { policyChanges, policyOf } from "../../core/control/state/policy-view.js
 import type { ControlMachine } from "../../driver/raft/control-machine.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
 import { limits } from "../../model/limits.js";
 import { checkNamespaceConfig } from "../../model/namespace-schema.js";
 import { type Policy, type PolicyChange, parsePolicy } from "../../model/policy.js";
@@ -205,9 +204,6 @@ function emptinessChecks(command: ApplyPolicy, state: ControlState, force: boole
 
 function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError {
   const { policy, prunesNamespaces, prunesUsers, permittedDeletions } = request;
-  const versions = { needed: firstVersionOf("apply-policy"), present: state.clusterVersion };
-  if (versions.present < versions.needed)
-    return versionRequiredError("applying a policy", versions);
   const { namespacesMax, usersMax } = limits;
   if ((policy.namespaces?.length ?? 0) > namespacesMax || (policy.users?.length ?? 0) > usersMax) {
     return invalid([`a policy can have at most ${namespacesMax} namespaces and ${usersMax} users`]);

@@ -3,7 +3,6 @@
 import { counter, message, optional, struct, type ValueOf } from "../../base/schema.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import { queryNodes } from "./query-nodes.js";
 
@@ -58,7 +57,7 @@ export class RegionStatistics {
     const { self, calls, options, state } = this.#node;
     const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");
     const regions = new Map<NodeId, string>(members.map(({ id, region }) => [id, region]));
-    if (state.clusterVersion < introducedIn.regions || new Set(regions.values()).size < 2) {
+    if (new Set(regions.values()).size < 2) {
       respond([]);
       return;
     }

@@ -2,11 +2,7 @@
 // operation id once the operation is committed; the leader then runs it.
 
 import { after, type Instant } from "../../base/time.js";
-import {
-  type Command,
-  firstVersionOf,
-  type MoveItem,
-} from "../../core/control/commands/command.js";
+import type { Command, MoveItem } from "../../core/control/commands/command.js";
 import { mergeBlocker } from "../../core/control/commands/merges.js";
 import { previewDrain } from "../../core/control/leader/placement/drain-plan.js";
 import { type PlannedMove, planRebalance } from "../../core/control/leader/placement/rebalance.js";
@@ -15,7 +11,6 @@ import { type OperationRecord, splitSlotOf } from "../../core/control/state/oper
 import { memberOf } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId, type Slot, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { type Member, replicasOf, type Shard } from "../../model/shard-map.js";
@@ -117,8 +112,6 @@ export class Resharding {
     respond: Respond,
   ): void {
     this.#admin.propose(options, respond, (state) => {
-      const [needed, present] = [firstVersionOf("begin-merge"), state.clusterVersion];
-      if (present < needed) throw versionRequiredError("merging shards", { needed, present });
       const at = boundaryOf(shardOf(state, request.shard), shardOf(state, request.other), state);
       return { kind: "begin-merge", at, reason: request.reason };
     });

@@ -15,8 +15,6 @@ import { after, type Duration, earlier, type Instant } from "../../base/time.js"
 import type { NodeDriver } from "../../driver/node.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { CacheError } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { ShardId } from "../../model/ids.js";
 import { allReplicasOf } from "../../model/shard-map.js";
 import { type ShardVerification, shardVerification, unverified } from "../../model/verification.js";
@@ -68,8 +66,7 @@ export class ShardVerifications {
     const { state, self, calls, options } = this.#node;
     const { shard } = request;
     const to = state.shards[shard]?.primary?.node;
-    if (state.clusterVersion < introducedIn.verification) respond(unverified(shard, "old-version"));
-    else if (to === undefined) respond(unverified(shard, "no-primary"));
+    if (to === undefined) respond(unverified(shard, "no-primary"));
     else if (to === self) this.#verifyHere(request, respond);
     else {
       const until = earlier(deadline, after(options.ports.clock.now(), primaryTimeoutMs));
@@ -97,10 +94,8 @@ export class ShardVerifications {
       const options = { requestId: "", basisIndex: 0, deadline, by };
       this.#admin.change({ kind: "note-request", reason, repair }, options, () => undefined);
     };
-    const versions = { needed: introducedIn.verification, present: state.clusterVersion };
     const to = state.shards[shard]?.primary?.node ?? self;
-    if (versions.present < versions.needed) respond(versionRequiredError("a repair", versions));
-    else if (to === self) finish(this.#repairHere(request));
+    if (to === self) finish(this.#repairHere(request));
     else {
       const payload = formats.repair.encode(request);
       const { decode } = formats.refusal;

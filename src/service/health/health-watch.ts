@@ -6,7 +6,6 @@ import { after, type Duration, type Instant } from "../../base/time.js";
 import type { MoveRecord } from "../../core/control/state/operation.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { Warning } from "../../driver/node-warnings.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { sameMember } from "../../model/shard-map.js";
 import type { AdminService } from "../admin/admin-service.js";
 import type { Flushes } from "../origin/flushes.js";
@@ -81,8 +80,8 @@ export class HealthWatch {
 
   #updateRegistrations(now: Instant): void {
     const { node, admin } = this.#deps;
-    const { namespaces, settings, clusterVersion } = node.state;
-    if (this.#isChanging || clusterVersion < introducedIn.workerJobs) return;
+    const { namespaces, settings } = node.state;
+    if (this.#isChanging) return;
     const { jobs: known = [] } = settings;
     const jobs = this.jobs.unregistered(node.state, now);
     // A later namespace of the same name must not inherit the job.

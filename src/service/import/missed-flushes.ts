@@ -4,7 +4,6 @@
 // namespace is marked until an operator acts. After the cutover the flush is applied, but counts as
 // a loss of data, which does not reach the source.
 
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
 import { slotCount } from "../../model/slot.js";
 import type { AdminService } from "../admin/admin-service.js";
@@ -27,11 +26,11 @@ const everySlot = [{ lo: 0 as Slot, hi: (slotCount - 1) as Slot }];
 
 /** Whether a link's flush removes items that the importer would then delete from its source. */
 function isLoss(
-  { namespaces, clusterVersion }: DataNode["state"],
+  { namespaces }: DataNode["state"],
   { namespace, local }: Parameters<InvalidationService["invalidate"]>[0],
 ): boolean {
   const config = namespaces.get(namespace)?.config;
-  if (config?.import !== "switched" || clusterVersion < introducedIn.importLosses) return false;
+  if (config?.import !== "switched") return false;
   return local !== "gap" || config.eviction !== "none";
 }
 
@@ -46,8 +45,7 @@ export function withMissedFlushes<Service extends Pick<InvalidationService, "inv
     const options = { requestId: "", basisIndex: 0, deadline };
     const isRelayed = gate.relays(name);
     if (isRelayed && (fromLink || local === "gap")) {
-      if (!record || node.state.clusterVersion < introducedIn.missedFlushes)
-        return respond(skipped);
+      if (!record) return respond(skipped);
       return admin.change({ kind: "miss-flush", name }, options, (changed) => {
         respond(changed.ok ? skipped : changed);
       });

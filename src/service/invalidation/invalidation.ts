@@ -6,7 +6,6 @@ import { isIrreplaceable } from "../../core/control/commands/policy.js";
 import { countProblem, type Problem, tagsProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { InvalidateShardRequest } from "../../model/data-request.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap, SlotRange } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
@@ -195,30 +194,20 @@ export class InvalidationService {
     });
   }
 
-  /** The namespace's settings decide for tags, and for primaries that do not check the item. */
+  /** The namespace's settings decide for tags. For a key, its primary checks the item. */
   #cleanupProblem(
     namespace: string,
     { copyOnly, tags }: Invalidation,
   ): Pick<CacheError, "code" | "message"> | undefined {
-    if (!copyOnly) return undefined;
-    const { clusterVersion, namespaces } = this.#node.state;
-    if (tags.length === 0 && clusterVersion >= introducedIn.reloadableRules) return undefined;
-    const config = namespaces.get(namespace)?.config;
-    const isKnown =
-      tags.length > 0 ? clusterVersion >= introducedIn.tagReplays : config !== undefined;
-    if (isKnown && (config === undefined || !isIrreplaceable(config))) return undefined;
+    if (!copyOnly || tags.length === 0) return undefined;
+    const config = this.#node.state.namespaces.get(namespace)?.config;
+    if (config === undefined || !isIrreplaceable(config)) return undefined;
     // A refusal is final, so a node that has just started must not base one on its old state.
     if (this.#node.leasedShards(this.#node.clock.now(), 0) === undefined) {
       return { code: "NO_PRIMARY", message: "this node has no lease from the cluster" };
     }
-    const code = "INVALID_ARGUMENT";
-    if (tags.length === 0) {
-      return { code, message: "the item was kept, since it may be unevictable or unflushed" };
-    }
-    const reason = isKnown
-      ? "they may be unevictable or unflushed"
-      : `dropping copies by tag needs cluster version ${introducedIn.tagReplays}`;
-    return { code, message: `the items were kept, since ${reason}` };
+    const message = "the items were kept, since they may be unevictable or unflushed";
+    return { code: "INVALID_ARGUMENT", message };
   }
 
   #run(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
@@ -235,7 +224,7 @@ export class InvalidationService {
       respond({ ok: false, error: new CacheError("NO_PRIMARY", "the cluster has no shards yet") });
     } else {
       const wait = invalidation.wait === "PRIMARY" ? "PRIMARY" : "IN_SYNC";
-      const links = this.#scope(invalidation);
+      const links = scopeOf(invalidation);
       const scope = copyOnly ? { copyOnly, ...links } : links;
       const requests = (namespaces ?? [namespace]).map(
         (name) => ({ kind: "invalidate", namespace: name, tags, wait, soft, ...scope }) as const,
@@ -276,7 +265,7 @@ export class InvalidationService {
   ): void {
     const { namespace, keys, soft, copyOnly, sender } = invalidation;
     const options = { mayForward: true, epoch: 0, sender, ...waitOptionsOf(invalidation) };
-    const scope = this.#scope(invalidation);
+    const scope = scopeOf(invalidation);
     const parts: ReceiptPart[] = [];
     const kept: Uint8Array[] = [];
     let existed = 0;
@@ -363,14 +352,10 @@ export class InvalidationService {
     });
     return isAvailable ? region : nodes.get(this.#node.self)?.region;
   }
+}
 
-  /** Earlier cluster versions have no links, and cannot encode the field. */
-  #scope({ local }: Invalidation): Pick<Invalidation, "local"> {
-    const { clusterVersion } = this.#node.state;
-    if (!local || clusterVersion < introducedIn.localInvalidations) return {};
-    const since = local === "gap" ? introducedIn.linkState : introducedIn.linkRepeats;
-    return { local: clusterVersion >= since ? local : true };
-  }
+function scopeOf({ local }: Invalidation): Pick<Invalidation, "local"> {
+  return local ? { local } : {};
 }
 
 function groupOf(invalidation: Invalidation): string {

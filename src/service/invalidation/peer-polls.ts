@@ -60,8 +60,6 @@ type HeldPoll = Pick<Poll, "positions"> & { readonly until: Instant; readonly re
 
 const timeoutMs = 1000;
 const holdMs = 500;
-/** The cluster versions that introduced polls and long polls. */
-const minVersions = { poll: 2, longPoll: 4 };
 
 export class PeerPolls {
   readonly #node: DataNode;
@@ -86,18 +84,13 @@ export class PeerPolls {
     });
   }
 
-  get hasLongPolls(): boolean {
-    return this.#node.state.clusterVersion >= minVersions.longPoll;
-  }
-
   /**
    * Polls a node, which may be this one. The response omits the shards that it does not serve.
    * `done` is called once, with undefined if there was no response.
    */
   send(to: NodeId, poll: Poll, done: (updates: readonly PolledUpdate[] | undefined) => void): void {
-    const { self, calls, clock, state } = this.#node;
+    const { self, calls, clock } = this.#node;
     if (to === self) this.#serve(to, poll, done);
-    else if (state.clusterVersion < minVersions.poll) done(undefined);
     else {
       const payload = pollRequest.encode(poll.positions);
       const deadline = after(clock.now(), timeoutMs + (poll.isLong ? holdMs : 0));

@@ -12,7 +12,6 @@ import { utf8 } from "../../base/bytes.js";
 import { hash32 } from "../../base/hash.js";
 import { after, earlier } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
 import { withClockDrift } from "../../model/settings.js";
 import type { AdminService } from "../admin/admin-service.js";
@@ -49,7 +48,7 @@ export class RoundCoordinator {
   run(requests: readonly SharedRequest[], terms: Terms, done: (results: Results) => void): void {
     const { node, fanOut, notices } = this.#deps;
     const { clock, state } = node;
-    if (requests[0]?.tags.length === 0 || state.clusterVersion < introducedIn.derivedFills) {
+    if (requests[0]?.tags.length === 0) {
       forEachNamespace(requests, (request, end) => fanOut.execute(request, terms, end), done);
       return;
     }

@@ -8,7 +8,6 @@ import { after, earlier, type Instant } from "../../base/time.js";
 import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import {
   coversNamespace,
@@ -85,13 +84,11 @@ export class IncomingLinks {
     sender: Sender,
     respond: (reply: HeartbeatReply | CacheError) => void,
   ): void {
-    const { state } = this.#node;
     const { writable, by, deadline } = sender;
     const namespaces = this.#linkedNamespaces().filter((name) => writable?.has(name) ?? true);
     const scope = writable === undefined ? ["*"] : namespaces;
-    const plan = state.clusterVersion < introducedIn.linkState ? "ignore" : this.#plan(beat, scope);
-    if (plan === "ignore") respond({ clocks: {}, missed: [] });
-    else if (plan === "known") this.#broadcast(beat, namespaces, deadline, respond);
+    const plan = this.#plan(beat, scope);
+    if (plan === "known") this.#broadcast(beat, namespaces, deadline, respond);
     else if (plan instanceof CacheError) respond(plan);
     else if (plan.isGap && !beat.flushed && namespaces.length > 0) {
       respond({ clocks: {}, missed: namespaces });

@@ -5,7 +5,6 @@
 import { counter, flag, list, message, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
 import {
   advancePosition,
@@ -179,7 +178,6 @@ export class LinkProgress {
     const node = this.#node;
     const now = node.clock.now();
     this.#nextStoreAt = after(now, storeIntervalMs);
-    if (node.state.clusterVersion < introducedIn.linkState) return;
     const names = linksOf(node.state.settings);
     for (const { id } of node.map().shards) {
       const driver = node.shard(id);

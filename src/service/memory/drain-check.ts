@@ -9,7 +9,6 @@ import { holdsItems } from "../../core/control/state/registry.js";
 import { isAtSite } from "../../core/control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import {
   pinnedFraction,
@@ -42,11 +41,7 @@ export class DrainCheck {
     respond: (refusal: CacheError | undefined) => void,
   ): void {
     const mayPin = [...state.namespaces.values()].some(({ config }) => isUnevictable(config));
-    if (
-      !mayPin ||
-      state.clusterVersion < introducedIn.grants ||
-      state.nodes.get(leaving)?.drained
-    ) {
+    if (!mayPin || state.nodes.get(leaving)?.drained) {
       respond(undefined);
       return;
     }

@@ -10,8 +10,6 @@ import { memberCount } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { unknownNamespace } from "../../driver/shard/refusals.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
-import { versionRequiredError } from "../../model/cluster-version.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId, NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { SampledItem, Steps } from "../../model/statistics/item-sample.js";
@@ -168,12 +166,6 @@ export class MemoryReports {
 
 function requestError(request: MemoryRequest, state: ControlState): CacheError | undefined {
   const { namespace, prefix } = request;
-  if (state.clusterVersion < introducedIn.memoryReports) {
-    return versionRequiredError("memory", {
-      needed: introducedIn.memoryReports,
-      present: state.clusterVersion,
-    });
-  }
   if (namespace !== "" && !state.namespaces.has(namespace)) {
     return unknownNamespace(namespace.slice(0, 200));
   }

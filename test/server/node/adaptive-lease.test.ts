@@ -18,7 +18,7 @@ function leader(settings = defaultSettings) {
   const onTick = (listener: typeof receive): void => {
     receive = listener;
   };
-  const node = { self: "n1", leader: "n1", state: { settings, clusterVersion: 3 }, onTick };
+  const node = { self: "n1", leader: "n1", state: { settings }, onTick };
   const change = vi.fn();
   const clock = { now: () => now as Instant, wall: () => now };
   const stop = adaptLeases(node as never, { change }, clock as never);

@@ -2,7 +2,6 @@
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";
-import { CacheError } from "../../../model/cache-error.js";
 import type { ClusterHotKeys, HotKeyReports } from "../../../service/admin/hot-key-reports.js";
 import { type CallContext, unary } from "../unary.js";
 import { asOfMessage } from "./admin-messages.js";
@@ -15,12 +14,8 @@ export function hotKeysHandlers(
     listHotKeys: unary<cache.v1.ListHotKeysRequest, cache.v1.ListHotKeysResponse.$Properties>(
       context,
       ({ busiest }, deadline, reply) => {
-        const respond = (response: ClusterHotKeys | CacheError): void => {
-          if (response instanceof CacheError) reply.fail(response);
-          else {
-            const { keys, silent, asOf } = response;
-            reply.ok({ keys: [...keys], silentNodes: [...silent], asOf: asOfMessage(asOf, self) });
-          }
+        const respond = ({ keys, silent, asOf }: ClusterHotKeys): void => {
+          reply.ok({ keys: [...keys], silentNodes: [...silent], asOf: asOfMessage(asOf, self) });
         };
         hotKeys.query(deadline, respond, busiest);
       },
