@@ -3,7 +3,7 @@
 // has no replica of the queue, so every pop is forwarded, and its reply is stored for retries.
 
 import { table } from "../../cli/output/table.js";
-import { releases } from "../compat/releases.js";
+import { latestRelease } from "../compat/releases.js";
 import { shippedBuildOf } from "../compat/upgrade/release-build.js";
 import { ProcessCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
@@ -58,7 +58,7 @@ async function queueLoad({ port }: Subject, bytes: number): Promise<Load> {
 }
 
 async function bench({ basePort, quick: isQuick }: BenchOptions): Promise<BenchResult> {
-  const release = process.env["BASELINE"] ?? shippedBuildOf(releases.at(-1)?.commit ?? "");
+  const release = process.env["BASELINE"] ?? shippedBuildOf(latestRelease.commit);
   const options = { nodes: nodeIds.length, shards: 1, leaseMs: 10_000, memory: "1gb" };
   const baselinePort = basePort + 10;
   await using own = await ProcessCluster.start({ ...options, basePort });

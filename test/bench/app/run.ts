@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
-import { releases } from "../../compat/releases.js";
+import { latestRelease } from "../../compat/releases.js";
 import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
 import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
@@ -46,8 +46,7 @@ async function startSide(name: string, servers: number[], settings: object): Pro
 /** The processes end with this one. */
 async function startHoldfast(name: string, port: number): Promise<Side> {
   const baseline =
-    name === "baseline" &&
-    (process.env["BASELINE"] ?? shippedBuildOf(releases.at(-1)?.commit ?? ""));
+    name === "baseline" && (process.env["BASELINE"] ?? shippedBuildOf(latestRelease.commit));
   // A long lease, so that a busy machine causes no failover.
   const options = { nodes: 3, basePort: port, leaseMs: 5000, release: baseline || repoRoot };
   const cluster = await ProcessCluster.start(options);

@@ -4,7 +4,7 @@
 // `baseline` adds the last release as a peer, since separate runs differ more than most changes do.
 
 import { table } from "../../../cli/output/table.js";
-import { releases } from "../../compat/releases.js";
+import { latestRelease } from "../../compat/releases.js";
 import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
 import { ProcessCluster, type ProcessClusterOptions } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
@@ -87,7 +87,7 @@ function holdfastOf(cluster: ProcessCluster, basePort: number): Subject {
 function startLastRelease(
   options: ProcessClusterOptions & { basePort: number },
 ): Promise<ProcessCluster> {
-  const release = shippedBuildOf(releases.at(-1)?.commit ?? "");
+  const release = shippedBuildOf(latestRelease.commit);
   const basePort = options.basePort + baseline.portOffset;
   return ProcessCluster.start({ ...options, basePort, release });
 }
