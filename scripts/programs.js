@@ -144,7 +144,7 @@ const acceptance = {
   },
   upgrade: {
     file: "test/compat/upgrade/run.ts",
-    summary: "Upgrade and rollback of each release under load",
+    summary: "Upgrade and rollback of the latest release under load",
     before: "scripts/prepare.mjs",
     launcher: "node",
     nodeOptions: ["--import", "./test/support/typescript.mjs"],

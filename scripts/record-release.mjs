@@ -29,6 +29,12 @@ function run(command, args, cwd = root) {
   throw new Error(`${command} ${args.join(" ")}: ${result.stderr || result.error?.message}`);
 }
 
+/** Of an earlier release, only the formats that outlive a process stay in `bytes.txt`. */
+function dropMessages({ commit }) {
+  const folder = join(root, "test/compat", commit.slice(0, 7));
+  run("node", ["--import", "tsx", "test/compat/record-stored-only.ts", folder]);
+}
+
 function record({ commit, clusterVersion }) {
   const parent = mkdtempSync(join(tmpdir(), "holdfast-release-"));
   const checkout = join(parent, "checkout");
@@ -48,6 +54,8 @@ function record({ commit, clusterVersion }) {
       const cliArgs = [join("test/compat", recorder), target, String(clusterVersion), commit];
       run("node", ["--import", "tsx", ...cliArgs], checkout);
     }
+    // This one drives the release's build from here.
+    run("node", ["--import", "tsx", "test/compat/record-applications.ts", commit]);
     console.log(`wrote ${folder}`);
   } finally {
     run("git", ["worktree", "remove", "--force", checkout]);
@@ -63,6 +71,7 @@ try {
   const release = releases.find((one) => one.commit === commit);
   if (release === undefined) throw new Error(`test/compat/releases.json does not name ${commit}`);
   record(release);
+  if (release === releases.at(-1)) dropMessages(releases.at(-2));
 } catch (error) {
   console.error(`record-release: ${error.message}`);
   process.exitCode = 1;

@@ -1,7 +1,6 @@
 // The contents of the fixtures from cluster version 4: journals, link state and a policy.
 import { Redis } from "ioredis";
 
-export const durableSince = 4;
 /** The first cluster version whose release exports RDB files. */
 export const exportsSince = 5;
 

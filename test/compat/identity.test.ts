@@ -1,24 +1,22 @@
 // No data directory of a release is mistaken for a damaged one, and flags change none of them.
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { decideStart } from "../../src/driver/raft/start-decision.js";
 import { nodeId } from "../../src/model/ids.js";
 import { formatStore, openLogStore } from "../../src/platform/level-log-store.js";
-import { folderOf, releases } from "./releases.js";
+import { archives } from "./releases.js";
 import { unpack } from "./stores.js";
 
-const archives = releases.flatMap((release) =>
-  readdirSync(folderOf(release))
-    .filter((name) => name.endsWith(".br"))
-    .map((name) => [name, release.clusterVersion, folderOf(release)] as const),
+const cases = archives.map(
+  ({ name, release, path }) => [name, release.clusterVersion, path] as const,
 );
 
-it.each(archives)("%s of data format %i starts as it was", async (name, version, from) => {
+it.each(cases)("%s of data format %i starts as it was", async (name, version, path) => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-identity-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  unpack(readFileSync(join(from, name)), folder);
+  unpack(readFileSync(path), folder);
   const read = async (node: string) => {
     const opened = await openLogStore(join(folder, node));
     await opened.close();

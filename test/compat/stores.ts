@@ -19,14 +19,14 @@ export type RecordedState = {
 };
 
 /** Transient files that are specific to one process or machine. */
-const transient = /(?:^|\/)(?:LOCK|LOG|LOG\.old|config\.json|node\.log|node\.out)$/;
+export const transientFiles = /(?:^|\/)(?:LOCK|LOG|LOG\.old|config\.json|node\.log|node\.out)$/;
 
 /** Packs all files in a directory into one buffer. */
 export function pack(folder: string): Buffer {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
-    .filter((path) => !transient.test(path))
+    .filter((path) => !transientFiles.test(path))
     .sort();
   const files = new Map(paths.map((path) => [path, readFileSync(join(folder, path))]));
   const { BROTLI_PARAM_LGWIN, BROTLI_MAX_WINDOW_BITS } = constants;

@@ -13,18 +13,23 @@ export type MixedClusterOptions = Pick<ProcessClusterOptions, "shards" | "popula
   readonly build: string;
   /** Whether to open Redis listeners, which the first release lacks. Default: false. */
   readonly hasRedis?: boolean;
+  /** Whether the nodes run with `--auto-upgrade off`. Default: false. */
+  readonly isHeld?: boolean;
 };
 
 /** Starts the nodes, and waits until they are healthy. The client is that of this checkout. */
 export function startMixedCluster(options: MixedClusterOptions): Promise<ProcessCluster> {
-  const { build, shards, populate, hasRedis } = options;
+  const { build, shards, populate, hasRedis, isHeld } = options;
   return ProcessCluster.start({
     nodes: 3,
     leaseMs,
     shards,
     populate,
     ...(build !== repoRoot && { release: build }),
-    fieldsOf: () => (hasRedis ? {} : { redisProxy: undefined }),
+    fieldsOf: () => ({
+      ...(!hasRedis && { redisProxy: undefined }),
+      ...(isHeld && { autoUpgrade: "off" }),
+    }),
     execArgv: [optimizeLate],
     clientOptions: { timeoutMs: 3000, shared: false },
   });

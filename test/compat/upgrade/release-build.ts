@@ -1,8 +1,9 @@
 // Builds a release from the repository's history with its original dependencies, and caches the
 // result.
-import { spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { buildSync } from "esbuild";
 import { repoRoot } from "../../tooling/scratch.js";
 
@@ -31,6 +32,17 @@ export function shippedBuildOf(commit: string): string {
     run("npm", install, staging);
     run(process.execPath, ["scripts/prepare.mjs"], staging);
   });
+}
+
+/** Runs the `cachectl` of a build, and returns its output. Rejects unless it exits with 0. */
+export async function runCachectl(
+  build: string,
+  endpoints: readonly string[],
+  args: readonly string[],
+): Promise<string> {
+  const program = join(build, "dist/cli/cachectl.js");
+  const flags = ["--endpoints", endpoints.join(), "--timeout", "60s"];
+  return (await promisify(execFile)(process.execPath, [program, ...args, ...flags])).stdout;
 }
 
 function cachedBuild(commit: string, folder: string, build: (staging: string) => void): string {

@@ -1,29 +1,29 @@
-// `npm run acceptance -- upgrade`: a cluster of each release is upgraded to this checkout, rolled
-// back before its cluster version is raised, and upgraded again, while clients of both versions use
-// it. Exits with 0 only when no client saw an error that it did not recover from, and nothing was
-// lost. With `--last`, only the latest release is upgraded.
-import { execFile } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
-import { availableParallelism, tmpdir } from "node:os";
+// `npm run acceptance -- upgrade`: a cluster of the latest release is upgraded to this checkout,
+// rolled back before its cluster version is raised, and upgraded again, while clients of both
+// versions use it. Exits with 0 only when no client saw an error that it did not recover from,
+// nothing was lost, and rolling upgrades from older versions stop harmlessly. `--quick` leaves out
+// the release's workers, and tries only one of those versions.
+import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { parseArgs, promisify } from "node:util";
+import { parseArgs } from "node:util";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
 import type { ProcessCluster } from "../../support/cluster.js";
 import { repoRoot } from "../../tooling/scratch.js";
-import { exportsSince } from "../durable-items.js";
-import { acceptingRelease } from "../invalid-items.js";
-import { type Release, releases } from "../releases.js";
-import { writeInvalidItem } from "./invalid-write.js";
+import { importFrom } from "../kinds/kind.js";
+import { latestRelease } from "../releases.js";
+import { attemptRollingUpgrade, outdatedClusters } from "./mistaken-upgrade.js";
 import { startMixedCluster, untilConverged } from "./mixed-cluster.js";
 import { buildOf } from "./release-build.js";
+import { useReleasedCachectl } from "./released-cachectl.js";
+import { releasedWorkers } from "./released-workers.js";
 import { namespaces, VerifyingLoad } from "./verifying-load.js";
 
 /** A step and whether it succeeded, including for clients. */
 type Step = { readonly name: string; readonly ok: boolean; readonly seconds: number };
 
 const shards = 12;
-/** For changes, which must not time out while the other clusters keep the machine busy. */
+/** For changes, which must not time out on a busy machine. */
 const longTimeout = { timeoutMs: 30_000 };
 
 /** The results so far. */
@@ -74,14 +74,13 @@ type Stage = {
   readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>;
 };
 
-/** Starts a cluster of a release, with clients of both versions, and takes it through all steps. */
-async function run(release: Release, report: Report): Promise<void> {
-  const name = release.commit.slice(0, 7);
+/** Starts a cluster of the release, with clients of both versions, and takes it through all steps. */
+async function run(report: Report, hasWorkers: boolean): Promise<void> {
+  const name = latestRelease.commit.slice(0, 7);
   const loads: VerifyingLoad[] = [];
-  const old = buildOf(release.commit);
-  // Once the clients of other clusters run, this import would take many times as long.
-  const released: typeof sdk = await import(`${old}/dist/src/sdk/index.js`);
-  await using cluster = await startMixedCluster({ build: old, shards });
+  const old = buildOf(latestRelease.commit);
+  const released = await importFrom<typeof sdk>(old, "sdk/index");
+  await using cluster = await startMixedCluster({ build: old, shards, hasRedis: true });
   const step: Stage["step"] = (what, work) => report.step(`${name}: ${what}`, loads, work);
   try {
     await step("a cluster begins", async () => {
@@ -93,11 +92,13 @@ async function run(release: Release, report: Report): Promise<void> {
       loads.push(await VerifyingLoad.start("released-client", released, cluster.addresses));
       loads.push(await VerifyingLoad.start("new-client", sdk, cluster.addresses));
     });
-    await rollBack({ cluster, loads, old, step });
-    await upgrade({ cluster, loads, old, step });
-    if (release.clusterVersion >= exportsSince) {
-      await step("the released cachectl exports the items", () => exportWith(old, cluster));
+    const stage = { cluster, loads, old, step };
+    await rollBack(stage);
+    await upgrade(stage);
+    for (const [worker, use] of hasWorkers ? Object.entries(releasedWorkers) : []) {
+      await step(`the released ${worker} works`, () => use(old, cluster));
     }
+    await step("the released cachectl works", () => useReleasedCachectl(old, cluster));
     await step("everything is there", () => Promise.all(loads.map((load) => load.stop())));
   } finally {
     for (const load of loads) report.collect(load);
@@ -114,16 +115,6 @@ function keepLogs(cluster: ProcessCluster, release: string): void {
     }
   }
   process.stderr.write(`${release}: the nodes' logs are in ${folder}\n`);
-}
-
-async function exportWith(build: string, { addresses }: ProcessCluster): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), "holdfast-upgrade-export-"));
-  const args = ["export", "rdb", join(folder, "items.rdb"), "--endpoints", addresses.join()];
-  try {
-    await promisify(execFile)(process.execPath, [join(build, "dist/cli/cachectl.js"), ...args]);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
 }
 
 /** Upgrades all nodes, then uses the features that require a fully upgraded cluster. */
@@ -189,38 +180,22 @@ async function rollBack({ cluster, old, step }: Stage): Promise<void> {
   await step("all nodes have the same state again", () => untilConverged(cluster));
 }
 
-/** Without clients: under their load the old primary decodes the item itself, and crashes. */
-async function runWithInvalidItem(report: Report): Promise<void> {
-  const build = buildOf(acceptingRelease);
-  await using cluster = await startMixedCluster({ build, shards, hasRedis: true });
-  await report.step("a replica drops an invalid item of an old primary", [], async () => {
-    await cluster.untilHealthy();
-    await cluster.replace("n1", repoRoot);
-    await writeInvalidItem(cluster, "n1");
-  });
-}
-
 async function main(): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     // The nodes exit with their parent, and exit handlers remove the directories.
     process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
   }
   const { values } = parseArgs({
-    options: { json: { type: "boolean" }, last: { type: "boolean" } },
+    options: { json: { type: "boolean" }, quick: { type: "boolean" } },
   });
-  const chosen = values.last ? releases.slice(-1) : releases;
   const report = new Report();
   try {
-    // A build blocks this process, so none may begin while clients run.
-    for (const { commit } of chosen) buildOf(commit);
-    // The steps mostly wait, but with more than one cluster per core, clients would time out.
-    const pending = [...chosen];
-    const work = async (): Promise<void> => {
-      for (let next = pending.shift(); next; next = pending.shift()) await run(next, report);
-    };
-    const results = await Promise.allSettled(Array.from({ length: availableParallelism() }, work));
-    for (const result of results) if (result.status === "rejected") throw result.reason;
-    if (!values.last) await runWithInvalidItem(report);
+    await run(report, !values.quick);
+    const mistakes = values.quick ? outdatedClusters.slice(0, 1) : outdatedClusters;
+    for (const outdated of mistakes) {
+      const name = `a rolling upgrade from ${outdated.name} stops at its first node`;
+      await report.step(name, [], () => attemptRollingUpgrade(outdated));
+    }
   } catch (error) {
     if (report.errors.length === 0) report.errors.push(messageOf(error));
   }
