@@ -5,7 +5,8 @@ import { noSequence } from "../../src/model/sequence.js";
 import { encodeFrame, serveFrame } from "../../src/service/batch/run-frames.js";
 import {
   type PartResult,
-  responseFormatOf,
+  decodeResults,
+  encodeResults,
 } from "../../src/service/invalidation/fan-out-message.js";
 
 type Run = {
@@ -53,8 +54,8 @@ export const invalidationResultsFormat = {
     const parts = results.map((one) =>
       typeof one === "string" ? { error: { outcome: one } } : one,
     );
-    return Uint8Array.from(responseFormatOf(10).encode(parts as never, mapVersion(400)));
+    return Uint8Array.from(encodeResults(parts as never, mapVersion(400), false));
   },
   decode: (bytes: Uint8Array): PartResult[] =>
-    responseFormatOf(10).decode(bytes, shards as never, mapVersion(400)),
+    decodeResults(bytes, shards as never, mapVersion(400)).results,
 };

@@ -18,16 +18,16 @@ import { ItemRun } from "../../src/model/item-run.js";
 import { relayRequest, relayResponse } from "../../src/model/relay.js";
 import { PreparedCall } from "../../src/redis/steps.js";
 import { readIndexResponse } from "../../src/service/admin/control-reader.js";
-import { statsRequest } from "../../src/service/admin/namespace-statistics.js";
-import { nodeReportFormat } from "../../src/service/admin/node-report.js";
+import { statsRequest, statsResponse } from "../../src/service/admin/namespace-statistics.js";
+import { nodeReport } from "../../src/service/admin/node-report.js";
 import { transferResponse } from "../../src/service/admin/transfer-report.js";
-import { forwardFormatOf } from "../../src/service/forward.js";
+import { forwardRequest, forwardResponse } from "../../src/service/forward.js";
 import {
   decodeRequest,
   deliveryResponse,
   encodeRequest,
 } from "../../src/service/invalidation/delivery-message.js";
-import { closedRounds, responseFormatOf } from "../../src/service/invalidation/fan-out-message.js";
+import { closedRounds, invalidateRequest } from "../../src/service/invalidation/fan-out-message.js";
 import { traceRequest, traceResponse } from "../../src/service/invalidation/receipts.js";
 import { positionRequest, positionResponse } from "../../src/service/shard-availability.js";
 import { invalidationResultsFormat, runFormat } from "./batch-formats.js";
@@ -92,10 +92,10 @@ export const peerFormats: Readonly<Record<string, Format>> = {
   replication,
   call: callFormat,
   answer: responseFormat,
-  forward: forwardFormatOf(10).requestCodec,
-  "forward-answer": forwardFormatOf(10).responseCodec,
+  forward: forwardRequest,
+  "forward-answer": forwardResponse,
   "step-call": {
-    encode: (step, version) => new PreparedCall(step, version).encode(),
+    encode: (step) => new PreparedCall(step).encode(),
     decode: (bytes) => PreparedCall.decode(bytes).step,
   },
   "import-question": relayRequest,
@@ -103,13 +103,13 @@ export const peerFormats: Readonly<Record<string, Format>> = {
   "submit-answer": { encode: encodeSubmitAnswer, decode: decodeSubmitAnswer },
   "voter-wish": controlPlaneRequest,
   "voter-answer": voterResponse,
-  invalidate: responseFormatOf(10).requestCodec,
+  invalidate: invalidateRequest,
   "invalidate-answer": invalidationResultsFormat,
   "rounds-closed": closedRounds,
   "position-question": positionRequest,
   position: positionResponse,
   "read-index": readIndexResponse,
-  status: nodeReportFormat(Uint8Array.of(10)),
+  status: nodeReport,
   run: runFormat,
   transfers: transferResponse,
   reach: { encode: encodeRequest, decode: decodeRequest },
@@ -117,6 +117,7 @@ export const peerFormats: Readonly<Record<string, Format>> = {
   "receipt-question": traceRequest,
   receipt: traceResponse,
   "namespace-stats": statsRequest,
+  "namespace-stats-answer": statsResponse,
   "session-request": protobufFormat(cache.v1.SessionRequest),
   "session-response": protobufFormat(cache.v1.SessionResponse),
   "peer-frame": protobufFormat(cache.v1.PeerFrame),

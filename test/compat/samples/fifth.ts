@@ -72,7 +72,7 @@ export const fifthSamples = {
     },
   },
   invalidate: {
-    "that may be skipped": { ...invalidation, maySkip: true, isBarrier: true },
+    "that is a barrier": { ...invalidation, isBarrier: true },
     "after a gap": { ...invalidation, request: { ...invalidation.request, local: "gap" } },
   },
   "invalidate-answer": {

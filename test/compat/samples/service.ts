@@ -156,6 +156,22 @@ const reached = [
   { name: "n1", ms: 2 },
   { name: "n2", ms: undefined },
 ];
+const counts = {
+  items: 1000,
+  bytes: 2 ** 33,
+  shareBytes: 2 ** 34,
+  hits: 1,
+  misses: 2,
+  stale: 3,
+  negative: 4,
+  evictedForBytes: 5,
+  evictedForItems: 6,
+  evictedByShrinking: 7,
+  evictedDead: 8,
+  evictedAgeMs: 9,
+  expirations: 10,
+  invalidations: 11,
+};
 const { slots: _, ...sharedRequest } = requests.invalidate;
 const parts = [0, 256].map((lo) => ({ epoch: 2 ** 32 + lo, slots: { lo, hi: lo + 255 } }));
 const roles = ["follower", "preCandidate", "candidate", "leader", "learner"];
@@ -252,4 +268,10 @@ export const serviceSamples = {
     unknown: undefined,
   },
   "namespace-stats": { "of one": { namespace: "users", byShard: true } },
+  "namespace-stats-answer": {
+    "sum and shard": [
+      { namespace: "users", shard: undefined, counts, unflushed: 200 },
+      { namespace: "users", shard: 300, counts },
+    ],
+  },
 };
