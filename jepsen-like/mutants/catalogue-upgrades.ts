@@ -1,7 +1,8 @@
 // Mutation tests for rolling upgrades (PROTOCOL §2): which nodes must support the next cluster
-// version before it is enabled, and that no node receives entries that it cannot decode.
+// version before it is enabled, and that no node receives entries that it cannot decode. Also
+// for the migration, before which nothing else may happen.
 
-import { alwaysFalse, alwaysTrue, replaced } from "./change.js";
+import { alwaysFalse, alwaysTrue, replaced, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const upgradeMutants: readonly Mutant[] = [
@@ -28,5 +29,37 @@ export const upgradeMutants: readonly Mutant[] = [
     change: alwaysTrue,
     scenarios: ["upgrade-meets-who-goes-back", "upgrade-withdrawn"],
     seedsMax: 10,
+  },
+  {
+    name: "registration-precedes-migration",
+    rule: "§2 migration: the leader accepts no command before it",
+    at: "commands-await-migration",
+    change: alwaysFalse,
+    scenarios: ["migration-without-a-node"],
+    seedsMax: 3,
+  },
+  {
+    name: "coordinator-precedes-migration",
+    rule: "§2 migration: the leader fences no node before it",
+    at: "coordinator-awaits-migration",
+    change: without(2, { of: 2 }),
+    scenarios: ["migration-without-a-node"],
+    seedsMax: 3,
+  },
+  {
+    name: "migration-outruns-old-nodes",
+    rule: "§2 migration: an older member gets the time to make itself known",
+    at: "migration-awaits-old-nodes",
+    change: alwaysFalse,
+    scenarios: ["migration-beside-older-learners"],
+    seedsMax: 3,
+  },
+  {
+    name: "migration-ignores-old-member",
+    rule: "§2 migration: a node that meets an older member exits",
+    at: "old-member-stops-migration",
+    change: alwaysFalse,
+    scenarios: ["migration-beside-older-learners"],
+    seedsMax: 3,
   },
 ];

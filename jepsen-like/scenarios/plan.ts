@@ -13,6 +13,7 @@ import { drawNamespaces, durable as durableData, locks } from "./data/namespaces
 import type { DurablePlan } from "./durable-workload.js";
 import { type FaultName, faultNames, journalFaultNames, mistakeNames } from "./faults.js";
 import { fullNodeBytes } from "./memory-workload.js";
+import { drawMigrationFaults, drawOlderLog, type MigrationFault } from "./migration.js";
 import { type WorkloadKnobs, workloadNamespaces } from "./workload.js";
 
 export type PlannedFault = {
@@ -34,6 +35,8 @@ export type Plan = {
   /** Length of the phase with faults, in true milliseconds. */
   readonly faultsMs: number;
   readonly faults: readonly PlannedFault[];
+  /** The faults of the first start on the disks of an older release; none when absent. */
+  readonly migrationFaults?: readonly MigrationFault[];
   /** Operators, and clients that follow the map; none when absent. */
   readonly operators?: number;
   readonly watchers?: number;
@@ -87,6 +90,7 @@ function newClusterPlan(seed: number, overrides: PlanOverrides): Plan {
   const nodes = random.pick([3, 3, 3, 3, 3, 3, 3, 4, 5]);
   const voters = nodes === 4 ? 3 : random.pick([3, nodes]);
   const copies = random.pick([2, 2, 2, 2, 3, 3, 1]);
+  const isMigrated = random.chance(0.2);
   const drawn: Plan = {
     seed,
     knobs: {
@@ -122,14 +126,23 @@ function newClusterPlan(seed: number, overrides: PlanOverrides): Plan {
     redisClients: new Random(seed ^ 0x7ed15).pick([0, 0, 2, 3]),
   };
   let plan = overrides.only === undefined ? withMistakes(withMerges(drawn)) : drawn;
-  // Some clusters begin with the older release, and are upgraded if the seed says so.
-  if (random.chance(0.2)) return { ...plan, knobs: { ...plan.knobs, release: previousRelease } };
+  if (isMigrated) plan = withMigration(plan);
+  // Some clusters begin with the previous release, and are upgraded if the seed says so.
+  if (random.chance(0.2))
+    return isMigrated ? plan : { ...plan, knobs: { ...plan.knobs, release: previousRelease } };
   if (overrides.only === undefined && new Random(seed ^ 0xf010).chance(0.2))
     plan = withFullNodes(plan);
   const isDurable = overrides.only === undefined && new Random(seed ^ 0xd07a).chance(0.4);
   const full = isDurable ? withDurable(plan) : plan;
   // With the default setting, the wait for a stopped node would outlast most runs.
   return random.chance(0.5) ? { ...full, returnWaitMs: random.pick([0, 2000, 6000]) } : full;
+}
+
+/** The plan in a cluster that starts on the disks of an older release. */
+function withMigration(plan: Plan): Plan {
+  const random = new Random(plan.seed ^ 0x01de);
+  const knobs = { ...plan.knobs, olderLog: drawOlderLog(random) };
+  return { ...plan, knobs, migrationFaults: drawMigrationFaults(random) };
 }
 
 /** Adds a durable namespace, and faults of its journal beside the others. */

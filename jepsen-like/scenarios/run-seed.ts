@@ -28,6 +28,7 @@ import { DurableLoad, durableNamespace, isHazardous } from "./durable-workload.j
 import { type FaultName, faults } from "./faults.js";
 import { Load } from "./load.js";
 import { MemoryLoad, memoryNamespaces } from "./memory-workload.js";
+import { migrateUnder } from "./migration.js";
 import { NestedLoad, nestedNamespaces } from "./nested-workload.js";
 import type { Plan } from "./plan.js";
 import { RedisLoad, redisNamespace } from "./redis-workload.js";
@@ -129,6 +130,8 @@ class Run {
   execute(): void {
     const cluster = this.#cluster;
     cluster.bootAll();
+    const { migrationFaults } = this.#plan;
+    if (migrationFaults !== undefined) migrateUnder(migrationFaults, { cluster, load: this.#load });
     this.#until("boot", bootMsMax, () => missingForLiveness(cluster));
     this.#createNamespaces();
     this.#setHome();

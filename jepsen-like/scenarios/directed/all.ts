@@ -6,6 +6,7 @@ import { configScenarios } from "./cluster/config-scenarios.js";
 import { duplicateIdScenarios } from "./cluster/duplicate-node-id.js";
 import { lastingFaultScenarios } from "./cluster/lasting-faults.js";
 import { limitScenarios } from "./cluster/limits.js";
+import { migrationScenarios } from "./cluster/migrations.js";
 import { movedNodeScenarios } from "./cluster/moved-nodes.js";
 import { newStoreScenarios } from "./cluster/new-stores.js";
 import { removalScenarios } from "./cluster/removals.js";
@@ -120,6 +121,7 @@ export const directedScenarios: readonly Directed[] = [
   ...nestedLoadScenarios,
   ...ageScenarios,
   ...upgradeScenarios,
+  ...migrationScenarios,
   ...recoveryScenarios,
   ...oneRegionScenarios,
   ...restartScenarios,

@@ -17,6 +17,8 @@ export type Directed = {
   readonly rule: string;
   /** The differences from {@link directedKnobs}. */
   readonly knobs?: Partial<ClusterKnobs>;
+  /** Whether the script starts the nodes itself, and then calls `stage.setUp`. */
+  readonly startsCluster?: boolean;
   script(stage: Stage): void;
 };
 
@@ -68,7 +70,7 @@ export function runDirected(
   const stage = new Stage({ seed, knobs, print, recording });
   let failure: SeedReport["failure"];
   try {
-    stage.boot();
+    if (directed.startsCluster !== true) stage.boot();
     directed.script(stage);
     stage.finish();
   } catch (error) {

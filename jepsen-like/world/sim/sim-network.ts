@@ -66,12 +66,13 @@ type Endpoint = {
   readonly address: string;
   /** The addresses that it dials for each peer. */
   readonly addresses: Map<NodeId, readonly string[]>;
-  /** The cluster's version as this process knows it. */
+  /** The cluster's version as this process knows it; 0 if it knows none. */
   version: ClusterVersion;
   /** Its cluster, once it knows one. */
   cluster: ClusterId | undefined;
   onForeignPeer: ((peer: ForeignPeer) => void) | undefined;
-  /** When it dials each process of another cluster again. */
+  onOutdatedPeer: ((peer: NodeId) => void) | undefined;
+  /** When it dials each process again that has refused it. */
   readonly redialAt: Map<Endpoint, number>;
   handler: ((from: NodeId, message: PeerMessage, process: string) => void) | undefined;
   onLoss: ((peer: NodeId) => void) | undefined;
@@ -181,7 +182,6 @@ export class SimNetwork {
     }: { readonly address: string; readonly facts?: PeerInfo; readonly end?: NodeId },
   ): PeerTransport {
     const dialled = new Map<NodeId, readonly string[]>();
-    const version = facts.versions.oldest;
     const endpoint: Endpoint = {
       node,
       end,
@@ -189,9 +189,10 @@ export class SimNetwork {
       facts,
       address,
       addresses: dialled,
-      version,
+      version: 0,
       cluster: undefined,
       onForeignPeer: undefined,
+      onOutdatedPeer: undefined,
       redialAt: new Map(),
       handler: undefined,
       onLoss: undefined,
@@ -230,6 +231,9 @@ export class SimNetwork {
       onForeignPeer: (listener) => {
         endpoint.onForeignPeer = listener;
       },
+      onOutdatedPeer: (listener) => {
+        endpoint.onOutdatedPeer = listener;
+      },
       onPeerConnect: (receive) => {
         endpoint.onPeerConnect = receive;
       },
@@ -243,7 +247,7 @@ export class SimNetwork {
       },
       hasRecentTraffic: (peer, withinMs) => this.#hasRecentTraffic(endpoint, peer, withinMs),
       setVersion: (raised) => {
-        endpoint.version = Math.max(raised, facts.versions.oldest);
+        endpoint.version = Math.max(raised, endpoint.version);
       },
     };
   }
@@ -429,6 +433,7 @@ export class SimNetwork {
       this.#reportLoss(target, source.node, resetMs);
     }
     if (areForeign(source, target)) this.#reportForeign(source, target);
+    else if (isOutdated(source, target)) this.#reportOutdated(source, target);
     if (link.cut === "refuse" || !areCompatible(source, target)) return false;
     if (!this.#isAdmitted(source, target)) return false;
     if (this.intercept?.({ from: source.node, to, lane, message }) === true) return true;
@@ -459,10 +464,24 @@ export class SimNetwork {
     return true;
   }
 
-  #reportForeign(source: Endpoint, target: Endpoint): void {
+  /** Whether a refused process dials the target again now, and reaches it. */
+  #redials(source: Endpoint, target: Endpoint): boolean {
     const { now } = this.#scheduler;
-    if (now < (source.redialAt.get(target) ?? 0) || !this.#isOpenBetween(source, target)) return;
+    if (now < (source.redialAt.get(target) ?? 0) || !this.#isOpenBetween(source, target))
+      return false;
     source.redialAt.set(target, now + retryMs);
+    return true;
+  }
+
+  #reportOutdated(source: Endpoint, target: Endpoint): void {
+    if (!this.#redials(source, target)) return;
+    this.#scheduler.after(2 * this.#config.delayMsMax, () => {
+      target.process.run("call", () => target.onOutdatedPeer?.(source.node));
+    });
+  }
+
+  #reportForeign(source: Endpoint, target: Endpoint): void {
+    if (!this.#redials(source, target)) return;
     const caller = { node: source.node, cluster: source.cluster ?? "" };
     const dialed = { node: target.node, cluster: target.cluster ?? "", address: target.address };
     this.#scheduler.after(2 * this.#config.delayMsMax, () => {
@@ -554,11 +573,22 @@ export class SimNetwork {
  * other's cluster version.
  */
 function areCompatible(one: Endpoint, other: Endpoint): boolean {
-  if (areForeign(one, other)) return false;
-  const version = Math.max(one.version, other.version);
+  if (areForeign(one, other) || isOutdated(one, other) || isOutdated(other, one)) return false;
+  const version = Math.max(advertisedVersion(one), advertisedVersion(other));
   return (
     supportsVersion(one.facts.versions, version) && supportsVersion(other.facts.versions, version)
   );
+}
+
+function advertisedVersion({ version, facts }: Endpoint): ClusterVersion {
+  return Math.max(version, facts.versions.oldest);
+}
+
+/** Whether `observer` has yet to migrate its log, and `peer` may still run at such a version. */
+function isOutdated(peer: Endpoint, observer: Endpoint): boolean {
+  const version = Math.max(observer.version, advertisedVersion(peer));
+  const hasCluster = peer.cluster !== undefined || observer.cluster !== undefined;
+  return hasCluster && version < observer.facts.versions.oldest;
 }
 
 function areForeign({ cluster: ours }: Endpoint, { cluster: theirs }: Endpoint): boolean {
