@@ -15,7 +15,7 @@ export type Tuning = {
 };
 
 /** Small tables: they reach their limits, and replicas are cheap to compare. */
-const smallTables = { tagStampsMax: 4, tagsRememberedMax: 2, keyStampBuckets: 64 };
+const smallTables = { tagsRememberedMax: 2, keyStampBuckets: 64 };
 
 /** The tuning of directed scenarios and goldens, which depend on these values. */
 export const fixedTuning: Tuning = {
