@@ -16,7 +16,7 @@ import {
 } from "../../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
 import { renewalReason } from "../state/history.js";
-import { currentRecord, isActive, isCurrent, isEligible } from "../state/registry.js";
+import { currentRecord, isActive, isEligible } from "../state/registry.js";
 import { clampDefaultNamespace } from "./budget.js";
 import type { CommandResult, Failover, FailoverItem } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
