@@ -330,16 +330,12 @@ async function showStatus(context: Context): Promise<ExitCode> {
     lostSlots ? `\n  ${importLossProblem(namespace, lostSlots)}` : "";
   const text = views.map((view) => viewText(view) + lossText(view)).join("\n");
   context.emit(views, () => text || "no migration in progress");
-  warnOfRisks(context, views);
+  warnOfEviction(context, views);
   return views.some(({ status }) => status === null) ? exitCodes.failed : exitCodes.ok;
 }
 
-function warnOfRisks(context: Context, views: readonly ImportView[]): void {
-  for (const { namespace, status, evictionWarning } of views) {
-    if (status !== null && !status.checksLosses) {
-      const risk = "copies losses of data to the source server after the cutover; upgrade it";
-      context.note(`warning: the importer of ${namespace} runs an earlier release, which ${risk}`);
-    }
+function warnOfEviction(context: Context, views: readonly ImportView[]): void {
+  for (const { evictionWarning } of views) {
     if (evictionWarning !== undefined) context.note(`warning: ${evictionWarning}`);
   }
 }
@@ -347,7 +343,7 @@ function warnOfRisks(context: Context, views: readonly ImportView[]): void {
 /** @throws {UsageError} if the user declines to expose permanent keys to eviction */
 async function confirmEviction(context: Context): Promise<void> {
   const views = await listImports(context.client, context.options.namespace);
-  warnOfRisks(context, views);
+  warnOfEviction(context, views);
   const keys = views
     .filter(({ phase, evictionWarning }) => phase === "following" && evictionWarning)
     .reduce((sum, { status }) => sum + (status?.sourceEviction?.keysWithoutTtl ?? 0), 0);

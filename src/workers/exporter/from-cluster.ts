@@ -22,6 +22,7 @@ const permanentErrors: readonly ErrorCode[] = [
   "INVALID_ARGUMENT",
   "PERMISSION_DENIED",
   "UNAUTHENTICATED",
+  "UNIMPLEMENTED",
   "UNKNOWN_NAMESPACE",
 ];
 const scratchShard = 0 as ShardId;
@@ -37,7 +38,7 @@ export async function exportCluster(cache: CacheClient, target: RdbExport): Prom
     const image = await readShard(cache, target, slot as Slot, engine.open(scratchShard)).catch(
       (error: unknown) => {
         deadline ??= systemClock.now() + retryMs.total;
-        requireTransient(error);
+        if (!(error instanceof CacheError) || permanentErrors.includes(error.code)) throw error;
         if (systemClock.now() > deadline) throw error;
         return delay(retryMs.pause, undefined, { signal });
       },
@@ -50,12 +51,6 @@ export async function exportCluster(cache: CacheClient, target: RdbExport): Prom
     engine.drop(scratchShard);
     while (engine.maintain());
   }
-}
-
-function requireTransient(error: unknown): void {
-  if (!(error instanceof CacheError) || permanentErrors.includes(error.code)) throw error;
-  if (error.code !== "UNIMPLEMENTED") return;
-  throw new CacheError("UNIMPLEMENTED", "a node is too old to export items; finish the upgrade");
 }
 
 async function readShard(

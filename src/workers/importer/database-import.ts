@@ -10,7 +10,6 @@ import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import { type Cluster, clusterAsRedis, syncAllNodes } from "./cluster-side.js";
 import { messageOf, textOf } from "./connection.js";
 import { Copier } from "./copier.js";
-import { recordsLosses } from "./databases.js";
 import { EventForwarder } from "./event-forwarder.js";
 import type { ImportStateStore, ImportStatus, PhaseRequest } from "./import-state-store.js";
 import { LeftBehind } from "./left-behind.js";
@@ -276,8 +275,9 @@ export class DatabaseImport {
       target,
       throwIfCancelled,
     });
-    const keys = copier.isForward && SourceOnlyKeys.atCutover(await recordsLosses(cluster.cache));
-    const leftBehind = keys ? new LeftBehind(keys, this.#source, copier) : undefined;
+    const leftBehind = copier.isForward
+      ? new LeftBehind(SourceOnlyKeys.atCutover(), this.#source, copier)
+      : undefined;
     if (isForced) {
       await this.#deps.checkDatabases();
       if (copier.isForward) await verification.recopy();

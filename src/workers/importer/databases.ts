@@ -1,11 +1,11 @@
 // Maps the databases of a source Redis server to namespaces, creating those that are missing.
 
 import { CacheError, invalid } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import { defaultNamespaceName, type ImportPhase } from "../../model/namespace-config.js";
 import type { ExportedNamespace } from "../../redis/rdb/rdb-layout.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
+import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
 import { messageOf } from "./connection.js";
 import { RedisServer } from "./redis-server.js";
 import { type SourceAddress, sourceDial } from "./source-address.js";
@@ -46,12 +46,10 @@ export async function createDatabase(
   phase: ImportPhase,
 ): Promise<void> {
   const name = `db${database}`;
-  const { version } = await admin.status();
   const first = namespaceOf(await admin.namespaces(), 0)?.config;
   const config = {
     redis_db: String(database),
-    // Without the shared memory pool, the namespaces' shares must not overlap.
-    max_bytes_pct: version >= introducedIn.grants ? "100" : "25",
+    max_bytes_pct: "100",
     keyspace_events: first?.keyspaceEvents ?? "none",
     eviction: first?.eviction ?? "adaptive",
   };
@@ -65,6 +63,7 @@ export async function createDatabase(
  * Returns each database's namespace, creating any that are missing.
  * @param exported each database's original namespace, which is matched by name
  * @throws {CacheError} INVALID_ARGUMENT when one namespace is named for several databases
+ * @throws {CacheError} CONFLICT when the cluster's version is not supported
  */
 export async function ensureNamespaces(
   cache: CacheClient,
@@ -72,6 +71,7 @@ export async function ensureNamespaces(
   named: string | undefined,
   exported?: ReadonlyMap<number, ExportedNamespace>,
 ): Promise<ReadonlyMap<number, string>> {
+  await requireSupportedCluster(cache);
   if (named !== undefined) {
     await cache.admin.namespace(named);
     if (databases.length <= 1) return new Map(databases.map((database) => [database, named]));
@@ -100,9 +100,4 @@ export async function evictionsOf({ admin }: CacheClient, name: string): Promise
   const [stats] = (await admin.namespaceStats({ name })).stats;
   const { maxBytes = 0, maxItems = 0, shrunk = 0 } = stats?.evictions ?? {};
   return maxBytes + maxItems + shrunk;
-}
-
-/** Whether the cluster records the slots in which an importing namespace loses data. */
-export async function recordsLosses({ admin }: CacheClient): Promise<boolean> {
-  return (await admin.status()).version >= introducedIn.importLosses;
 }

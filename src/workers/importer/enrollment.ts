@@ -14,7 +14,6 @@ import {
   ensureNamespaces,
   namespaceOf,
   openSource,
-  recordsLosses,
 } from "./databases.js";
 import { ImportStateStore } from "./import-state-store.js";
 import type { RedisServer } from "./redis-server.js";
@@ -203,7 +202,7 @@ export class Enrollment {
       await this.#begin(one, unbegun, phase);
       // Such a database is empty on the source, and has no cutover of its own.
       if (phase === "switched" && (view === undefined || unbegun !== undefined)) {
-        const keys = SourceOnlyKeys.atCutover(await recordsLosses(this.#deps.cache));
+        const keys = SourceOnlyKeys.atCutover();
         await this.#stateStore.setSourceOnlyKeys(one.namespace, keys.toRecord());
       }
       this.databases.push(one);

@@ -43,7 +43,7 @@ export type ImportStatus = {
   readonly oldClients: readonly string[] | null;
   /** The source's `maxmemory-policy`, and its keys without a TTL. Absent or `null` if unknown. */
   readonly sourceEviction?: { readonly policy: string; readonly keysWithoutTtl: number } | null;
-  /** Absent from importers of earlier releases, which copy a loss of data to the source. */
+  /** Only for `cachectl` of release 1.0.0-rc.3, which distrusts an importer without it. */
   readonly checksLosses?: true;
   /** The slots that are no longer copied, because the cluster lost data there after the cutover. */
   readonly lostSlots?: readonly Range[];

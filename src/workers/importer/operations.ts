@@ -4,7 +4,6 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
-import { slotsText } from "../../model/import-losses.js";
 import type { ImportPhase } from "../../model/namespace-config.js";
 import type { Range } from "../../model/slot-ranges.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
@@ -60,7 +59,6 @@ export async function changeImportPhase(
 ): Promise<void> {
   const stateStore = new ImportStateStore(cache);
   const request = { id: randomUUID(), ...change };
-  if (change.turn === "back" && !change.isForced) await checkOldImporter(cache, namespace);
   for (let seenAt = performance.now(); performance.now() - seenAt < importerTimeoutMs; ) {
     await stateStore.setPhaseRequest(namespace, request);
     await delay(pollIntervalMs);
@@ -82,20 +80,6 @@ export async function changeImportPhase(
   throw new CacheError(
     "ORIGIN_FAILED",
     `no importer is running for namespace ${namespace}; ${fix}`,
-  );
-}
-
-/** @throws {CacheError} CONFLICT if the importer would delete lost keys instead of refusing */
-async function checkOldImporter(cache: CacheClient, namespace: string): Promise<void> {
-  const [{ status, lostSlots } = {}] = await listImports(cache, namespace);
-  if (!status || status.checksLosses || lostSlots === undefined) return;
-  // Such a source may lose any key by itself.
-  if (status.sourceEviction?.policy.startsWith("allkeys-")) return;
-  throw new CacheError(
-    "CONFLICT",
-    `namespace ${namespace} has lost data in ${slotsText(lostSlots)}, which its importer of an ` +
-      "earlier release would delete from the source server: --force keeps the source's data, " +
-      "and --accept-loss replaces it",
   );
 }
 

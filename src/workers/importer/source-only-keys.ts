@@ -30,10 +30,9 @@ export class SourceOnlyKeys {
     this.#doubtfulSlots = record?.doubtfulSlots ?? allSlots;
   }
 
-  /** The state at a cutover. @param recordsLosses whether the cluster's version does */
-  static atCutover(recordsLosses: boolean): SourceOnlyKeys {
-    const doubtfulSlots = recordsLosses ? [] : allSlots;
-    return new SourceOnlyKeys({ sourceOnly: [], hasOverflowed: false, doubtfulSlots });
+  /** The state at a cutover. */
+  static atCutover(): SourceOnlyKeys {
+    return new SourceOnlyKeys({ sourceOnly: [], hasOverflowed: false, doubtfulSlots: [] });
   }
 
   /** Continues from the stored record, and from this importer's last term, which may know more. */

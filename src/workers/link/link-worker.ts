@@ -6,6 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { selfLink } from "../../model/settings.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { feedSourceOf, runFeed } from "../../sdk/near/client-feed.js";
+import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
 import { positionsSchema, StateFile } from "../../sdk/worker-state.js";
 import { type DatabasePositions, openDatabasePositions } from "./database-positions.js";
 import { Link, type LinkPorts, type LinkState, type SavedLink } from "./link.js";
@@ -15,7 +16,6 @@ import {
   linkSettings,
   type TargetSettings,
 } from "./link-options.js";
-import { registerLinks } from "./registration.js";
 import { TargetCluster } from "./target-cluster.js";
 
 export type LinkLogger = {
@@ -93,12 +93,14 @@ export class LinkWorker implements AsyncDisposable {
    * Connects to the source cluster and starts all links. The targets need not be reachable.
    * @throws {CacheError} INVALID_ARGUMENT when an option is malformed or the state is unwritable
    * @throws {CacheError} NO_PRIMARY when no node of the source can be reached
+   * @throws {CacheError} CONFLICT when the source's cluster version is not supported
    */
   static async start(options: LinkWorkerOptions, logger: LinkLogger): Promise<LinkWorker> {
     const settings = linkSettings(options);
     const { client, targets, state } = settings;
     const worker = new LinkWorker(await connect(client), state, logger);
     try {
+      await requireSupportedCluster(worker.#cache, "the source");
       const saved = await worker.#restore();
       await worker.#register(targets.map(({ name }) => name));
       for (const target of targets) await worker.#add(target, settings, saved);
@@ -138,13 +140,20 @@ export class LinkWorker implements AsyncDisposable {
     return state;
   }
 
-  /** Registers the links once per cluster, so that an operator's removal is not undone. */
+  /**
+   * Registers the links, so that callers can wait for their delivery even while no worker runs.
+   * This happens once per cluster, so that an operator's removal is not undone.
+   */
   async #register(names: readonly string[]): Promise<void> {
     const { clusterId } = this.#cache.map;
     if (clusterId === this.#registeredClusterId) return;
     this.#registeredClusterId = clusterId;
     try {
-      const links = (await registerLinks(this.#cache, names)).join(",");
+      const { admin } = this.#cache;
+      const { links: known = [] } = await admin.cluster();
+      const missing = names.filter((name) => !known.includes(name));
+      if (missing.length > 0) await admin.addLinks(missing);
+      const links = known.filter((name) => !names.includes(name)).join(",");
       if (links === "") return;
       const fields = { links, fix: "start their worker, or run: cachectl link remove NAME" };
       this.#logger.onWarning("the cluster has links that this worker does not serve", fields);

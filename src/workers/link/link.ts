@@ -241,11 +241,9 @@ export class Link {
 
   #apply(shard: NearShard, update: NearUpdate): void {
     const now = this.#now();
-    // Nodes of release 0.4 do not mark the events of a gap, and send no others with them.
-    const isUnmarked = update.gap && !update.events.some(({ gap }) => gap);
     const missed: string[] = [];
     for (const event of update.events) {
-      const names = invalidationOf(event, isUnmarked);
+      const names = invalidationOf(event);
       if (names === undefined) continue;
       if (event.cause === "local") this.#addLocal(names, now);
       else this.#add(names, now);
@@ -424,7 +422,7 @@ function isRejection(error: Error | undefined): error is CacheError {
   return error instanceof CacheError && rejectionCodes.includes(error.code);
 }
 
-function invalidationOf(event: NearUpdate["events"][number], isGap: boolean): Names | undefined {
+function invalidationOf(event: NearUpdate["events"][number]): Names | undefined {
   if (event.kind === "lost") return undefined;
   const { namespace, soft = false } = event;
   if (event.kind === "key") {
@@ -432,5 +430,5 @@ function invalidationOf(event: NearUpdate["events"][number], isGap: boolean): Na
     return { namespace, soft, kind: "keys", write, names: [byteText(event.key)] };
   }
   if (event.kind === "tag") return { namespace, soft, kind: "tags", names: [event.tag] };
-  return { namespace, soft, kind: isGap || event.gap ? "gap" : "whole", names: [] };
+  return { namespace, soft, kind: event.gap ? "gap" : "whole", names: [] };
 }

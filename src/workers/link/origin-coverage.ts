@@ -18,12 +18,5 @@ export async function unfollowedNamespaces(source: Region, target: Region): Prom
   );
   if (linked.length === 0) return [];
   const workers = await target.admin.originWorkers({ timeoutMs });
-  // A worker of an earlier release does not say which namespaces it follows.
-  if (workers.some(({ followsFor, state }) => followsFor === undefined && isFollower(state)))
-    return [];
   return linked.filter((name) => !workers.some(({ followsFor }) => followsFor?.includes(name)));
-}
-
-function isFollower(state: string): boolean {
-  return state !== "serving" && state !== "";
 }

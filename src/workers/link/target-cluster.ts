@@ -4,12 +4,12 @@
 
 import type { Names } from "../../core/changes/link/name-set.js";
 import { CacheError } from "../../model/cache-error.js";
-import { introducedIn } from "../../model/feature-versions.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import { selfLink } from "../../model/settings.js";
 import { CacheClient } from "../../sdk/cache-client.js";
 import { type LinkInvalidateOptions, linkFields } from "../../sdk/invalidator.js";
 import { reloadableClient } from "../../sdk/reloadable-client.js";
+import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
 import type { Delivery } from "./link.js";
 import type { TargetSettings } from "./link-options.js";
 import { unfollowedNamespaces } from "./origin-coverage.js";
@@ -22,6 +22,7 @@ export class TargetCluster {
   readonly #source: CacheClient;
   readonly #client: CacheClient;
   #started: Promise<void> | undefined;
+  #isSupported: boolean;
 
   /** @throws {CacheError} INVALID_ARGUMENT when the credentials are unusable */
   constructor(settings: TargetSettings, source: CacheClient) {
@@ -30,15 +31,19 @@ export class TargetCluster {
     const isSelf = settings.name === selfLink;
     this.#client = isSelf ? source : new CacheClient({ ...settings.client, timeoutMs });
     if (isSelf) this.#started = Promise.resolve();
+    this.#isSupported = isSelf;
   }
 
-  /** Resolves once the shard map is known. After a failure, the next call tries again. */
-  connect(): Promise<void> {
+  /** Resolves once the target is usable. After a failure, the next call tries again. */
+  async connect(): Promise<void> {
     this.#started ??= this.#client.start({ retry: false }).catch((error: unknown) => {
       this.#started = undefined;
       throw error;
     });
-    return this.#started;
+    await this.#started;
+    if (this.#isSupported) return;
+    await requireSupportedCluster(this.#client, "the target");
+    this.#isSupported = true;
   }
 
   /** @throws {CacheError} unless the target has confirmed, or has no such namespace */
@@ -56,16 +61,11 @@ export class TargetCluster {
     }
   }
 
-  /** @throws {CacheError} unless the target has accepted it, or is too old to support heartbeats */
+  /** @throws {CacheError} unless the target has accepted it */
   async heartbeat(beat: Heartbeat): Promise<HeartbeatReply> {
     await this.connect();
     this.#checkIdentity();
-    try {
-      return await this.#client.admin.linkHeartbeat(beat, { timeoutMs });
-    } catch (error) {
-      if (!(error instanceof CacheError) || error.code !== "UNIMPLEMENTED") throw error;
-      return { clocks: {}, missed: [] };
-    }
+    return this.#client.admin.linkHeartbeat(beat, { timeoutMs });
   }
 
   /** See {@link unfollowedNamespaces}. @throws {CacheError} if a cluster does not respond */
@@ -86,20 +86,10 @@ export class TargetCluster {
     }
   }
 
-  /** Earlier cluster versions would flush the items that a volatile policy cannot evict. */
-  async #checkGap(namespace: string): Promise<Delivery> {
-    const { admin } = this.#client;
-    const { eviction } = (await admin.namespace(namespace)).config;
-    if (!String(eviction).startsWith("volatile")) return "complete";
-    if ((await admin.cluster()).version >= introducedIn.linkState) return "sparing";
-    const text = `invalidations of ${namespace} were missed, but it has eviction=${eviction}`;
-    throw new CacheError("CONFLICT", `${text} in the target; upgrade that cluster`);
-  }
-
-  /** An older source can only fail all of its current waits. */
-  async #skipped(): Promise<Delivery> {
-    const source = await this.#source.admin.cluster({ timeoutMs }).catch(() => undefined);
-    return (source?.version ?? 0) < introducedIn.missedFlushes ? "sparing" : "skipped";
+  /** A gap spares the items that a volatile policy cannot evict. */
+  async #gapDelivery(namespace: string): Promise<Delivery> {
+    const { eviction } = (await this.#client.admin.namespace(namespace)).config;
+    return String(eviction).startsWith("volatile") ? "sparing" : "complete";
   }
 
   #check(namespace: string): void {
@@ -124,10 +114,10 @@ export class TargetCluster {
       timeoutMs,
       [linkFields]: { fromLink: true, gap, repeat, ofWrite },
     };
-    const delivery = gap ? await this.#checkGap(namespace) : "complete";
+    const delivery = gap ? await this.#gapDelivery(namespace) : "complete";
     if (gap || kind === "whole") {
       const { isSkipped } = await items.invalidateAll(options);
-      if (isSkipped) return gap ? "sparing" : this.#skipped();
+      if (isSkipped) return gap ? "sparing" : "skipped";
     } else if (kind === "tags") await items.invalidateTags(names, options);
     else {
       const keys = names.map((name) => Buffer.from(name, "latin1"));

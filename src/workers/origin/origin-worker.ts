@@ -13,6 +13,7 @@ import type { JobReport } from "../../model/worker-jobs.js";
 import type { Logger } from "../../ports/logger.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../../sdk/node-links.js";
+import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import { checkHint, Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
@@ -197,12 +198,17 @@ export class OriginWorker implements AsyncDisposable {
    * @throws {CacheError} INVALID_ARGUMENT when an option is malformed
    * @throws {CacheError} UNIMPLEMENTED when an optional package is missing
    * @throws {CacheError} NO_PRIMARY when no cache node is reachable
+   * @throws {CacheError} CONFLICT when the cluster's version is not supported
    */
   static async start(options: OriginOptions, reports: OriginReports = {}): Promise<OriginWorker> {
     const settings = originSettings(options);
     const { postgres, replicas, connections } = settings;
     const pg = postgres === undefined ? undefined : await loadPg();
     const cache = await connect(settings.client);
+    await requireSupportedCluster(cache).catch(async (error: unknown) => {
+      await cache.close();
+      throw error;
+    });
     const notice = linkNotice(settings, cache.map);
     if (notice !== undefined) reports.logger?.info(notice);
     const open: Database[] = [];

@@ -105,10 +105,10 @@ export class PurgeWorker implements AsyncDisposable {
       });
     }
     const cache = await connect(settings.client);
-    // It may still be created, so the worker keeps running. Early releases report no rules.
+    // It may still be created, so the worker keeps running.
     const { rules } = cache.map;
     for (const namespace of settings.namespaces) {
-      if (rules.size === 0 || rules.has(namespace)) continue;
+      if (rules.has(namespace)) continue;
       listener.onWarning("a namespace does not exist, or this user may not see it", {
         namespace,
         fix: "compare namespaces with cachectl namespace list; no page is purged for this one",

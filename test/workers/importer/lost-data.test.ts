@@ -47,25 +47,6 @@ describe.skipIf(!hasRedis7())("a loss after the cutover (needs redis-server 7 or
     expect((await stage.run("health")).out).not.toMatch(problem);
   });
 
-  it("is not copied by a rollback with an importer of an earlier release", async () => {
-    await using stage = await cutOver();
-    expect((await stage.run("import status")).err).not.toContain("earlier release");
-    const { progress } = DatabaseImport.prototype;
-    using _ = vi.spyOn(DatabaseImport.prototype, "progress").mockImplementation(function (
-      this: DatabaseImport,
-    ) {
-      const { checksLosses: _checks, lostSlots: _lost, ...rest } = progress.call(this);
-      return rest;
-    });
-    await eventually(async () =>
-      expect((await stage.run("import status")).err).toContain("earlier release"),
-    );
-    await reportLoss(stage, "jobs");
-    expect((await stage.run("import back")).err).toContain("earlier release would delete");
-    await stage.must("import back --force");
-    expect(await stage.redis.llen("jobs")).toBe(1000);
-  });
-
   it("is neither caused nor forgotten by resharding", async () => {
     await using stage = await cutOver();
     await reportLoss(stage, "jobs");

@@ -126,7 +126,7 @@ describe.skipIf(!hasRedis7())("a key in the source (needs redis-server 7 or newe
   });
 
   it("stays listed in an importer's next term, whichever list is newer", () => {
-    const [older, newer] = [SourceOnlyKeys.atCutover(true), SourceOnlyKeys.atCutover(true)];
+    const [older, newer] = [SourceOnlyKeys.atCutover(), SourceOnlyKeys.atCutover()];
     older.add(utf8("stored"));
     newer.add(utf8("remembered"));
     const resumed = SourceOnlyKeys.resume(older.toRecord(), newer);

@@ -102,7 +102,6 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   ] as const)("reports a source that refuses writes with %s", async (code, [name, ...args]) => {
     await using source = await RedisProcess.start();
     await using _importer = await follow(source.url);
-    expect((await run("import status")).err).not.toContain("earlier release");
     await source.client().call(name, ...args);
     await eventually(async () => {
       await expect(cache.namespace("default").set("k", "v")).rejects.toThrow(code);

@@ -28,10 +28,6 @@ it("names the linked namespaces that have an origin worker only in the source", 
     eventually(async () => expect(await unfollowedNamespaces(eu, us)).toEqual(names));
   using _inEu = connectWorker(eu, ["shop", "users", "local"]);
   await expectUnfollowed(["shop", "users"]);
-  {
-    using _ofEarlierRelease = connectWorker(us, []);
-    await expectUnfollowed([]);
-  }
   using _inUs = connectWorker(us, ["users"]);
   await expectUnfollowed(["shop"]);
   const [node] = eu.map.nodes.values();

@@ -1,14 +1,9 @@
 // Which table and which part of a row a request reaches, with a real database and two nodes.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { utf8 } from "../../../src/base/bytes.js";
 import { text } from "../../../src/sdk/index.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { checkOrigin } from "../../../src/workers/origin/origin-check.js";
 import { type OriginOptions, originSettings } from "../../../src/workers/origin/origin-options.js";
-import { Fence } from "../../../src/workers/origin/sources/fence.js";
-import { sourcesOf } from "../../../src/workers/origin/sources/sources.js";
-import { Database } from "../../../src/workers/postgres/database.js";
-import { loadPg } from "../../../src/workers/postgres/packages.js";
 import { eventually } from "../../eventually.js";
 import { startTwoNodes, type TwoNodes } from "../../support/two-nodes.js";
 import { postgresBinDir, TestPostgres } from "./own-postgres.js";
@@ -148,22 +143,5 @@ describe.skipIf(postgresBinDir() === undefined)("the tables of a namespace", () 
     expect(await check({ articles: { value: "title", on_delete: "clear" } })).toEqual([
       expect.stringMatching(/^needed .*cannot set column title/),
     ]);
-  });
-
-  it("reject the other kind of item while a node may not know their keys", async () => {
-    const namespace = "older";
-    const options = (await create(namespace, "cache"))({
-      users: { namespace, key: "user:{id}" },
-      articles: { namespace, key: "views:{id}", value: "views" },
-    });
-    const pg = await loadPg();
-    await using database = new Database(pg, postgres.url, 1);
-    const parts = { pg, database, fence: new Fence(database, () => namespace) };
-    const source = sourcesOf(originSettings(options), parts).get(namespace);
-    const rows = ["user:1", "views:1"].map((key) => ({ key: utf8(key), value: utf8("{}") }));
-    const batch = [{ batch: 1, rows, fence: undefined }];
-    expect(await source?.flush?.(namespace, batch, new AbortController().signal)).toMatchObject({
-      refused: [{ row: 1, message: expect.stringContaining("cluster version 10") }],
-    });
   });
 });

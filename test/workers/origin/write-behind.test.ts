@@ -11,7 +11,6 @@ import { readNodeConfig } from "../../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../../src/server/node/start-node.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { Fence } from "../../../src/workers/origin/sources/fence.js";
-import { TableSource } from "../../../src/workers/origin/sources/table-source.js";
 import { Database } from "../../../src/workers/postgres/database.js";
 import { loadPg } from "../../../src/workers/postgres/packages.js";
 import { cachectl, cachectlJson } from "../../cli/run-cachectl.js";
@@ -26,6 +25,7 @@ import {
   sessionMapping,
   storeCalls,
 } from "./session-cases.js";
+import { RegisteredSource } from "./sources/flush-fixture.js";
 
 const isPostgresMissing = postgresBinDir() === undefined;
 if (isPostgresMissing) process.stderr.write(`skipped: write-behind tests; ${noPostgresMessage}\n`);
@@ -65,7 +65,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     const sourceOf = (cache: string) => {
       const mapped = { schema: "public", table: "counters", mappings: [] };
       const fence = new Fence(database, () => cache);
-      return new TableSource({
+      return new RegisteredSource({
         ...{ database, fence, pg, mapped, key: new Template("{id}"), value: "n" },
       });
     };
@@ -102,7 +102,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     const fence = new Fence(database, () => "first cache");
     const key = new Template("{id}");
     const alteredOf = async (items: readonly string[], value?: string) => {
-      const source = new TableSource({ database, fence, pg, mapped, key, value });
+      const source = new RegisteredSource({ database, fence, pg, mapped, key, value });
       const parts = [part(1, ...items.map((item, id) => put(`${id}`, item)))];
       const { altered } = await source.flush(`l${value}`, parts, new AbortController().signal);
       return items.filter((_item, at) => altered?.some(({ row }) => row === at));
@@ -140,7 +140,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     const mapped = { schema: "public", table: "nulls", mappings: [] };
     const fence = new Fence(database, () => "first cache");
     const key = new Template("{id}");
-    const source = new TableSource({ database, fence, pg, mapped, key, value: "doc" });
+    const source = new RegisteredSource({ database, fence, pg, mapped, key, value: "doc" });
     const { signal } = new AbortController();
     await expect(source.write("2", Buffer.from("null"), signal)).rejects.toThrow("stored as NULL");
     await expect(source.write("01", undefined, signal)).rejects.toThrow("canonical form");
@@ -174,7 +174,7 @@ it.skipIf(isPostgresMissing)(
     const mapped = { schema: "public", table: "members", mappings: [] };
     const fence = new Fence(database, () => "refusing");
     const key = new Template("{id}");
-    const source = new TableSource({ database, fence, pg, mapped, key, value: undefined });
+    const source = new RegisteredSource({ database, fence, pg, mapped, key, value: undefined });
     const writeOf = (id: string, org = 1) => ({ key: utf8(id), value: utf8(`{"org":${org}}`) });
     const bad = ["raised", "ignored", "divided", "internal", "checked"].map((id) => writeOf(id));
     const good = Array.from({ length: 20 }, (_, i) => writeOf(`m${i}`));
@@ -213,7 +213,7 @@ describe.skipIf(isPostgresMissing)("rows in a batch", () => {
     const mapped = { schema: "public", table, mappings: [] };
     const fence = new Fence(database, () => table);
     const parts = { database, fence, pg: await loadPg(), mapped };
-    return new TableSource({ ...parts, key: new Template("{id}"), value: undefined });
+    return new RegisteredSource({ ...parts, key: new Template("{id}"), value: undefined });
   };
 
   it("are written if the table accepts them in some order", async () => {
@@ -239,7 +239,7 @@ describe.skipIf(isPostgresMissing)("rows in a batch", () => {
     await using database = new Database(pg, postgres.url, 1);
     const mapped = { schema: "public", table: "scores", mappings: [] };
     const parts = { database, fence: new Fence(database, () => "scores"), pg, mapped };
-    const source = new TableSource({ ...parts, key: new Template("{id}"), value: "score" });
+    const source = new RegisteredSource({ ...parts, key: new Template("{id}"), value: "score" });
     const flush = () => source.flush("scores", batchOf(1, put("a", { n: 1 })), signal);
     await expect(flush()).rejects.toThrow("no column score");
     await postgres.sql("ALTER TABLE public.scores RENAME renamed TO score");

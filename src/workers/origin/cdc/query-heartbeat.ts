@@ -34,7 +34,6 @@ export type QueryHeartbeatDeps = {
   readonly signal: AbortSignal;
 };
 
-/** Adapters of older releases ignore the heartbeat, and use the board until it expires. */
 export const boardTtlMs = 3000;
 const boardRenewalMs = 1500;
 /** Readers of a standby see only what it has replayed, however far the primary is ahead. */

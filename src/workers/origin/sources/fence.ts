@@ -78,12 +78,10 @@ export class Fence {
     signal: AbortSignal,
     prepareRows: () => Promise<RowWriter>,
   ): Promise<Flushed> {
-    // The batches of older nodes have no registration, and get the one known at their arrival.
-    const known = await this.prepare();
-    const registrations = parts.map(({ registration = known }) => registration);
+    await this.prepare();
     const writeRows = await prepareRows();
     const work = async (client: PoolClient): Promise<Flushed> => {
-      const yielded = await this.#raise(client, namespace, parts, registrations).catch(asStale);
+      const yielded = await this.#raise(client, namespace, parts).catch(asStale);
       return { outdated: [], ...(await writeRows(client)), ...(yielded.length > 0 && { yielded }) };
     };
     try {
@@ -93,7 +91,6 @@ export class Fence {
       if (!(error instanceof StaleRegistration)) throw error;
       this.#known = undefined;
       const registration = await this.prepare();
-      if (parts.some((part) => part.registration === undefined)) throw error;
       return { outdated: [...parts.keys()], refused: [], delayed: [], registration };
     }
   }
@@ -139,7 +136,6 @@ export class Fence {
     client: PoolClient,
     namespace: string,
     parts: readonly FlushPart[],
-    registrations: readonly string[],
   ): Promise<readonly number[]> {
     const mayYield = parts.some(({ yields, fence }) => yields && fence);
     const owners = mayYield ? await this.#ownersOf(client, namespace) : undefined;
@@ -153,7 +149,7 @@ export class Fence {
     const [raised] = rows;
     if (raised === undefined) throw new StaleRegistration(staleText);
     // ⚑ current-registration-only
-    if (registrations.some((one) => one !== raised.registration))
+    if (parts.some(({ registration }) => registration !== raised.registration))
       throw new StaleRegistration(staleText);
     for (const slot of raised.slots) slots.delete(slot);
     const outdated = new Set(Array.from(slots.values(), ({ part }) => part));

@@ -17,8 +17,6 @@ export type Written = { readonly item?: SourceItem | undefined; readonly existed
 export type FlushOptions = {
   /** Whether rows may be deferred. Default: false */
   readonly mayDelay?: boolean;
-  /** Whether all nodes honor the `byKey` of the mapping. Default: false */
-  readonly mapsByKey?: boolean;
 };
 
 export type Source = {

@@ -50,7 +50,6 @@ export class TableSource implements Source {
     const [{ mapping }, second] = this.#tables;
     if (second === undefined) return mapping;
     const byKey = this.#tables.map((table) => ({ key: table.key.text, ...table.mapping }));
-    // Older nodes apply this to all keys, so they must take no set for a whole row.
     return { isRow: mapping.isRow, columns: [], byKey };
   }
 
@@ -165,20 +164,11 @@ export class TableSource implements Source {
     namespace: string,
     parts: readonly FlushPart[],
     signal: AbortSignal,
-    { mayDelay = false, mapsByKey = false }: FlushOptions = {},
+    { mayDelay = false }: FlushOptions = {},
   ): Promise<Flushed> {
-    const { isRow } = this.#tables[0].mapping;
-    const tableOf = (key: string): TableRows => {
-      const table = this.#tableOf(key);
-      // An older node would have merged its values, or failed to merge its rows.
-      if (mapsByKey || table.mapping.isRow === isRow) return table;
-      throw new RangeError(
-        "mixing rows and value mappings in a namespace needs cluster version 10",
-      );
-    };
     return this.#fence.commit(namespace, parts, signal, async () => {
       await this.prepare();
-      const { rows, refused } = await pendingRowsOf(parts, tableOf);
+      const { rows, refused } = await pendingRowsOf(parts, (key) => this.#tableOf(key));
       return async (client) => {
         const flushed = await new RowBatch(client, rows, { signal, mayDelay }).write();
         return { ...flushed, refused: [...refused, ...flushed.refused] };

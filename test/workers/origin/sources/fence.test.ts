@@ -116,15 +116,6 @@ describe.skipIf(postgresBinDir() === undefined)("the fence", () => {
     expect(await stored()).toBe(4);
   });
 
-  it("returns for an older node, which sends no registration", async () => {
-    const live = await clusterOf("live");
-    await live.send(set(3, 3));
-    await postgres.sql("DROP SCHEMA holdfast CASCADE");
-    await expect(live.send(set(2, 2))).rejects.toThrow("the batch is repeated");
-    expect(await live.send(set(4, 4))).toMatchObject({ outdated: [] });
-    expect(await stored()).toBe(4);
-  });
-
   it.for(["directly", "through PgBouncer"])(
     "is released by a worker that freezes in a transaction, %s",
     async (how, { skip }) => {

@@ -7,6 +7,22 @@ import { TableSource } from "../../../../src/workers/origin/sources/table-source
 import type { Database } from "../../../../src/workers/postgres/database.js";
 import { loadPg } from "../../../../src/workers/postgres/packages.js";
 
+/** Gives each part that has none the current registration, as a node would. */
+export class RegisteredSource extends TableSource {
+  readonly #fence: Fence;
+
+  constructor(...args: ConstructorParameters<typeof TableSource>) {
+    super(...args);
+    this.#fence = args[0].fence;
+  }
+
+  override async flush(...[namespace, parts, ...rest]: Parameters<TableSource["flush"]>) {
+    const registration = await this.#fence.prepare();
+    const registered = parts.map((part) => ({ registration, ...part }));
+    return super.flush(namespace, registered, ...rest);
+  }
+}
+
 /** The source of a table of the schema `public`, whose key is `id`. */
 export async function tableSource(
   database: Database,
@@ -15,7 +31,7 @@ export async function tableSource(
 ): Promise<TableSource> {
   const mapped = { schema: "public", table, mappings: [] };
   const parts = { database, fence: new Fence(database, () => cluster), pg: await loadPg(), mapped };
-  return new TableSource({ ...parts, key: new Template("{id}"), value: undefined });
+  return new RegisteredSource({ ...parts, key: new Template("{id}"), value: undefined });
 }
 
 /** A set, or without a row a delete. */
