@@ -19,10 +19,8 @@ export async function confirmRemoval(
     `counting the items of namespace ${name}`,
     Promise.all([admin.namespace(name), admin.namespaceStats({ name }), admin.status()]),
   );
-  const { items = 0, unflushed: reported } = stats[0] ?? {};
+  const { items = 0, unflushed = 0 } = stats[0] ?? {};
   const isWriteBehind = config.writePolicy === "write_behind";
-  // Older clusters do not count unflushed items.
-  const unflushed = reported ?? (isWriteBehind ? items : 0);
   const isPartial =
     silentNodes.length > 0 ||
     shards.serving < shards.total ||
@@ -33,8 +31,7 @@ export async function confirmRemoval(
     contents.push(isVolatile(config.eviction) ? `up to ${count}` : count);
   }
   if (unflushed > 0 || (isWriteBehind && isPartial)) {
-    const bound = reported === undefined ? "up to " : "";
-    const count = `${bound}${countText(unflushed, "unflushed change")}`;
+    const count = countText(unflushed, "unflushed change");
     contents.push(
       `${count}, which will ${action === "Delete" ? "never" : "still"} reach the origin`,
     );

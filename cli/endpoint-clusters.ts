@@ -64,7 +64,7 @@ async function quorumAt(context: Context, [view]: readonly View[]): Promise<stri
   if (view === undefined) return [];
   await using client = clientOf(context, view.endpoint, 2 * endpointTimeoutMs);
   const status: ClusterStatus | undefined = await client.admin.status().catch(() => undefined);
-  if (status?.asOf?.confirmed !== true) return [];
+  if (status?.asOf.confirmed !== true) return [];
   return status.nodes.flatMap(({ pid, address }) => (pid === null ? [] : address));
 }
 

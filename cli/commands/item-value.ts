@@ -40,7 +40,7 @@ export async function showItem(context: Context, key: string, hit: Hit): Promise
   return exitCodes.ok;
 }
 
-/** Undefined if the item has just expired, has no primary, or is on a node of an older release. */
+/** Undefined if the item has just expired, or has no primary. */
 async function describe(context: Context, key: string): Promise<ItemView | undefined> {
   try {
     return await context.client.admin.describeItem(context.namespace, key);

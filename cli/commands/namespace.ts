@@ -12,7 +12,6 @@ import {
 import {
   assignmentProblems,
   canonicalName,
-  canonicalValue,
   configTexts,
   configToApi,
   namespaceNameProblem,
@@ -82,7 +81,7 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
   register<CreateOption>(create, async (context, call) => {
     const name = checkedName(argument(call, 0));
     const args = call.args.slice(1);
-    const assignments = call.options.queue ? await withQueueSettings(context, args) : args;
+    const assignments = call.options.queue ? withQueueSettings(context, args) : args;
     const config = checkedConfig(assignments, newNamespaceConfig);
     const { dryRun } = call.options;
     const { admin } = context.client;
@@ -248,9 +247,7 @@ function parseFields(assignments: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     assignments.map((assignment) => {
       const equals = assignment.indexOf("=");
-      const name = canonicalName(assignment.slice(0, equals));
-      // Older nodes accept only the API spelling.
-      return [name, canonicalValue(name, assignment.slice(equals + 1))];
+      return [canonicalName(assignment.slice(0, equals)), assignment.slice(equals + 1)];
     }),
   );
 }

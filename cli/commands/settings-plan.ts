@@ -32,7 +32,6 @@ export async function plannedChange(
   return { kind: "cluster", name: "", action: "update", fields };
 }
 
-/** Uses only requests that every release with cluster settings serves. */
 async function currentSettings({ client: { admin } }: Context): Promise<SettingTexts> {
   const [cluster, regions] = await Promise.all([admin.cluster(), admin.regions()]);
   return {

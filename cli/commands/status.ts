@@ -62,7 +62,7 @@ function watchStatus(context: Context): Promise<ExitCode> {
     // `asOf` without a leader, and the time left for a node, differ in every response.
     const current = JSON.stringify({
       ...record,
-      asOf: status.asOf?.confirmed,
+      asOf: status.asOf.confirmed,
       awaitedNodes: status.awaitedNodes?.map(({ node, waits }) => [node, waits]),
     });
     if (current === previous) return;
@@ -114,7 +114,7 @@ function statusRecord(status: ClusterStatus) {
   };
   const head = { clusterId, leader, term, mapVersion, nodes, shards, ...recovery, ...problems };
   const { redisRejections = {} } = status;
-  const slowNodes = slowNodeProblems(status.delays ?? []).map(({ text }) => text);
+  const slowNodes = slowNodeProblems(status.delays).map(({ text }) => text);
   const slow = slowNodes.length === 0 ? {} : { slowNodes };
   return { ...head, ...versions, lostVotes, redisRejections, ...slow, ...regions, ...freshness };
 }
@@ -164,7 +164,7 @@ function awaitedText({ awaitedNodes = [] }: ClusterStatus): [string, string][] {
 /** Explains why a full cluster holds less than its `--memory`. */
 function memoryText({ nodes, itemBytes, version }: ClusterStatus): [string, string][] {
   const total = nodes.reduce((sum, { pid, memoryBytes }) => sum + (pid ? memoryBytes : 0), 0);
-  if (itemBytes === undefined || itemBytes === null || total === 0) return [];
+  if (total === 0) return [];
   // Namespaces of a fixed size can use part of the reserve.
   const usable = Math.max(itemBytes, Math.floor(total * itemsFraction * poolFractionAt(version)));
   const reserved = Math.max(0, Math.round(100 * (1 - usable / total)));
@@ -206,7 +206,7 @@ function statusText(
 ): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
-  const warning = status.asOf === undefined ? undefined : stalenessWarning(status.asOf);
+  const warning = stalenessWarning(status.asOf);
   const servingText = `${serving} of ${total} serving`;
   const copies =
     underReplicated === 0

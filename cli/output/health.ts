@@ -16,7 +16,6 @@ export function clusterHealth(status: ClusterStatus): ClusterHealth {
     locations: members,
     hasLeader: status.leader !== null,
     leftOut: status.regions?.leftOut ?? [],
-    copies: status.copies ?? undefined,
   });
 }
 

@@ -103,16 +103,10 @@ class Sessions {
       return;
     }
     // If the user has logged out in the meantime, a slow request must not restore the session.
-    try {
-      const { stored } = await items.set(key, value, { ttl, ifPresent: true });
-      // An item may merely have expired or been evicted, but a missing row was deleted.
-      if (stored || (origin !== undefined && origin.writePolicy !== "cache")) return;
-      await items.set(key, value, { ttl, loadStamp: known.version });
-    } catch (error) {
-      // Nodes and workers up to release 0.5.0 have no conditional write-through.
-      if (!isUnsupported(error)) throw error;
-      if ((await items.lookup(key, latest)).status === "HIT") await items.set(key, value, { ttl });
-    }
+    const { stored } = await items.set(key, value, { ttl, ifPresent: true });
+    // An item may merely have expired or been evicted, but a missing row was deleted.
+    if (stored || (origin !== undefined && origin.writePolicy !== "cache")) return;
+    await items.set(key, value, { ttl, loadStamp: known.version });
   }
 
   async touch(id: string, data: StoredSession): Promise<void> {
@@ -146,14 +140,7 @@ class Sessions {
       const condition =
         current.version === 0 ? { ifPresent: true } : { ifVersion: current.version };
       const renewed = withExpiry(current.value, expiresAt);
-      try {
-        if ((await items.set(key, renewed, { ttl, ...condition })).stored) return;
-      } catch (error) {
-        if (!isUnsupported(error)) throw error;
-        // An older worker has no conditions, so write as rarely as keeps an active session alive.
-        if (gainMs > lifetimeMs / 2) await items.set(key, renewed, { ttl });
-        break;
-      }
+      if ((await items.set(key, renewed, { ttl, ...condition })).stored) return;
     }
     await items.touch(key, { ttl });
   }
@@ -328,8 +315,4 @@ class OutageWatch {
     };
     setTimeout(probe, probeMs).unref();
   }
-}
-
-function isUnsupported(error: unknown): boolean {
-  return error instanceof CacheError && error.code === "INVALID_ARGUMENT";
 }

@@ -229,22 +229,14 @@ export class Invalidator {
     return router.coordinatorOf(tagLogSlotOf(namespace), now());
   }
 
-  async #send(
+  #send(
     message: cache.v1.InvalidateRequest.$Properties,
     target: CallTarget,
   ): Promise<cache.v1.InvalidateResponse> {
     const { streams, now } = this.#parts;
-    const method = cacheServiceDefinition.invalidate;
-    if (!fitsStream(message)) return callUnary(method, message, target);
-    const startedAt = now();
-    try {
-      return await invalidateOnStream(streams, message, target, startedAt);
-    } catch (error) {
-      // Older nodes have only the unary method.
-      if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
-      const timeoutMs = target.timeoutMs - (now() - startedAt);
-      return callUnary(method, message, { ...target, timeoutMs });
-    }
+    return fitsStream(message)
+      ? invalidateOnStream(streams, message, target, now())
+      : callUnary(cacheServiceDefinition.invalidate, message, target);
   }
 
   #messageOf(request: Request, options: InvalidateOptions) {
@@ -293,9 +285,8 @@ export class Invalidator {
         const target = { pool, address, timeoutMs, signal: options.signal };
         const response = await this.#send(message, target);
         if (shared !== undefined) {
-          // An older node ignores the list.
-          const names = response.namespaces.length > 0 ? response.namespaces : [request.namespace];
-          shared.confirmed = new Set(names.filter((name) => shared.confirmed?.has(name) ?? true));
+          const names = response.namespaces.filter((name) => shared.confirmed?.has(name) ?? true);
+          shared.confirmed = new Set(names);
         }
         return receiptOf(response);
       } catch (error) {

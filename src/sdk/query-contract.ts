@@ -58,8 +58,8 @@ export type QueryBoard = {
   readonly uncached: Readonly<Record<string, TrackedTable["changes"]>>;
   /** Whether the worker also waits for replicas. */
   readonly hasReplicas: boolean;
-  /** Identifies the worker's {@link Watermark}. Older workers publish none. */
-  readonly epoch?: string;
+  /** Identifies the worker's {@link Watermark}. */
+  readonly epoch: string;
   /**
    * Whether the worker follows a standby, so that its heartbeat proves nothing about the primary.
    */

@@ -47,8 +47,8 @@ export type SetOptions = WriteOptions & {
   readonly loadStamp?: number | undefined;
   /**
    * With `loadStamp`: only tag and namespace invalidations prevent the write. By default, a later
-   * delete of the key does too, and so may deletes of other keys, which matters for old stamps. May
-   * be ignored below cluster version 4. Default: false.
+   * delete of the key does too, and so may deletes of other keys, which matters for old stamps.
+   * Default: false.
    */
   readonly ignoreDeletes?: boolean | undefined;
   /**

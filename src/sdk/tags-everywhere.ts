@@ -6,7 +6,7 @@ import type { Receipt } from "./receipt.js";
 
 export type NamespaceNames = {
   readonly names: readonly string[];
-  /** Nodes before release 0.7.0 report none. */
+  /** Those of the names that the user may not write. */
   readonly unwritable: readonly string[];
 };
 

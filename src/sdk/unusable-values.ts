@@ -2,7 +2,6 @@
 // is too large. The application has not asked for that, so irreplaceable items stay.
 
 import { CacheError } from "../model/cache-error.js";
-import { unknownModeText } from "../model/released-texts.js";
 import { copyOnly, type InvalidateOptions } from "./invalidator.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { Receipt } from "./receipt.js";
@@ -28,9 +27,9 @@ export async function dropReloadable(
   if (rules?.droppable === false) return undefined;
   const cleanup = { [copyOnly]: true, ...options };
   const receipt = await invalidate(cleanup).catch((error: unknown) => {
-    if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
-    // Nodes before 0.6.0 cannot check the item, so `droppable` has to suffice.
-    return rules && error.message.includes(unknownModeText) ? invalidate(options) : undefined;
+    // The node refuses to remove an irreplaceable item.
+    if (error instanceof CacheError && error.code === "INVALID_ARGUMENT") return undefined;
+    throw error;
   });
   return receipt?.shards[0]?.sequence;
 }

@@ -60,14 +60,14 @@ describe("status and node list", () => {
 
   it("name the nodes that block the next cluster version", async () => {
     cluster.version = {
-      clusterVersion: 1,
-      nextVersion: 2,
+      clusterVersion: 10,
+      nextVersion: 11,
       nextVersionWaitsFor: ["n2 runs an older release", "n3 cannot be reached"],
     };
-    expect((await cachectlJson([...at, "status"])).json).toMatchObject({ nextVersion: 2 });
+    expect((await cachectlJson([...at, "status"])).json).toMatchObject({ nextVersion: 11 });
     const { out } = await cachectl([...at, "status"]);
     expect(out).toMatch(
-      /\nupgrade +version 2 is blocked: n2 runs an older release, n3 cannot be reached\n/,
+      /\nupgrade +version 11 is blocked: n2 runs an older release, n3 cannot be reached\n/,
     );
   });
 
@@ -136,12 +136,10 @@ describe("namespace", () => {
   });
 
   it.each([
-    ["waits for a new cluster's version", [], true],
-    ["warns of an old node", ["n2 runs an older release"], false],
-  ])("create --queue: %s", async (_, nextVersionWaitsFor, durable) => {
-    cluster.version = { clusterVersion: 3, nextVersion: 4, nextVersionWaitsFor };
-    if (durable) setTimeout(() => Object.assign(cluster.version, { clusterVersion: 4 }), 1000);
-    const { out, err } = await cachectl([...at, "namespace", "create", "jobs", "--queue"]);
+    [[], true],
+    [["eviction=lru"], false],
+  ])("create --queue %j: durable is %s", async (given, durable) => {
+    const { out, err } = await cachectl([...at, "namespace", "create", "q", "--queue", ...given]);
     expect(out.includes("durable: true")).toBe(durable);
     expect(err).toContain(durable ? "--queue sets durable=true" : "cannot set durable=true");
   });

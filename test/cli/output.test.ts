@@ -129,7 +129,7 @@ describe("a cluster of three nodes", () => {
 
   beforeEach(async () => {
     cluster = await FakeCluster.start();
-    cluster.version = { clusterVersion: 6, itemBytes: 0 };
+    cluster.version = { clusterVersion: 10, itemBytes: 0 };
   });
 
   afterEach(() => cluster[Symbol.asyncDispose]());

@@ -123,6 +123,7 @@ export class FakeAdmin {
       nodes: this.#nodes(),
       shards: this.#shardCounts(),
       answeredBy: this.#node.id,
+      copies: 2,
       asOf: this.#asOf(),
       ...this.#cluster.version,
     };

@@ -51,7 +51,7 @@ export class FakeCluster implements AsyncDisposable {
   readonly removed = new Set<string>();
   /** Nodes that the leader cannot reach. */
   readonly fenced = new Set<string>();
-  /** The cluster version that nodes report. Those of the first release report none. */
+  /** The cluster version that nodes report. */
   version: Partial<cache.v1.GetStatusResponse.$Properties> = {};
   readonly voters = new Set(["n1", "n2", "n3"]);
   raftPeers: NonNullable<cache.v1.RaftStatusResponse.$Properties["peers"]> = [];

@@ -46,6 +46,9 @@ export class FakeData {
       if (item.delete) return { delete: this.#delete(item.delete) };
       if (item.touch) return { touch: this.#touch(item.touch) };
       if (item.increment) return { increment: this.#increment(item.increment) };
+      if ("invalidate" in item && item.invalidate) {
+        return { invalidate: this.#invalidate(item.invalidate as cache.v1.InvalidateRequest) };
+      }
       throw new Refusal("INVALID_ARGUMENT", "the item names no operation");
     } catch (error) {
       if (error instanceof Refusal) return { error: error.wire };
@@ -129,12 +132,13 @@ export class FakeData {
   #invalidate(request: cache.v1.InvalidateRequest) {
     this.#throwIfInjected("invalidate", request);
     const { items, shards, mapVersion } = this.#cluster;
-    const prefix = `${request.namespace}/`;
+    const prefixes = [request.namespace, ...request.namespaces].map((name) => `${name}/`);
     const keys = new Set(request.keys.map((key) => nameOf({ ...request, key })));
     const all = keys.size + request.tags.length === 0;
     for (const [name, item] of items) {
       const tagged = item.tags.some((tag) => request.tags.includes(tag));
-      if (name.startsWith(prefix) && (all || tagged || keys.has(name))) items.delete(name);
+      const isInScope = prefixes.some((prefix) => name.startsWith(prefix));
+      if (isInScope && (all || tagged || keys.has(name))) items.delete(name);
     }
     const touched =
       keys.size === 0 ? shards : request.keys.map((key) => this.#cluster.shardOf(key));
@@ -148,6 +152,7 @@ export class FakeData {
         achieved: 2,
         outcome: Outcome.DONE,
       })),
+      namespaces: request.namespaces,
       appliedMs: { n1: 1, n2: 2 },
       mapVersion,
     };

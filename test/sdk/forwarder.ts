@@ -1,7 +1,7 @@
 // A port on loopback that behaves like a tunnel, a closed port or a firewall that drops packets.
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { headerBytes, preface } from "../../src/protocol/stream/packets.js";
+import { preface } from "../../src/protocol/stream/packets.js";
 import { freePort } from "../support/port-block.js";
 
 /** "host:port" to forward to, or what happens to connections instead. */
@@ -13,8 +13,6 @@ export class Forwarder implements Disposable {
   connections = 0;
   /** Those connections that use the frame protocol. */
   readonly frameSockets: Socket[] = [];
-  /** Imitates an earlier release, which sends no cluster id on a socket. */
-  hidesCluster = false;
   readonly #port: number;
   readonly #sockets = new Set<Socket>();
   #server: Server | undefined;
@@ -68,8 +66,7 @@ export class Forwarder implements Disposable {
         (first: Buffer) => first[0] === preface[0] && this.frameSockets.push(socket),
       );
       socket.pipe(target);
-      if (this.hidesCluster) pipeWithEmptyAcceptance(target, socket);
-      else target.pipe(socket);
+      target.pipe(socket);
       ends.push(target);
     }
     for (const end of ends) {
@@ -81,20 +78,4 @@ export class Forwarder implements Disposable {
       });
     }
   }
-}
-
-function pipeWithEmptyAcceptance(node: Socket, client: Socket): void {
-  const payloadAt = preface.length + headerBytes;
-  let head = Buffer.alloc(0);
-  const onData = (bytes: Buffer): void => {
-    head = Buffer.concat([head, bytes]);
-    if (head[0] === preface[0]) {
-      const end = payloadAt + (head.length < payloadAt ? 0 : head.readUInt32BE(payloadAt - 4));
-      if (head.length < end) return;
-      head = Buffer.concat([preface, Buffer.alloc(headerBytes), head.subarray(end)]);
-    }
-    client.write(head);
-    node.off("data", onData).pipe(client);
-  };
-  node.on("data", onData);
 }

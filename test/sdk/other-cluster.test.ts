@@ -33,14 +33,10 @@ afterAll(async () => {
   await Promise.all([ours[Symbol.asyncDispose](), other[Symbol.asyncDispose]()]);
 });
 
-it.each([
-  ["this release", false],
-  ["an earlier release", true],
-])("verifies the socket to a node of %s", async (release, hidesCluster) => {
-  advertised.hidesCluster = hidesCluster;
+it("verifies the socket to a node", async () => {
   await advertised.set(ours.address);
   await using client = await connect({ endpoints: [advertised.address], timeoutMs });
-  const key = `of ${release}`;
+  const key = "verified";
   await itemsOf(client).set(key, "before");
   const socketBytes = (): number =>
     advertised.frameSockets.reduce((sum, one) => sum + one.bytesRead, 0);

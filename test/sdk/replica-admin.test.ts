@@ -1,6 +1,5 @@
 // The admin client repeats interrupted verifications, and never mistakes one for equality.
 import { expect, it } from "vitest";
-import { CacheError } from "../../src/model/cache-error.js";
 import { unverified } from "../../src/model/verification.js";
 import { ReplicaAdmin } from "../../src/sdk/admin/replica-admin.js";
 
@@ -11,7 +10,6 @@ function verify(responses: object[], maps = [[16_383]]) {
   const next = <T>(list: T[]) => (list.length > 1 ? list.shift() : list[0]) as T;
   const query = async (_: unknown, { shard }: { shard: number }) => {
     const response = next(responses);
-    if (response instanceof Error) throw response;
     return { ...response, shard };
   };
   const shards = async () => next(maps).map((hi, id) => ({ record: { id, slots: { lo: 0, hi } } }));
@@ -32,9 +30,4 @@ it("keeps the findings of an interrupted pass", async () => {
   const running = { ...equal, state: "running", differences: [{ node: "n2", missing: 1 }] };
   const results = await verify([running, unverified(0, "no-primary"), equal]);
   expect(results).toMatchObject([{ state: "diverged", reason: "no-primary" }]);
-});
-
-it("reports a node of an older release as incomplete", async () => {
-  const results = await verify([new CacheError("UNIMPLEMENTED", "unknown method")]);
-  expect(results).toEqual([unverified(0, "old-version")]);
 });

@@ -57,7 +57,7 @@ it.each<[string, LinkInvalidateOptions]>([
   const { token } = await users.newToken(user);
   const tls = { ca: secure.authority.ca };
   await using client = await connect({ endpoints: [secure.node.address], tls, token });
-  // An older node does not say which namespaces are unwritable.
+  // The role was revoked after the namespaces were listed.
   const listed = { names: names.slice(0, 2), unwritable: [] };
   vi.spyOn(client.admin, "namespaceNames").mockResolvedValue(listed);
   expect((await client.invalidateTags(["t"], options)).skipped).toEqual(["pages-1"]);

@@ -1,7 +1,6 @@
 // Stores each Next.js tag's revalidations in up to two ordinary items, `stale` and `expired`.
 // Freshness is normally decided in tag-guards.ts; these records add what an invalidation cannot
 // carry: the call's `expire`, and its time, for content rendered before any read from the cluster.
-// The format is that of earlier releases, whose instances rely on these records alone.
 
 import {
   callTimeout,

@@ -19,7 +19,7 @@ export type Baseline = {
   readonly ttlMs: number;
 };
 
-/** The limits of every cluster version. Instances of all releases must form the same guards. */
+/** Stored guards are grouped by these limits, so all instances must use the same ones. */
 export const tagsPerItemMax = 16;
 const tagBytesMax = 256;
 
@@ -70,8 +70,7 @@ export function staleTag(tag: string): string {
 
 /**
  * Whether none of the cluster's tags was invalidated after the baseline. The result may also be
- * false when the cluster has dropped that invalidation history and there is no guard, or, below
- * cluster version 4, after deletes of other keys.
+ * false when the cluster has dropped that invalidation history and there is no guard.
  */
 export async function areUnchanged(
   items: Items,

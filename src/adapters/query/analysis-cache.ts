@@ -84,9 +84,7 @@ export class AnalysisCache {
   ): Promise<Analysis | string> {
     try {
       if (await this.#isTransactionOpen()) return "a connection of the pool is in a transaction";
-      const { epoch } = board;
-      if (session.isReplica && epoch !== undefined)
-        return await this.#analyzeOnStandby(sql, board, epoch);
+      if (session.isReplica) return await this.#analyzeOnStandby(sql, board);
       return await analyze(sql, board, { runSql: this.#runSql, batch: this.#batch });
     } catch (error) {
       // Drizzle wraps the driver's error in one that quotes the whole query.
@@ -95,11 +93,8 @@ export class AnalysisCache {
   }
 
   /** Prevents an analysis of a standby's older schema from being cached as current. */
-  async #analyzeOnStandby(
-    sql: string,
-    board: QueryBoard,
-    epoch: string,
-  ): Promise<Analysis | string> {
+  async #analyzeOnStandby(sql: string, board: QueryBoard): Promise<Analysis | string> {
+    const { epoch } = board;
     const version = `${epoch} ${board.schemaVersion}`;
     const known = this.#schema?.version === version ? this.#schema.at : undefined;
     const at = known ?? (await this.#worker.watermark(epoch));

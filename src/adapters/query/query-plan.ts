@@ -100,10 +100,6 @@ export function allTagsOf(
 /** Why a query cannot be cached, whatever its tables are. */
 function bypassReason(values: readonly unknown[], context: PlanContext): string | undefined {
   const { state, board, analysis, options, scope } = context;
-  // An older worker has no watermark, and invalidates again for the replicas that it lists.
-  if (state.isReplica && board.epoch === undefined && !board.hasReplicas) {
-    return "it runs on a database replica, but the origin worker's configuration lists none";
-  }
   if (!state.isReplica && board.followsStandby) {
     return "it runs on the primary database, but the origin worker follows a standby";
   }

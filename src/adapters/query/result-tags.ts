@@ -27,7 +27,7 @@ export type Dependency = {
   readonly description: string;
 };
 
-/** The limits on an item's tag count and tag size that hold in every cluster version. */
+/** The limits on an item's tag count and tag size. */
 export const tagsMax = 16;
 const tagBytesMax = 256;
 

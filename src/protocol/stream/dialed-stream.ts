@@ -1,5 +1,5 @@
-// Opens a frame stream to a node on a raw socket, and falls back to a gRPC call if an older release
-// or a proxy responds. Frames are queued until the transport is chosen, so none is sent twice.
+// Opens a frame stream to a node on a raw socket, and falls back to a gRPC call if a proxy
+// responds. Frames are queued until the transport is chosen, so none is sent twice.
 
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
 import { connect as connectSecurely, type PeerCertificate, type SecureContext } from "node:tls";
@@ -34,11 +34,11 @@ export type DialOptions = Opening & {
    */
   readonly fallBack: (wasConnected: boolean, ip?: string) => FrameStream | undefined;
   /**
-   * Whether the socket is connected to the right cluster. Frames wait for the result, and use the
-   * gRPC call if it is false. Never rejects. Defaults to true.
-   * @param clusterId the id that the node sent on the socket; empty if none
+   * Whether the socket is connected to the right cluster. If not, frames use the gRPC call.
+   * Defaults to true.
+   * @param clusterId the id that the node sent on the socket; empty if it has joined no cluster
    */
-  readonly verify?: ((clusterId: string) => Promise<boolean>) | undefined;
+  readonly verify?: ((clusterId: string) => boolean) | undefined;
   /** See {@link SocketStream}. */
   readonly direct?: DirectWrite;
   /** Opens a connection without TLS. Default: `net.connect`. */
@@ -66,7 +66,7 @@ export class DialedStream implements FrameStream {
   #timer: NodeJS.Timeout | undefined;
   #wasConnected = false;
   #ip: string | undefined;
-  #phase: "opening" | "verifying" | "closed" = "opening";
+  #isOpening = true;
   #isPaused = false;
   #isEnded = false;
 
@@ -121,20 +121,12 @@ export class DialedStream implements FrameStream {
   }
 
   #onAccepted(acceptance: Buffer): void {
-    if (this.#phase !== "opening") return;
+    if (!this.#isOpening) return;
+    this.#isOpening = false;
     const { onAccepted, verify } = this.#options;
     onAccepted?.();
-    if (verify === undefined) {
-      this.#setTransport(this.#socket);
-      return;
-    }
-    clearTimeout(this.#timer);
-    this.#phase = "verifying";
-    void verify(decodeAcceptance(acceptance)).then((isVerified) => {
-      if (this.#phase === "closed" || this.#isEnded) return;
-      if (isVerified) this.#setTransport(this.#socket);
-      else this.#socket.destroy();
-    });
+    if (verify?.(decodeAcceptance(acceptance)) ?? true) this.#setTransport(this.#socket);
+    else this.#socket.destroy();
   }
 
   #setTransport(transport: FrameStream): void {
@@ -147,7 +139,7 @@ export class DialedStream implements FrameStream {
 
   #onSocketClosed(closeStatus: CloseStatus | ConnectionLoss): void {
     clearTimeout(this.#timer);
-    this.#phase = "closed";
+    this.#isOpening = false;
     const loss = "loss" in closeStatus ? closeStatus.loss : undefined;
     if (this.#transport !== undefined || this.#isEnded) {
       if (loss !== undefined && !this.#isEnded) this.#options.onLost?.();

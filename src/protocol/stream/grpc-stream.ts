@@ -1,4 +1,4 @@
-// A frame stream over a gRPC call, for clients in other languages, older releases, and proxies that
+// A frame stream over a gRPC call, for clients in other languages, and for proxies that
 // support only HTTP/2.
 
 import {

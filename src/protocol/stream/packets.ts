@@ -129,7 +129,7 @@ export type Opening = {
   readonly path: string;
   /** The value of the `authorization` header. */
   readonly authorization?: string | undefined;
-  /** The value of the `user-agent` header. Earlier releases ignore it. */
+  /** The value of the `user-agent` header. */
   readonly agent?: string | undefined;
 };
 
@@ -156,7 +156,7 @@ export function decodeOpening(bytes: Buffer): Opening | undefined {
   return { path: String(first), authorization: second?.toString(), agent: third?.toString() };
 }
 
-/** The accepting side's first frame. Earlier releases send it empty, and ignore its bytes. */
+/** The accepting side's first frame. */
 export function encodeAcceptance(clusterId: string): Buffer {
   const writer = new FrameWriter(256);
   writer.text(firstKey, clusterId);

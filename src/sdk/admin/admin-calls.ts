@@ -74,8 +74,8 @@ export class AdminCalls {
         signal: options.signal,
       },
     );
-    const asOf = freshnessOf((reply as WithAsOf).asOf);
-    if (asOf !== undefined) options.onAnswer?.(asOf);
+    const { asOf } = reply as WithAsOf;
+    if (asOf) options.onAnswer?.(freshnessOf(asOf));
     return reply;
   }
 

@@ -208,10 +208,7 @@ export class AdminClient {
     return this.#calls.change(admin.setNodeState, { node, state, reason }, options);
   }
 
-  /**
-   * Previews the moves of draining a node with {@link setNodeState}, or rejects as that would.
-   * @throws {CacheError} UNIMPLEMENTED from a node of release 0.6.0 or earlier
-   */
+  /** Previews the moves of draining a node with {@link setNodeState}, or rejects as that would. */
   async planDrain(
     drain: { readonly node: string },
     options: AdminOptions = {},

@@ -123,22 +123,20 @@ export type ClusterStatus = VersionView & {
   readonly redisRejections?: Readonly<Record<string, number>>;
   /** The responding node's URL for standalone Redis clients, if it reports one. */
   readonly redisUrl?: string;
-  /** The ids of the Raft voters. Older nodes report none. */
+  /** The ids of the Raft voters. */
   readonly voters: readonly string[];
-  /** Each node's recent delays. Older nodes report none. */
-  readonly delays?: readonly NodeDelays[];
-  /** The bytes of all replicas on the nodes that respond; null from an older node. */
-  readonly itemBytes?: number | null;
+  /** Each node's recent delays. */
+  readonly delays: readonly NodeDelays[];
+  /** The bytes of all replicas on the nodes that respond. */
+  readonly itemBytes: number;
   /** The ids of the voters that do not respond. */
   readonly silentVoters: readonly string[];
-  /**
-   * The replication factor, including the primary; may exceed the node count. Older nodes: null.
-   */
-  readonly copies: number | null;
+  /** The replication factor, including the primary; may exceed the node count. */
+  readonly copies: number;
   /** The multi-region settings; null without a home region. */
   readonly regions: RegionSettingsView | null;
-  /** The freshness of this status; undefined from nodes of version 0.1. */
-  readonly asOf: AsOf | undefined;
+  /** The freshness of this status. */
+  readonly asOf: AsOf;
   /** The id of the responding node. */
   readonly answeredBy: string;
 };
@@ -301,9 +299,8 @@ export function nodeViewsOf(nodes: readonly cache.v1.NodeStatus[]): readonly Nod
   return nodes.map(nodeViewOf).sort((a, b) => compareIds(a.id, b.id));
 }
 
-export function freshnessOf(asOf: cache.v1.AsOf.$Properties | null | undefined): AsOf | undefined {
-  if (asOf === null || asOf === undefined) return undefined;
-  const { node = "", confirmed = false, leaderlessMs = 0 } = asOf;
+export function freshnessOf(asOf: cache.v1.AsOf.$Properties | null | undefined): AsOf {
+  const { node, confirmed, leaderlessMs } = asOf ?? {};
   return { node: node ?? "", confirmed: confirmed ?? false, leaderlessMs: leaderlessMs ?? 0 };
 }
 
@@ -354,7 +351,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
         bytes: bytes ?? 0,
       })),
     })),
-    itemBytes: reply.itemBytes ?? null,
+    itemBytes: reply.itemBytes ?? 0,
     delays: reply.delays.map((one) => ({
       node: one.node ?? "",
       eventLoopMs: one.eventLoopMs ?? 0,
@@ -368,7 +365,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     ),
     voters: reply.voters,
     silentVoters: reply.silentVoters,
-    copies: reply.copies ?? null,
+    copies: reply.copies ?? 0,
     regions: reply.regions ? regionSettingsOf(reply.regions) : null,
     asOf: freshnessOf(reply.asOf),
     ...versionViewOf(reply.clusterVersion, reply),

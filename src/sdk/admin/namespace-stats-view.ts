@@ -33,8 +33,8 @@ export type NamespaceStatsView = {
   readonly evictionAgeMs: number | null;
   readonly expirations: number;
   readonly invalidations: number;
-  /** Write-behind changes that have not reached the origin. Undefined below cluster version 6. */
-  readonly unflushed?: number | undefined;
+  /** Write-behind changes that have not reached the origin. */
+  readonly unflushed: number;
 };
 
 /** The result of `admin.namespaceStats`. */
@@ -88,6 +88,6 @@ export function namespaceStatsViewOf(stats: cache.v1.NamespaceStats): NamespaceS
     evictionAgeMs: evicted === 0 ? null : Math.round(stats.evictedAgeMs / evicted),
     expirations: stats.expirations,
     invalidations: stats.invalidations,
-    unflushed: stats.unflushed ?? undefined,
+    unflushed: stats.unflushed ?? 0,
   };
 }

@@ -33,7 +33,7 @@ export type OriginWorkerView = {
   readonly writesFor: readonly string[];
   /** Namespaces for which it can flush write-behind changes. */
   readonly flushesFor: readonly string[];
-  /** Namespaces that it invalidates by CDC. Absent if it has none, or runs an earlier release. */
+  /** Namespaces that it invalidates by CDC. Absent if it has none. */
   readonly followsFor?: readonly string[];
 };
 

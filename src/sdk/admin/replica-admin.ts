@@ -111,14 +111,9 @@ export class ReplicaAdmin {
 
   async #poll(shard: number, pass: string, options: AdminOptions): Promise<ShardVerification> {
     const timed = { ...options, timeoutMs: options.timeoutMs ?? requestMs.timeout };
-    try {
-      return verificationOf(
-        await this.#deps.calls.query(admin.verifyShard, { shard, pass }, timed, requestMs.hedge),
-      );
-    } catch (error) {
-      if (!(error instanceof CacheError) || error.code !== "UNIMPLEMENTED") throw error;
-      return unverified(shard, "old-version");
-    }
+    return verificationOf(
+      await this.#deps.calls.query(admin.verifyShard, { shard, pass }, timed, requestMs.hedge),
+    );
   }
 }
 

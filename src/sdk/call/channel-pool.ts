@@ -176,8 +176,8 @@ export class ChannelPool {
   }
 
   /**
-   * Opens a request stream, on a raw socket if the node supports it. Any failure to connect also
-   * affects the channel, which reports the cause and paces retries.
+   * Opens a request stream, on a raw socket unless a proxy is in the way. Any failure to connect
+   * also affects the channel, which reports the cause and paces retries.
    * @param channel the fallback if no socket can be used
    * @param verify decides whether a socket may be used
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
@@ -209,25 +209,6 @@ export class ChannelPool {
       });
     } catch {
       return call();
-    }
-  }
-
-  /**
-   * Runs a function with a temporary channel on a new connection.
-   * @throws {CacheError} SHUTTING_DOWN when the pool is closed
-   */
-  async withNewChannel<Result>(
-    address: string,
-    use: (client: Client) => Promise<Result>,
-  ): Promise<Result> {
-    this.checkOpen();
-    const abort = new AbortController();
-    const client = this.#deps.make(address, abort.signal);
-    try {
-      return await use(client);
-    } finally {
-      client.close();
-      abort.abort();
     }
   }
 

@@ -45,13 +45,6 @@ export class Identities {
     return pending;
   }
 
-  /** Queries on a new connection, since the address may now resolve to another node. */
-  refresh(address: string): Promise<Identity | CloseStatus> {
-    return this.#pool
-      .withNewChannel(address, (client) => this.#request(client))
-      .catch((error: unknown) => unsentCloseStatus(String(error)));
-  }
-
   #request(client: Client): Promise<Identity | CloseStatus> {
     const { path, requestSerialize, responseDeserialize } = topologyServiceDefinition.getTopology;
     return new Promise((resolve) => {

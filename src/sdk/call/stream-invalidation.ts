@@ -14,7 +14,6 @@ import type { CallTarget } from "./unary-call.js";
 
 export type InvalidationStreams = Pick<NodeStreams, "submit" | "cancel">;
 
-/** @throws {CacheError} INVALID_ARGUMENT also if the node is too old for the operation */
 export function invalidateOnStream(
   streams: InvalidationStreams,
   invalidate: cache.v1.InvalidateRequest.$Properties,

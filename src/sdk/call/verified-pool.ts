@@ -110,7 +110,7 @@ export class VerifiedPool {
       else if (pool.isClosed) stream.end();
       else
         stream.release(() =>
-          pool.requestStream(target, channel, (id) => this.#isSameCluster(target, id)),
+          pool.requestStream(target, channel, (id) => id === this.#deps.map().clusterId),
         );
     });
     return stream;
@@ -158,16 +158,6 @@ export class VerifiedPool {
   close(): void {
     clearTimeout(this.#recheck);
     this.unverified.close();
-  }
-
-  /**
-   * Whether a socket that has just been accepted leads to this cluster. Earlier releases send no
-   * cluster id there, so a connection opened after the socket is checked instead.
-   */
-  async #isSameCluster(target: string, reportedId: string): Promise<boolean> {
-    const found =
-      reportedId === "" ? await this.#identities.refresh(target) : { clusterId: reportedId };
-    return "clusterId" in found && found.clusterId === this.#deps.map().clusterId;
   }
 
   #clientOf(address: string, close: () => void): Client {

@@ -164,8 +164,8 @@ export class LockCall {
     const blockMs = before.ahead > shortQueueMax ? longQueueTtlMs : waiterTtlMs / 2 + pauseMsMax;
     const { ahead, heldMs } = await this.#attempt(deadline, blockMs);
     if (ahead === 0) return;
-    // Earlier releases and FakeCache respond at once, so this becomes polling. Callers far back in
-    // the queue poll rarely, but never sleep past the holder's expiry.
+    // FakeCache responds at once, so this becomes polling. Callers far back in the queue
+    // poll rarely, but never sleep past the holder's expiry.
     const intervalMs = Math.min(
       pace.pauseMs(ahead),
       waiterTtlMs / 5,

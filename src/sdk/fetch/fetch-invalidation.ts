@@ -48,7 +48,7 @@ export class FetchInvalidation {
     const skipped = unwritable.length < names.length ? unwritable : [];
     const targets = names.filter((name) => !skipped.includes(name));
     const done = targets.length > 1 ? await this.#send(targets).catch(ignoreSingleFailure) : [];
-    // Older nodes report no unwritable namespaces, or ignore the list.
+    // One denied or deleted namespace fails the round, so the rest are invalidated one by one.
     for (const name of targets.filter((one) => !done.includes(one))) {
       await this.#send([name]).catch((error: CacheError) => {
         ignoreSingleFailure(error);

@@ -43,7 +43,7 @@ const dropReloadableFields: ProtoField[] = [
 const notFound: ProtoField = [pb.FillRequest_notFound, true];
 const linearizable: ProtoField = [pb.GetRequest_readMode, pb.ReadMode_LINEARIZABLE];
 const boundedIfDefault: ProtoField = [pb.GetRequest_boundedIfDefault, true];
-/** The default of `ttl_negative`, for nodes that do not report the setting. */
+/** The default of `ttl_negative`. Only a lease tells the setting. */
 const defaultNegativeMs = 1000;
 const defaultHardMs = 10_000;
 const hardMsMax = 60_000;
@@ -452,9 +452,7 @@ function leaseOf(reply: ProtoMessage | undefined): Lease {
  * the negative caching TTL, and without a grace period.
  */
 function nullFields(bytes: Uint8Array, [ttl]: readonly ProtoField[], lease: Lease): ProtoField[] {
-  const negativeMs = lease?.has(pb.Lease_ttlNegativeMs)
-    ? lease.number(pb.Lease_ttlNegativeMs)
-    : defaultNegativeMs;
+  const negativeMs = lease?.number(pb.Lease_ttlNegativeMs) ?? defaultNegativeMs;
   if (negativeMs === 0) return [notFound];
   const ttlMs = typeof ttl?.[1] === "number" ? Math.min(ttl[1], negativeMs) : negativeMs;
   return [

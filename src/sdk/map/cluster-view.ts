@@ -49,7 +49,7 @@ export type ClusterSettingsView = VersionView & {
   readonly autoSplit: boolean;
   /** Milliseconds to wait for a stopped node to return before its replicas are replaced. */
   readonly returnWaitMs: number;
-  /** How far a durable write is journaled before it is acknowledged. Older nodes: `off`. */
+  /** How far a durable write is journaled before it is acknowledged. */
   readonly journal: "off" | "written" | "synced";
   /** Milliseconds that durable namespaces wait for their last replicas; 0 means no limit. */
   readonly recoveryTimeoutMs: number;
@@ -71,8 +71,7 @@ export function versionViewOf(
   next: Pick<cache.v1.ClusterSettings, "nextVersion" | "nextVersionWaitsFor">,
 ): VersionView {
   const { nextVersion, nextVersionWaitsFor } = next;
-  // Nodes of the first release do not report a version. They support only version 1.
-  return { version: version || 1, nextVersion: nextVersion ?? null, nextVersionWaitsFor };
+  return { version, nextVersion: nextVersion ?? null, nextVersionWaitsFor };
 }
 
 export function clusterSettingsOf(reply: cache.v1.ClusterSettings): ClusterSettingsView {
@@ -90,7 +89,7 @@ export function clusterSettingsOf(reply: cache.v1.ClusterSettings): ClusterSetti
   const regions = reply.regions ? regionSettingsOf(reply.regions) : null;
   const links = reply.links.length > 0 ? { links: reply.links } : {};
   const events = reply.redisEvents === "node" ? ({ redisEvents: "node" } as const) : {};
-  const journal = (reply.journal || "off") as ClusterSettingsView["journal"];
+  const journal = reply.journal as ClusterSettingsView["journal"];
   const durability = { journal, recoveryTimeoutMs: reply.recoveryTimeout };
   return {
     ...versionViewOf(version, reply),

@@ -14,7 +14,7 @@ export type MeasuredRegionDeps = {
   readonly onRegion: (region: string) => void;
 };
 
-/** The gRPC health check, which nodes of every release serve immediately. */
+/** The gRPC health check, which nodes serve immediately. */
 export const healthCheck = {
   path: "/grpc.health.v1.Health/Check",
   requestSerialize: (): Buffer => Buffer.alloc(0),

@@ -14,7 +14,7 @@ export type OriginRules = {
 export type NamespaceRules = {
   /** Whether every item can be reloaded from its origin. */
   readonly droppable: boolean;
-  /** The setting `eviction`, if it is `none` or volatile. Nodes up to 0.7.0 do not report it. */
+  /** The setting `eviction`, if it is `none` or volatile. */
   readonly eviction?: string;
   /** The TTL of negative entries; 0 disables them. */
   readonly negativeMs: number;
@@ -28,7 +28,7 @@ export type NamespaceRules = {
   readonly origin?: OriginRules;
 };
 
-/** Rules by namespace name. Nodes of early releases report none. */
+/** Rules by namespace name. */
 export type AllRules = ReadonlyMap<string, NamespaceRules>;
 
 export const noRules: AllRules = new Map();
@@ -44,11 +44,10 @@ export function updateRules(
   for (const name of removed) rules.delete(name);
   for (const summary of changed) {
     const { name, droppable, eviction, ttlNegativeMs, link, ttlMaxMs, origin, homeSlot } = summary;
-    if (ttlNegativeMs === undefined || ttlNegativeMs === null) continue;
     const optional = { ...(link ? { link } : {}), ...(ttlMaxMs ? { ttlMaxMs } : {}) };
     rules.set(name ?? "", {
       droppable: droppable ?? false,
-      negativeMs: ttlNegativeMs,
+      negativeMs: ttlNegativeMs ?? 0,
       ...optional,
       ...(eviction && { eviction }),
       ...(typeof homeSlot === "number" && { homeSlot }),

@@ -3,7 +3,7 @@
 //
 // Every reader of a SessionToken ignores entries with sequence 0, so these carry the headers that
 // name each section's cluster. The issuing cluster's positions follow as ordinary entries. Those of
-// other clusters are wrapped in ignored entries, which hides them from nodes and older SDKs.
+// other clusters are wrapped in ignored entries, which hides them from nodes.
 
 import { createHash } from "node:crypto";
 import { DecodeError, Reader, Writer } from "../../base/binary.js";

@@ -1,7 +1,7 @@
 // Delivers failed invalidations once the cache is available again (PROTOCOL §14).
 //
 // Invariant: a replay removes only what eviction could remove. It is never a delete or an ordinary
-// invalidation, whatever the node's release, so the node checks every item.
+// invalidation, so the node checks every item.
 
 import { CacheError, invalid } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
@@ -194,7 +194,7 @@ export class Replayer {
         const fenced = await Promise.all(entries.map((entry) => this.#fence(group, entry)));
         if (fenced.includes(false)) pauseMs = retryMs;
       }
-      await this.#deliver(group, entries, group.terms.soft);
+      await this.#deliver(group, entries);
     } catch (error) {
       pauseMs = retryMs;
       this.#narrow(group, entries, error);
@@ -221,9 +221,9 @@ export class Replayer {
   }
 
   /** Removes the entries once a node has applied or refused them. @throws a temporary error */
-  async #deliver(group: Group, entries: readonly Entry[], soft: boolean): Promise<void> {
+  async #deliver(group: Group, entries: readonly Entry[]): Promise<void> {
     const { terms } = group;
-    const { namespace, kind, slots } = terms;
+    const { namespace, kind, slots, soft } = terms;
     const round: SharedRound | undefined =
       terms.isRepeat && terms.namespaces ? { namespaces: terms.namespaces } : undefined;
     const scope = kind === "tags" ? { [onlySlots]: slots, [sharedRound]: round } : {};
@@ -246,20 +246,10 @@ export class Replayer {
       if (refused.length > 0) this.#report(terms, refused, "refused", invalid(text));
     } catch (error) {
       if (!(error instanceof CacheError) || error.retryable) throw error;
-      // Earlier releases drop reloadable items in only one namespace at a time.
-      if (round !== undefined) {
-        this.#repeat({ ...terms, slots: allSlots }, this.#remove(group, entries), new Set());
-        return;
-      }
-      const isPlainKey = entries.length === 1 && !soft;
-      if (kind === "tags" || isPlainKey || error.code !== "INVALID_ARGUMENT") {
-        this.#report(terms, this.#remove(group, entries), "refused", error);
-        return;
-      }
-      // Nodes of release 0.6.0 accept only one key at a time, and have no soft variant.
-      for (const entry of entries) {
-        if (group.entries.has(entry.name)) await this.#deliver(group, [entry], false);
-      }
+      const removed = this.#remove(group, entries);
+      if (round === undefined) this.#report(terms, removed, "refused", error);
+      // One namespace may have refused the round. The others must still be invalidated.
+      else this.#repeat({ ...terms, slots: allSlots }, removed, new Set());
     }
   }
 
@@ -323,9 +313,7 @@ export class Replayer {
 
 /** Whether the eviction policy makes nodes refuse the replay, whatever the items are. */
 export function refusesReplay(rules: NamespaceRules | undefined, { kind }: Terms): boolean {
-  if (rules?.eviction !== undefined) return rules.eviction === "none" || kind === "tags";
-  // Older nodes report only this, which has one other cause.
-  return rules?.droppable === false && rules.origin?.writePolicy !== "write_behind";
+  return rules?.eviction !== undefined && (rules.eviction === "none" || kind === "tags");
 }
 
 function keyOf({ name }: Pick<Entry, "name">): Uint8Array {

@@ -21,6 +21,7 @@ const context: PlanContext = {
     id: "1",
     schemaVersion: "1",
     hasReplicas: false,
+    epoch: "1",
     tables: { "public.users": users },
     uncached: {},
     views: {},

@@ -222,16 +222,6 @@ it("keeps an invalidation that fails during the replay of the same key", async (
   expect(fixture.outages.hasQueued("default", healthy)).toBe(true);
 });
 
-it("sends single keys to a node of release 0.6.0", async () => {
-  fixture.onInvalidate = failing("NO_PRIMARY");
-  await timed(items.invalidateKeys(["{a}1", "{a}2"], { soft: true }));
-  fixture.onInvalidate = ({ keys }) =>
-    keys.length > 1 && Promise.reject(new CacheError("INVALID_ARGUMENT", "unknown mode"));
-  await vi.advanceTimersByTimeAsync(1000);
-  const sent = fixture.replays.map(({ targets, options }) => `${targets.keys} ${options.soft}`);
-  expect(sent).toEqual(["{a}1,{a}2 true", "{a}1 false", "{a}2 false"]);
-});
-
 it("reports what it drops, which then blocks nothing", async () => {
   fixture.onInvalidate = failing("NO_PRIMARY");
   const { dropped, outages } = fixture;
