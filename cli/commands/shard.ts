@@ -1,7 +1,7 @@
 // `cachectl shard list|show|move|split|merge|failover`: shows which nodes host which slots, and
 // performs online resharding and planned failovers.
 
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { slotCount } from "../../src/model/slot.js";
 import type { AdminClient, OperationView, ShardStatus } from "../../src/sdk/index.js";
 import { CacheError } from "../../src/sdk/index.js";
@@ -136,45 +136,40 @@ function addFailover(shard: Command, register: RegisterVerb): void {
     .description("promote a backup to primary without data loss (planned failover)")
     .argument("<id>", "shard ID")
     .option("--to <node>", "node to promote (default: the best in-sync backup)")
-    // No node supports it yet. It is passed on, so that the cluster refuses it with a clear error.
-    .addOption(new Option("--force", "proceed even if the primary does not step down").hideHelp())
     .option("--reason <text>", "reason to record in the history")
     .option("--wait", "wait until the new primary is installed");
-  register<{ to?: string; force?: boolean; reason?: string; wait?: boolean }>(
-    failover,
-    async (context, call) => {
-      const { admin } = context.client;
-      const id = shardArgument(argument(call, 0));
-      const { to, force, reason, wait } = call.options;
-      const before = await fetchShard(admin, id);
-      const work = admin.failover({ shard: id, to, force, reason });
-      const change = await unlessApplied(
-        context.change(`failing over shard ${id}`, work),
-        async () => {
-          return to !== undefined && primaryOf(await fetchShard(admin, id)) === to;
-        },
-      );
-      if (change === undefined) {
-        const result = shardRecord(await fetchShard(admin, id));
-        return context.emit({ shard: id, index: null, operation: null, result }, () => {
-          return `${to} is already the primary of shard ${id}`;
-        });
-      }
-      if (change.conflicts.includes(id)) {
-        throw new CacheError("CONFLICT", `shard ${id} changed concurrently; check it and retry`);
-      }
-      const epoch = before.record.epoch;
-      const after = wait ? await awaitNewPrimary(context, { id, epoch }) : undefined;
-      const record = { index: change.index, operation: change.id };
-      return context.emit(
-        { shard: id, ...record, ...(after ? { result: shardRecord(after) } : {}) },
-        () =>
-          after === undefined
-            ? `failover of shard ${id} started (operation ${change.id})`
-            : failoverText(id, primaryOf(before), primaryOf(after)),
-      );
-    },
-  );
+  register<{ to?: string; reason?: string; wait?: boolean }>(failover, async (context, call) => {
+    const { admin } = context.client;
+    const id = shardArgument(argument(call, 0));
+    const { to, reason, wait } = call.options;
+    const before = await fetchShard(admin, id);
+    const work = admin.failover({ shard: id, to, reason });
+    const change = await unlessApplied(
+      context.change(`failing over shard ${id}`, work),
+      async () => {
+        return to !== undefined && primaryOf(await fetchShard(admin, id)) === to;
+      },
+    );
+    if (change === undefined) {
+      const result = shardRecord(await fetchShard(admin, id));
+      return context.emit({ shard: id, index: null, operation: null, result }, () => {
+        return `${to} is already the primary of shard ${id}`;
+      });
+    }
+    if (change.conflicts.includes(id)) {
+      throw new CacheError("CONFLICT", `shard ${id} changed concurrently; check it and retry`);
+    }
+    const epoch = before.record.epoch;
+    const after = wait ? await awaitNewPrimary(context, { id, epoch }) : undefined;
+    const record = { index: change.index, operation: change.id };
+    return context.emit(
+      { shard: id, ...record, ...(after ? { result: shardRecord(after) } : {}) },
+      () =>
+        after === undefined
+          ? `failover of shard ${id} started (operation ${change.id})`
+          : failoverText(id, primaryOf(before), primaryOf(after)),
+    );
+  });
 }
 
 /** An aborted handover also starts a new epoch, with the same primary. */

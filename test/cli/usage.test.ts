@@ -90,8 +90,6 @@ describe("help", () => {
       expect(out).toMatch(/^Usage: cachectl/);
     }
     expect((await cachectl(["get", "--help"])).out).toContain("--endpoints");
-    // Nodes do not support a forced failover.
-    expect((await cachectl(["shard", "failover", "--help"])).out).not.toContain("--force");
   });
 
   it("goes to stderr with exit code 2 when the subcommand is missing", async () => {
