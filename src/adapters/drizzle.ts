@@ -4,13 +4,11 @@
 
 import { CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
-import { type DrizzleOption, drizzleOption, type Invalidation } from "./query/drizzle-option.js";
-import { CachedSession, type Session } from "./query/drizzle-session.js";
+import { CachedSession, type Invalidation, type Session } from "./query/drizzle-session.js";
 import type { QueryCacheOptions } from "./query/query-types.js";
 
 export type { CacheSource } from "./item-source.js";
 export { cached, type Runnable } from "./query/cached.js";
-export type { DrizzleOption } from "./query/drizzle-option.js";
 export type {
   Explained,
   QueryCacheOptions,
@@ -32,11 +30,6 @@ type Database = {
 const wrappedSessions = new WeakSet<Session>();
 
 /**
- * Creates Drizzle's `cache` option: `drizzle(pool, { cache: holdfastCache(cache) })`.
- * @deprecated Use `holdfastCache(cache, drizzle(pool))`. Drizzle 1.0 has no such option.
- */
-export function holdfastCache(cache: CacheSource, options?: QueryCacheOptions): DrizzleOption;
-/**
  * Makes a Drizzle database object serve queries from the cache whenever that is safe, and returns
  * it: `holdfastCache(cache, drizzle(pool))`. It may also be the result of `withReplicas`.
  * @throws {CacheError} INVALID_ARGUMENT unless it uses PostgreSQL with a pool. The settings and
@@ -45,21 +38,15 @@ export function holdfastCache(cache: CacheSource, options?: QueryCacheOptions): 
 export function holdfastCache<Db extends { readonly _: unknown }>(
   cache: CacheSource,
   db: Db,
-  options?: QueryCacheOptions,
-): Db;
-export function holdfastCache(
-  cache: CacheSource,
-  second: object = {},
   options: QueryCacheOptions = {},
-): object {
-  if (!("session" in second)) return drizzleOption((db) => wrap(cache, db as Database, second));
-  const db = second as Database;
-  db.$cache = { invalidate: wrap(cache, db, options) };
-  if (db.$primary !== undefined && db.$replicas === undefined) {
+): Db {
+  const database = (db ?? {}) as unknown as Database;
+  database.$cache = { invalidate: wrap(cache, database, options) };
+  if (database.$primary !== undefined && database.$replicas === undefined) {
     const text = "this version of Drizzle hides its replicas; apply holdfastCache to each of them";
     process.emitWarning(text, "HoldfastWarning");
   }
-  for (const replica of db.$replicas ?? []) {
+  for (const replica of database.$replicas ?? []) {
     if (wrappedSessions.has(replica.session) || isSingleConnection(replica.$client)) continue;
     replica.$cache = { invalidate: wrap(cache, replica, options) };
   }
@@ -73,7 +60,9 @@ function wrap(
   options: QueryCacheOptions,
 ): (targets: Invalidation) => Promise<void> {
   if (typeof session?.prepareQuery !== "function" || !("buildSelectQuery" in (dialect ?? {}))) {
-    throw invalidArgument("db must be a PostgreSQL database object from `drizzle(pool)`");
+    throw invalidArgument(
+      "expected a PostgreSQL database object: holdfastCache(cache, drizzle(pool))",
+    );
   }
   if (Reflect.get(session.constructor, Symbol.for("drizzle:entityKind")) === "PostgresSession") {
     throw invalidArgument(

@@ -404,21 +404,15 @@ export class NamespaceClient<Value> {
    * @throws {CacheError} DEADLINE_EXCEEDED if the lock is not acquired within `wait`
    * @throws {CacheError} CONFLICT if the lock was lost while `work` ran
    */
-  lock<Result>(
+  async lock<Result>(
     key: Key,
     work: (held: Held) => Promise<Result> | Result,
-    options?: LockOptions,
-  ): Promise<Result>;
-  /** The same, with the options before the work. */
-  lock<Result>(
-    key: Key,
-    options: LockOptions,
-    work: (held: Held) => Promise<Result> | Result,
-  ): Promise<Result>;
-  async lock(key: Key, second: unknown, third: unknown = {}): Promise<unknown> {
-    const [work, options] = typeof second === "function" ? [second, third] : [third, second];
-    const call = new LockCall(this.#sender(key), key, lockSettings(options as LockOptions));
-    return call.run(work as (held: Held) => unknown);
+    options: LockOptions = {},
+  ): Promise<Result> {
+    if (typeof work !== "function") {
+      throw invalid("work must be a function: lock(key, work, options)");
+    }
+    return new LockCall(this.#sender(key), key, lockSettings(options)).run(work);
   }
 
   /**

@@ -14,7 +14,7 @@ import { durationOf } from "./item-fields.js";
 import type { NearSettings } from "./near/near-cache.js";
 import { type SecurityOptions, securityOf } from "./security-options.js";
 import type { OpenTelemetry } from "./telemetry/open-telemetry.js";
-import { type OptionNames, warnUnknownOptions } from "./unknown-options.js";
+import { type OptionNames, refuseOption, warnUnknownOptions } from "./unknown-options.js";
 
 /** The default endpoints: the local cluster that `npm start` runs. */
 export const defaultEndpoints: readonly string[] = [
@@ -88,8 +88,6 @@ export type ConnectOptions = SecurityOptions & {
    * usually applies first.
    */
   readonly maxAttempts?: number | undefined;
-  /** Another spelling of `maxAttempts`. It applies if both are given. */
-  readonly attemptsMax?: number | undefined;
   /**
    * The client's name in logs and invalidation traces, 1 to 39 characters. A random suffix is
    * always appended for deduplicating writes. Default: the random part alone.
@@ -135,7 +133,6 @@ const connectOptionNames: OptionNames<ConnectOptions> = {
   timeoutMs: true,
   tryTimeoutMs: true,
   maxAttempts: true,
-  attemptsMax: true,
   clientId: true,
   near: true,
   hotKeys: true,
@@ -189,6 +186,7 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
       `expected options such as { endpoints: ["host:7401"] }, not ${redactUrl(String(options))}`,
     );
   }
+  refuseOption(options, "attemptsMax", "maxAttempts");
   warnUnknownOptions("connect", options, connectOptionNames);
   checkedBoolean("shared", options.shared ?? false);
   const { outageTtl, replayInvalidations = true } = options;
@@ -219,8 +217,8 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
       timerMsMax,
     ),
     attemptsMax: checkedPositive(
-      "attemptsMax",
-      options.attemptsMax ?? clampedAttempts(options.maxAttempts),
+      "maxAttempts",
+      options.maxAttempts ?? defaultAttemptsMax,
       attemptsLimit,
     ),
     clientId: clientId(id === "" ? unique : `${id}.${unique}`),
@@ -351,9 +349,4 @@ function checkedTelemetry(api: OpenTelemetry | undefined): OpenTelemetry | undef
 function checkedPositive(name: string, value: number, max: number): number {
   if (Number.isFinite(value) && value > 0 && value <= max) return value;
   throw invalid(`${name} must be a number above 0 and at most ${max}, not ${value}`);
-}
-
-/** Release 0.6.0 ignored `maxAttempts`, so values such as 0 and Infinity must still connect. */
-function clampedAttempts(given = 0): number {
-  return given > 0 ? Math.min(given, attemptsLimit) : defaultAttemptsMax;
 }

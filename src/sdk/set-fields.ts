@@ -6,9 +6,8 @@ import { noNumericOptions, numericOptionsOf } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
 import { type Encoded, encodedOf, noFields } from "../protocol/wire/request-frames.js";
 import { type CallOptions, callOptionNames } from "./call-options.js";
-import { graceAlias } from "./grace-alias.js";
 import { checkedInteger, clampedDuration, type Ttl, tagList } from "./item-fields.js";
-import type { OptionNames } from "./unknown-options.js";
+import { type OptionNames, refuseOption } from "./unknown-options.js";
 
 /** Options of every write. */
 export type WriteOptions = CallOptions & {
@@ -35,8 +34,6 @@ export type SetOptions = WriteOptions & {
    * Default: the namespace's `ttl_grace`.
    */
   readonly grace?: number | string | undefined;
-  /** Another spelling of `grace`, in milliseconds. It applies if both are given. */
-  readonly graceMs?: number | undefined;
   /** Shortens the TTL by a random amount up to this percentage. Default: `ttl_jitter_pct`. */
   readonly ttlJitterPct?: number | undefined;
   /**
@@ -73,7 +70,6 @@ export const setOptionNames: OptionNames<SetOptions> = {
   ifVersion: true,
   sourceVersion: true,
   grace: true,
-  graceMs: true,
   ttlJitterPct: true,
   loadStamp: true,
   ignoreDeletes: true,
@@ -89,7 +85,10 @@ const noTags: readonly string[] = [];
 export function encodeExtraFields(options: SetOptions): Encoded {
   const tags = options.tags ?? noTags;
   const condition = conditionOf(options);
-  const numbers = numericOptionsOf(withGraceMs(options));
+  const numbers = numericOptionsOf({
+    graceMs: graceOf(options),
+    ttlJitterPct: options.ttlJitterPct,
+  });
   const ignoreDeletes = options.ignoreDeletes ? true : undefined;
   const isPlain = tags.length === 0 && numbers === noNumericOptions && !ignoreDeletes;
   if (isPlain && condition === undefined) return noFields;
@@ -97,10 +96,10 @@ export function encodeExtraFields(options: SetOptions): Encoded {
   return encodedOf(cache.v1.SetRequest.encode(fields).finish());
 }
 
-function withGraceMs(options: SetOptions): SetOptions {
-  const grace = graceAlias(options.grace);
-  if (grace === undefined || options.graceMs !== undefined) return options;
-  return { graceMs: clampedDuration("grace", grace, 0), ttlJitterPct: options.ttlJitterPct };
+/** The grace period of a set or load in milliseconds. @throws {CacheError} INVALID_ARGUMENT */
+export function graceOf(options: Pick<SetOptions, "grace">): number | undefined {
+  refuseOption(options, "graceMs", "grace");
+  return options.grace === undefined ? undefined : clampedDuration("grace", options.grace, 0);
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when it cannot be a load stamp */

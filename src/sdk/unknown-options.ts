@@ -1,6 +1,8 @@
 // Emits process warnings for unknown options, which JavaScript callers would not otherwise notice,
 // and for TTLs so small that they were probably meant as seconds.
 
+import { invalid } from "../model/cache-error.js";
+
 /** The set of all option names of a type. */
 export type OptionNames<Options> = { readonly [Name in keyof Required<Options>]: true };
 
@@ -30,6 +32,14 @@ export function warnUnknownOptions(method: string, options: object | null, names
   const { ttl } = options as { readonly ttl?: unknown };
   if (typeof ttl !== "number" || ttl <= 0 || ttl >= secondMs) return;
   warnOnce("ttl", `ttl: ${ttl} means ${ttl} milliseconds; write "${ttl}s" for seconds`);
+}
+
+/**
+ * For a misspelling that would change the call's effect if it were ignored.
+ * @throws {CacheError} INVALID_ARGUMENT with the correct name
+ */
+export function refuseOption(options: object, wrong: string, correct: string): void {
+  if (wrong in options) throw invalid(`there is no option ${wrong}; use ${correct}`);
 }
 
 function warnOnce(key: string, text: string): void {

@@ -84,25 +84,15 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     expect(await ownPosts(db)).toEqual([{ content: "inside" }]);
   });
 
-  it.for([
-    [
-      "an option that was created before an await",
-      async () => {
-        const cache = holdfastCache(fixture.cache, fixture.options);
-        await pool.query("SELECT 1");
-        return drizzle(pool, { cache });
-      },
-    ],
-    ["Neon over HTTP", async () => holdfastCache(fixture.cache, neonOn(pool), fixture.options)],
-  ] as const)("caches and invalidates with %s", async ([content, open], { skip }) => {
-    skip(isDrizzle1 && content.includes("option"), "Drizzle 1.0 has no cache option");
-    const other = await open();
+  it("caches and invalidates with Neon over HTTP", async () => {
+    const content = "over HTTP";
+    const other = holdfastCache(fixture.cache, neonOn(pool), fixture.options);
     const read = async () =>
       await other.select({ content: posts.content }).from(posts).where(eq(posts.id, 2));
     await read();
     expect(await fixture.outcomes(read)).toEqual(["hit"]);
     const write = other.update(posts).set({ content }).where(eq(posts.id, 2));
-    await ("batch" in other ? other.batch([write]) : write);
+    await other.batch([write]);
     expect(await read()).toEqual([{ content }]);
   });
 
@@ -140,9 +130,9 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
   });
 
   it("accepts per-query options and preserves result types", async () => {
-    const raw = () => cached(fixture.cache, db.select().from(names), { tables: ["users"] });
+    const raw = () => cached(db.select().from(names), { tables: ["users"] });
     await eventually(async () => expect(await fixture.outcomes(raw)).toEqual(["hit"]));
-    const fresh = () => cached(fixture.cache, db.query.users.findFirst(), { fresh: true });
+    const fresh = () => cached(db.query.users.findFirst(), { fresh: true });
     expect(await fixture.outcomes(fresh)).toEqual(["database: the option fresh is set"]);
     const [dan] = await db
       .select()

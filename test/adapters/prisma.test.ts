@@ -115,8 +115,7 @@ describe.skipIf(isMissing || isPrismaMissing)("cached Prisma queries", () => {
     const raw = () => prisma.$queryRawUnsafe(sql);
     await raw();
     expect((await fixture.outcomes(raw)).join()).toContain("it is raw SQL: name its tables");
-    const withTables = () =>
-      cached(fixture.cache, prisma.$queryRawUnsafe(sql), { tables: ["users"] });
+    const withTables = () => cached(prisma.$queryRawUnsafe(sql), { tables: ["users"] });
     await withTables();
     expect(await fixture.outcomes(withTables)).toEqual(["hit"]);
     expect(await withTables()).toEqual([{ n: 3n }]);

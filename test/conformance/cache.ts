@@ -150,7 +150,7 @@ export function cacheConformance(
     ];
     for (const invalidate of invalidations) {
       const [key = ""] = uniqueKeys("soft");
-      await items().set(key, "old", { tags: [key], graceMs: 600_000 });
+      await items().set(key, "old", { tags: [key], grace: 600_000 });
       await invalidate(key);
       expect(await items().get(key)).toBeUndefined();
       expect(await items().getOrLoad(key, () => "new")).toBe("old");

@@ -94,7 +94,7 @@ export function clientConformance(
     expect(await items().get(key)).toBe("5");
   });
 
-  it.each([{ grace: "10m" }, { graceMs: 600_000 }])("takes %j in sets and loads", async (grace) => {
+  it.each([{ grace: "10m" }, { grace: 600_000 }])("takes %j in sets and loads", async (grace) => {
     const [written = "", loaded = "", tag = ""] = uniqueKeys("written", "loaded", "tag");
     await items().set(written, "old", { tags: [tag], ...grace });
     await items().getOrLoad(loaded, () => "old", { tags: [tag], ...grace });
@@ -107,7 +107,7 @@ export function clientConformance(
 
   it("serves nothing stale without a grace period or after a hard invalidation", async () => {
     const [both = "", graceless = "", tag = ""] = uniqueKeys("both", "graceless", "tag");
-    await items().set(both, "old", { tags: [both, tag], graceMs: 600_000 });
+    await items().set(both, "old", { tags: [both, tag], grace: 600_000 });
     await items().set(graceless, "old", { tags: [tag] });
     await items().invalidateTags([tag], { soft: true });
     await items().invalidateTags([both]);
@@ -179,21 +179,21 @@ export function clientConformance(
   it("rejects out-of-range arguments, before starting any load", async () => {
     const [key = ""] = uniqueKeys("range");
     const tags = Array.from({ length: limits.tagsPerItemMax + 1 }, (_, index) => `${index}`);
-    const wrong: Pick<SetOptions, "tags" | "ttlJitterPct" | "graceMs">[] = [
+    const wrong: Pick<SetOptions, "tags" | "ttlJitterPct" | "grace">[] = [
       { tags },
       { tags: [""] },
       { tags: ["ü".repeat(129)] },
       { ttlJitterPct: 101 },
       { ttlJitterPct: -1 },
-      { graceMs: -1 },
-      { graceMs: 0.5 },
+      { grace: -1 },
+      { grace: 0.5 },
     ];
     for (const options of wrong) {
       expect(await errorCode(items().set(key, "v", options))).toBe("INVALID_ARGUMENT");
     }
     expect(await errorCode(items().getOrLoad(key, () => "v", { tags }))).toBe("INVALID_ARGUMENT");
     expect(await items().get(key)).toBeUndefined();
-    const allowed = { tags: tags.slice(1), ttlJitterPct: 100, graceMs: 0 };
+    const allowed = { tags: tags.slice(1), ttlJitterPct: 100, grace: 0 };
     expect((await items().set(key, "v", allowed)).stored).toBe(true);
   });
 

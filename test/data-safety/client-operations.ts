@@ -90,7 +90,7 @@ const sdk = [
       items.invalidateKeys([key], replay(true)),
     "sdk invalidateTags: replay": ({ items }, key) => items.invalidateTags([key], replay(false)),
     "sdk limit": ({ items }, key) => items.limit(key, { max: 1, per: "1m" }),
-    "sdk lock": ({ items }, key) => items.lock(key, { ttl: "10s", wait: 0 }, () => undefined),
+    "sdk lock": ({ items }, key) => items.lock(key, () => undefined, { ttl: "10s", wait: 0 }),
     "fetch get": (c, key) => fetchOf(c).get(key),
     "fetch set: stamped": async (c, key) => fetchOf(c).set(key, loaded, await stampOf(c, key)),
   }),

@@ -50,15 +50,19 @@ it("keeps locks through a primary crash and fences late writes", async () => {
   const work = async (at: number): Promise<void> => {
     const locks = clients[at % clients.length]?.namespace("locks");
     for (let round = 0; round < 8; round++) {
-      await locks?.lock("job", { ttl: "10s" }, async ({ fence }) => {
-        maxHolders = Math.max(maxHolders, ++holders);
-        await delay(10);
-        expect(fence).toBeGreaterThan(row.fence);
-        row.fence = fence;
-        row.writes++;
-        fences.push(fence);
-        holders--;
-      });
+      await locks?.lock(
+        "job",
+        async ({ fence }) => {
+          maxHolders = Math.max(maxHolders, ++holders);
+          await delay(10);
+          expect(fence).toBeGreaterThan(row.fence);
+          row.fence = fence;
+          row.writes++;
+          fences.push(fence);
+          holders--;
+        },
+        { ttl: "10s" },
+      );
     }
   };
   const workers = Promise.all([0, 1, 2, 3, 4].map(work));

@@ -103,7 +103,7 @@ const calls: Readonly<Record<string, (context: CallContext) => Promise<void>>> =
     const items = itemsOf(client, "locks");
     const limit = { max: 1, per: "1h" };
     const use = (key: string) =>
-      items.lock(key, { ttl: "1m" }, () => items.limit(`${key}.limit`, limit));
+      items.lock(key, () => items.limit(`${key}.limit`, limit), { ttl: "1m" });
     await Promise.all(keys.map(use));
     for (const key of keys) {
       expect(await itemsOf(directClient, "locks").limit(`${key}.limit`, limit)).toMatchObject({

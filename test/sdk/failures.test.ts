@@ -388,8 +388,8 @@ describe("a refusal", () => {
     expect(pending).toBe(1);
   });
 
-  it.each(["maxAttempts", "attemptsMax"])("is retried at most %s times", async (option) => {
-    await using limited = await connect({ endpoints: cluster.endpoints, [option]: 4 });
+  it("is retried at most maxAttempts times", async () => {
+    await using limited = await connect({ endpoints: cluster.endpoints, maxAttempts: 4 });
     let pending = 0;
     for (const node of cluster.nodes) {
       node.intercept = () => {

@@ -28,7 +28,7 @@ it("does not report a refusal once some keys were invalidated", async () => {
 it("lists all unconfirmed recipients across primaries", async () => {
   await using cluster = await FakeCluster.start();
   // Retries go to any node, so the last attempts of all parts could meet at one.
-  await using client = await connect({ endpoints: cluster.endpoints, attemptsMax: 1 });
+  await using client = await connect({ endpoints: cluster.endpoints, maxAttempts: 1 });
   const items = client.namespace("default", { codec: text });
   for (const node of cluster.nodes) {
     node.intercept = (kind) =>

@@ -60,7 +60,7 @@ it("warns once of options that it ignores, and of seconds given as milliseconds"
       ttl: 5000,
       staleTtl: 1,
       timeoutMs: 1,
-      graceMs: 1,
+      grace: 1,
     } as object);
   }
   const closed = await connect({ endpoint: "h:1", endpoints: [] } as object).catch(String);

@@ -1,6 +1,6 @@
 // `cached(query, options)`: runs one ORM query with its own cache options.
 
-import { type Cache, CacheError } from "../../sdk/index.js";
+import { CacheError } from "../../sdk/index.js";
 import { withOptions } from "./query-cache.js";
 import type { QueryOptions } from "./query-types.js";
 
@@ -18,18 +18,15 @@ export type Runnable<Result> =
  * `holdfastCache`, which tracks transactions and writes; see docs/guides/query-caching.md.
  * @throws {CacheError} INVALID_ARGUMENT if `query` is not a query
  */
-export function cached<Result>(
+export async function cached<Result>(
   query: Runnable<Result>,
   options?: QueryOptions,
-): Promise<Awaited<Result>>;
-/** The same, with a client that is ignored. */
-export function cached<Result>(
-  cache: Cache | (() => Promise<Cache>),
-  query: Runnable<Result>,
-  options?: QueryOptions,
-): Promise<Awaited<Result>>;
-export function cached(...args: unknown[]): Promise<unknown> {
-  return runQuery(startsWithQuery(args) ? args : args.slice(1));
+): Promise<Awaited<Result>> {
+  if (!startsWithQuery([query, options])) {
+    const text = "query must be an ORM query or a function: cached(query, options)";
+    throw new CacheError("INVALID_ARGUMENT", text);
+  }
+  return (await runQuery([query, options])) as Awaited<Result>;
 }
 
 /** Both a client and a query can be given as a function, so the second argument decides. */

@@ -5,7 +5,6 @@ import type { EventEmitter } from "node:events";
 import type { CacheSource } from "../item-source.js";
 import { type Rows, type RunSql, runEach, type Statement } from "./database-session.js";
 import type { Decoders, TypeParsers } from "./decoding.js";
-import type { Invalidation } from "./drizzle-option.js";
 import {
   canSkipDecoding,
   decodeRows,
@@ -20,6 +19,12 @@ import { QueryCache, withOptions, writesOf } from "./query-cache.js";
 import type { Load, Prelude } from "./query-load.js";
 import type { QueryCacheOptions, TableUse, Write } from "./query-types.js";
 import { classify } from "./sql-lexer.js";
+
+/** The argument of `db.$cache.invalidate`. */
+export type Invalidation = {
+  readonly tags?: string | string[];
+  readonly tables?: string | object | (string | object)[];
+};
 
 type Run = () => Promise<unknown>;
 type Fields = Readonly<Record<string | symbol, unknown>>;

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { uptime } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { continuousClock } from "../../base/continuous-clock.js";
-import { CacheError, invalid } from "../../model/cache-error.js";
+import { CacheError } from "../../model/cache-error.js";
 import { longQueueTtlMs, shortQueueMax } from "../../model/coordination/lock-queue.js";
 import { limits } from "../../model/limits.js";
 import { isAccessError } from "../access-errors.js";
@@ -105,9 +105,6 @@ export class LockCall {
    * its error is the `cause`.
    */
   async run<Result>(work: (held: Held) => Promise<Result> | Result): Promise<Result> {
-    if (typeof work !== "function") {
-      throw invalid("work must be a function: lock(key, work, options)");
-    }
     const fence = await this.#acquire();
     const lost = new AbortController();
     const { signal } = this.#settings;

@@ -49,6 +49,14 @@ export function parseMs(name: string, given: number | string, min = 0): number {
   );
 }
 
+/** The grace period of a set or load in milliseconds. */
+export function graceOf(options: {
+  readonly grace?: number | string | undefined;
+}): number | undefined {
+  if ("graceMs" in options) throw invalid("there is no option graceMs; use grace");
+  return options.grace === undefined ? undefined : parseMs("grace", options.grace);
+}
+
 /** @param at the field number of `ttl_ms`, which `no_ttl` follows */
 export function ttlFields(ttl: Ttl | undefined, at: number): ProtoField[] {
   if (ttl === undefined || ttl === "default") return [];

@@ -3,7 +3,6 @@
 
 import * as pb from "../../gen/fields.js";
 import type { Codec } from "../codec.js";
-import { graceAlias } from "../grace-alias.js";
 import type { Key, Ttl } from "../item-fields.js";
 import { tagsFor, ttlFor } from "../load/computed-options.js";
 import type { Loader, LoadOptions, LoadStatus } from "../load/load-options.js";
@@ -15,6 +14,7 @@ import {
   checkKey,
   checkTags,
   concernOf,
+  graceOf,
   parseMs,
   ttlFields,
 } from "./fetch-fields.js";
@@ -92,7 +92,6 @@ export class FetchLoad<Value> {
     options: LoadOptions<Value>,
   ) {
     const { ttl, tags = [], hardTimeout = defaultHardMs, onStatus } = options;
-    const { grace = graceAlias(options.graceMs) } = options;
     if (typeof loader !== "function") throw invalid("loader must be a function");
     if (onStatus !== undefined && typeof onStatus !== "function")
       throw invalid("onStatus must be a function");
@@ -115,7 +114,7 @@ export class FetchLoad<Value> {
     this.#outageMs = parseMs("outageTtl", outageTtl);
     this.#fillFields = [
       [pb.FillRequest_ttlJitterPct, checkInteger("ttlJitterPct", options.ttlJitterPct, 100)],
-      [pb.FillRequest_graceMs, grace === undefined ? undefined : parseMs("grace", grace)],
+      [pb.FillRequest_graceMs, graceOf(options)],
       [pb.FillRequest_writeConcern, concernOf(options)],
     ];
   }

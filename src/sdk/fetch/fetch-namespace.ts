@@ -4,7 +4,6 @@ import * as pb from "../../gen/fields.js";
 import type { SetResult } from "../call/operation.js";
 import type { CallOptions } from "../call-options.js";
 import type { Codec, TextFor } from "../codec.js";
-import { graceAlias } from "../grace-alias.js";
 import type { InvalidateOptions } from "../invalidator.js";
 import type { Key } from "../item-fields.js";
 import type { Loader, LoadOptions } from "../load/load-options.js";
@@ -19,7 +18,7 @@ import {
   checkTags,
   concernOf,
   conditionOf,
-  parseMs,
+  graceOf,
   ttlFields,
 } from "./fetch-fields.js";
 import { FetchInvalidation } from "./fetch-invalidation.js";
@@ -88,7 +87,6 @@ export class FetchNamespace<Value> {
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   async set(key: Key, value: Value, options: SetOptions = {}): Promise<SetResult> {
     const { tags = [], ttlJitterPct, loadStamp } = options;
-    const grace = options.graceMs ?? graceAlias(options.grace);
     const item = checkKey(key);
     const condition = conditionOf(options);
     const fields: ProtoField[] = [
@@ -98,7 +96,7 @@ export class FetchNamespace<Value> {
       ...ttlFields(options.ttl, pb.SetRequest_ttlMs),
       [pb.SetRequest_ttlJitterPct, checkInteger("ttlJitterPct", ttlJitterPct, 100)],
       [pb.SetRequest_tags, checkTags(tags)],
-      [pb.SetRequest_graceMs, grace === undefined ? undefined : parseMs("grace", grace)],
+      [pb.SetRequest_graceMs, graceOf(options)],
       [pb.SetRequest_condition, condition && encodeMessage([condition])],
       [pb.SetRequest_writeConcern, concernOf(options)],
       [pb.SetRequest_loadStamp, checkInteger("loadStamp", loadStamp)],

@@ -64,7 +64,7 @@ export type StampedSetOptions = {
   readonly ttl: Ttl | undefined;
   readonly tags: readonly string[];
   readonly ttlJitterPct: number | undefined;
-  readonly graceMs: number | undefined;
+  readonly grace: number | undefined;
   readonly loadStamp: number;
   readonly ifAbsent: true;
 };
@@ -356,7 +356,7 @@ export class LoadCalls<Value> {
         if (value === undefined || loadStamp === 0) return "skipped";
         const stamped = { loadStamp, ifAbsent: true } as const;
         const ttl = ttlMs < 0 ? "none" : ttlMs || undefined;
-        const options = { ttl, tags, ttlJitterPct, graceMs, ...stamped };
+        const options = { ttl, tags, ttlJitterPct, grace: graceMs, ...stamped };
         return (await set(key, value.original, options)).stored ? "stored" : "suspect";
       }
       const ttl = ttlFields(ttlMs);

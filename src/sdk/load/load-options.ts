@@ -4,10 +4,8 @@ import { invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 import { checkCallOptions, noOptions } from "../call-options.js";
-import { graceAlias } from "../grace-alias.js";
 import {
   checkedInteger,
-  clampedDuration,
   concernOf,
   durationOf,
   type Key,
@@ -15,6 +13,7 @@ import {
   tagList,
   ttlOf,
 } from "../item-fields.js";
+import { graceOf } from "../set-fields.js";
 import type { OptionNames } from "../unknown-options.js";
 
 /** The argument passed to a loader. */
@@ -71,8 +70,6 @@ export type LoadOptions<Value> = {
    * or after a failed one (stale-if-error). Default: the namespace's `ttl_grace`.
    */
   readonly grace?: number | string | undefined;
-  /** Another spelling of `grace`, in milliseconds. It is ignored if both are given. */
-  readonly graceMs?: number | undefined;
   /**
    * How long the loading caller waits for the new value when a stale one is available; other
    * callers get the stale value. Default: 0, which returns it at once and reloads in the
@@ -122,7 +119,6 @@ export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
   ttl: true,
   tags: true,
   grace: true,
-  graceMs: true,
   softTimeout: true,
   hardTimeout: true,
   cacheTimeout: true,
@@ -164,7 +160,6 @@ const defaults = settingsOf<unknown>({});
 function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
   checkCallOptions(options);
   const { ttl, tags = [], softTimeout, hardTimeout, ttlJitterPct, onStatus } = options;
-  const { grace = graceAlias(options.graceMs) } = options;
   if (typeof ttl !== "function") ttlOf(ttl);
   if (onStatus !== undefined) checkFunction("onStatus", onStatus);
   if (ttlJitterPct !== undefined) checkedInteger("ttlJitterPct", ttlJitterPct, 0, 100);
@@ -175,7 +170,7 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
     tags: typeof tags === "function" ? tags : tagList(tags),
     hasTags: typeof tags === "function" || tags.length > 0,
     freshMs: 0,
-    graceMs: grace === undefined ? undefined : clampedDuration("grace", grace, 0),
+    graceMs: graceOf(options),
     softMs: durationOf("softTimeout", softTimeout ?? 0, 0, max),
     hardMs: durationOf("hardTimeout", hardTimeout ?? loadLeaseMs, 1, max),
     cacheMs:

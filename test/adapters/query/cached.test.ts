@@ -5,24 +5,32 @@ import { holdfastCache, cached as kysely } from "../../../src/adapters/kysely.js
 import { cached as others } from "../../../src/adapters/query/cached.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 
-describe.each(Object.entries({ kysely, others }))("cached for %s", (_name, cached) => {
+describe("the arguments", () => {
   const cache = new FakeCache();
   const connect = async () => cache;
   const execute = async () => "rows";
 
-  it("runs every kind of query, with or without a client and options", async () => {
+  it("are any kind of query with optional options, and for Kysely a client first", async () => {
     for (const query of [execute, { execute }, execute()]) {
       for (const options of [undefined, { ttl: "1h" }]) {
-        expect(await cached(query, options)).toBe("rows");
-        expect(await cached(cache, query, options)).toBe("rows");
-        expect(await cached(connect, query, options)).toBe("rows");
+        expect(await others(query, options)).toBe("rows");
+        expect(await kysely(query, options)).toBe("rows");
+        expect(await kysely(cache, query, options)).toBe("rows");
+        expect(await kysely(connect, query, options)).toBe("rows");
       }
     }
   });
 
-  it("does not mistake a client for the query", async () => {
-    await expect(cached(cache as never)).rejects.toThrow("query must be");
-    await expect(cached(connect, "SELECT 1" as never)).rejects.toThrow("query must be");
+  it("never take a client for the query", async () => {
+    await expect(kysely(cache as never)).rejects.toThrow("query must be");
+    await expect(kysely(connect, "SELECT 1" as never)).rejects.toThrow("query must be");
+    for (const client of [cache, connect]) {
+      for (const query of [execute, { execute }]) {
+        await expect(others(client as never, query as never)).rejects.toThrow(
+          "cached(query, options)",
+        );
+      }
+    }
   });
 });
 

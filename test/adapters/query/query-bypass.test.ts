@@ -195,8 +195,7 @@ describe.skipIf(isMissing)("a connection", () => {
     const count = (from: typeof db) => from.user["count"]?.() as Promise<unknown>;
     const text = (from: typeof db) => from.$queryRawUnsafe("select id from items");
     for (const read of [count, text]) {
-      const runCached = (run: () => Promise<unknown>) =>
-        prisma.cached(fixture.cache, run, { tables: ["items"] });
+      const runCached = (run: () => Promise<unknown>) => prisma.cached(run, { tables: ["items"] });
       await untilHit(() => runCached(() => read(db)));
       expect(await cacheUses(() => runCached(() => db.$transaction(read)))).toEqual([]);
       expect(await cacheUses(() => runCached(() => db.$transaction([read(db)])))).toEqual([]);

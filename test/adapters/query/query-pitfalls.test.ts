@@ -59,9 +59,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     return pools.at(-1) as pg.Pool;
   };
   const newDrizzle = () =>
-    isDrizzle1
-      ? holdfastCache(fixture.cache, drizzle({ client: newPool() }), fixture.options)
-      : drizzle(newPool(), { cache: holdfastCache(fixture.cache, fixture.options) });
+    holdfastCache(fixture.cache, drizzle({ client: newPool() }), fixture.options);
   const newKysely = (pool = newPool()) =>
     new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
   const runCached = <Result>(query: { execute(): Promise<Result> }, overrides: QueryOptions = {}) =>
@@ -91,14 +89,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     await fixture?.[Symbol.asyncDispose]();
   });
 
-  it.skipIf(isDrizzle1)("supports Drizzle's cache option for several databases", async () => {
-    const cache = holdfastCache(fixture.cache, fixture.options);
-    const both = [drizzle(newPool(), { cache }), drizzle({ client: newPool(), cache })];
-    expect("$client" in {}).toBe(false);
-    for (const one of both) {
-      expect(one.$client).toBeInstanceOf(pg.Pool);
-      await expectInvalidated(() => one.select().from(items), 1);
-    }
+  it.skipIf(isDrizzle1)("supports Drizzle's $withCache and $cache.invalidate", async () => {
     const tagged = () => db.select().from(items).where(eq(items.id, 1)).$withCache({ tag: "t" });
     for (const targets of [{ tags: "t" }, { tables: items }]) {
       await untilHit(tagged);
@@ -207,7 +198,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
       "select current_setting('app.user', true)": "it reads a session setting",
     };
     for (const [query, reason] of Object.entries(reasons)) {
-      const run = () => cachedDrizzle(fixture.cache, db.execute(sql.raw(query)), { tables });
+      const run = () => cachedDrizzle(db.execute(sql.raw(query)), { tables });
       expect(await outcomeOf(run)).toContain(reason);
     }
     const scanOutcome = (table: keyof Tables, overrides: QueryOptions = {}) =>

@@ -24,7 +24,7 @@ it.skipIf(postgresBinDir() === undefined)("survives a lost connection in a miss"
   });
   const db = holdfastCache(fixture.cache, drizzle({ client: pool }), fixture.options);
   const read = (tag: string) =>
-    cached(fixture.cache, async () => await db.execute("SELECT id FROM notes"), { tags: [tag] });
+    cached(async () => await db.execute("SELECT id FROM notes"), { tags: [tag] });
   await eventually(async () => expect(await fixture.outcomes(() => read("warm"))).toEqual(["hit"]));
   for (const [tag, statement] of Object.entries({ query: /FROM notes/, begin: /^begin/i })) {
     breaksAt = statement;

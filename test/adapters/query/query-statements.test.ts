@@ -1,6 +1,5 @@
 // Statement analysis in the query cache, tested without a database.
-import { expect, it, onTestFinished, vi } from "vitest";
-import { holdfastCache } from "../../../src/adapters/drizzle.js";
+import { expect, it, vi } from "vitest";
 import {
   CachedConnection,
   type Connection,
@@ -74,15 +73,6 @@ it.each([
     else record.recordMiss(`${1000 + (at % given.keys)}hash`, given.loadMs, 0);
   }
   expect([record.hitsRarely(0), record.hitsRarely(80_000)]).toEqual([given.isBypassed, false]);
-});
-
-it("removes the setter of an option that Drizzle 1.0 ignores, and warns", () => {
-  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  onTestFinished(() => warn.mockRestore());
-  holdfastCache(() => Promise.reject(new Error("unused")));
-  Object.assign({ session: { arrays: () => [] } }, { $client: {} });
-  expect("$client" in {}).toBe(false);
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining("Drizzle 1.0"), "HoldfastWarning");
 });
 
 it("passes Kysely's cancellation to the connection that runs the query", async () => {

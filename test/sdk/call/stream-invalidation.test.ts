@@ -10,7 +10,7 @@ onVirtualTime();
 
 it("sends an invalidation while many others await their confirmation", async () => {
   await using cluster = await FakeCluster.start({ nodes: 1 });
-  await using client = await connect({ endpoints: cluster.endpoints, attemptsMax: 1 });
+  await using client = await connect({ endpoints: cluster.endpoints, maxAttempts: 1 });
   const items = client.namespace("default");
   cluster.stalledTags.add("stalled");
   const stalled = Array.from({ length: 600 }, () =>

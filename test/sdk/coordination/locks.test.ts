@@ -15,7 +15,7 @@ it("runs callers one at a time, in FIFO order, with increasing tokens", async ()
   const done: { readonly name: number; readonly fence: number }[] = [];
   let running = 0;
   const work = (name: number) =>
-    locks.lock("invoice:42", {}, async ({ fence, signal }) => {
+    locks.lock("invoice:42", async ({ fence, signal }) => {
       expect(++running).toBe(1);
       await delay(5);
       expect(signal.aborted).toBe(false);
@@ -33,13 +33,13 @@ it("runs callers one at a time, in FIFO order, with increasing tokens", async ()
 
 it("releases the lock on failure, and leaves the queue when the caller aborts", async () => {
   const locks = new FakeCache().namespace("locks");
-  const broken = locks.lock("a", {}, () => Promise.reject(new Error("broken")));
+  const broken = locks.lock("a", () => Promise.reject(new Error("broken")));
   await expect(broken).rejects.toThrow("broken");
   const holder = new AbortController();
-  const held = locks.lock("a", { signal: holder.signal }, untilAborted);
+  const held = locks.lock("a", untilAborted, { signal: holder.signal });
   const once = locks.lock("a", () => "never", { wait: 0 });
   await expect(once).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
-  const aborted = locks.lock("a", { signal: AbortSignal.timeout(30) }, () => "never");
+  const aborted = locks.lock("a", () => "never", { signal: AbortSignal.timeout(30) });
   await expect(aborted).rejects.toMatchObject({ name: "TimeoutError" });
   const next = locks.lock("a", () => "next");
   holder.abort();
@@ -51,11 +51,15 @@ it("aborts the work when the lock cannot be renewed, and nothing is left unhandl
   const cache = new FakeCache();
   const locks = cache.namespace("locks");
   let reason: unknown;
-  const call = locks.lock("a", { ttl: "1s" }, async (held) => {
-    cache.refuse("NO_PRIMARY");
-    await untilAborted(held);
-    reason = held.signal.reason;
-  });
+  const call = locks.lock(
+    "a",
+    async (held) => {
+      cache.refuse("NO_PRIMARY");
+      await untilAborted(held);
+      reason = held.signal.reason;
+    },
+    { ttl: "1s" },
+  );
   await expect(call).rejects.toMatchObject({ code: "CONFLICT" });
   expect(reason).toMatchObject({ code: "CONFLICT" });
 });
@@ -64,13 +68,17 @@ it("detects a lock lost during a process pause", async () => {
   const cache = new FakeCache();
   const locks = cache.namespace("locks");
   const fences: number[] = [];
-  const call = locks.lock("a", { ttl: "1s" }, async (held) => {
-    fences.push(held.fence);
-    // On the cluster's clock, this holder's TTL expires.
-    cache.advance("2s");
-    await locks.lock("a", {}, ({ fence }) => void fences.push(fence));
-    await delay(600_000, undefined, { signal: held.signal });
-  });
+  const call = locks.lock(
+    "a",
+    async (held) => {
+      fences.push(held.fence);
+      // On the cluster's clock, this holder's TTL expires.
+      cache.advance("2s");
+      await locks.lock("a", ({ fence }) => void fences.push(fence));
+      await delay(600_000, undefined, { signal: held.signal });
+    },
+    { ttl: "1s" },
+  );
   await expect(call).rejects.toMatchObject({ code: "CONFLICT", cause: { name: "AbortError" } });
   expect(fences[1]).toBeGreaterThan(fences[0] ?? 0);
 });
@@ -96,10 +104,14 @@ it("elects one leader, and another when it stops", async () => {
 it("waits through a failover, and holds a lock of many weeks", async () => {
   const cache = new FakeCache();
   cache.refuse("NO_PRIMARY");
-  const call = cache.namespace("locks").lock("a", { ttl: "30d" }, async ({ signal }) => {
-    await delay(20);
-    return signal.aborted;
-  });
+  const call = cache.namespace("locks").lock(
+    "a",
+    async ({ signal }) => {
+      await delay(20);
+      return signal.aborted;
+    },
+    { ttl: "30d" },
+  );
   await delay(20);
   cache.refuse(undefined);
   expect(await call).toBe(false);
@@ -158,14 +170,18 @@ it.for(["returns", "waits"])(
       syncBuiltinESMExports();
     });
     const cache = new FakeCache();
-    const held = cache.namespace("locks").lock("a", { ttl: "1h" }, async (lock) => {
-      const [wall, uptime] = [Date.now(), os.uptime()];
-      vi.spyOn(Date, "now").mockReturnValue(wall + 7_200_000);
-      vi.spyOn(os, "uptime").mockReturnValue(uptime + 7200);
-      syncBuiltinESMExports();
-      cache.advance("2h");
-      if (next === "waits") await untilAborted(lock);
-    });
+    const held = cache.namespace("locks").lock(
+      "a",
+      async (lock) => {
+        const [wall, uptime] = [Date.now(), os.uptime()];
+        vi.spyOn(Date, "now").mockReturnValue(wall + 7_200_000);
+        vi.spyOn(os, "uptime").mockReturnValue(uptime + 7200);
+        syncBuiltinESMExports();
+        cache.advance("2h");
+        if (next === "waits") await untilAborted(lock);
+      },
+      { ttl: "1h" },
+    );
     await expect(held).rejects.toMatchObject({ code: "CONFLICT" });
   },
 );

@@ -63,7 +63,7 @@ it("does not give a caller a value read before an earlier invalidation", async (
     invalidator: { run },
     keys: { page: () => Promise.resolve({ keys: [], cursor: 0 }) },
   });
-  await items.set("k", "old", { ttl: 10, graceMs: 60_000 });
+  await items.set("k", "old", { ttl: 10, grace: 60_000 });
   store.now += 10;
   let arrive: () => void = () => undefined;
   transit = new Promise((resolve) => {

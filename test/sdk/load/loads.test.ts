@@ -369,7 +369,7 @@ describe("a load", () => {
     const values = cache.namespace("default", { codec: json<string>() });
     const broken = ["a", "b", "c", "d", "e", "f"];
     await items().setMany(broken.map((key) => [key, "{"]));
-    await items().set("old", "{", { ttl: 10, graceMs: 1000 });
+    await items().set("old", "{", { ttl: 10, grace: 1000 });
     await items().set("good", '"kept"');
     cache.advance(10);
     const load = vi.fn(() => "new");

@@ -306,7 +306,7 @@ describe("with a near cache that lags", () => {
   describe.each(reads)("%s beyond the time budget", (name, read) => {
     it.each(changes)("uses a copy that is %s, and checks it", async (state, change) => {
       const items = client.namespace("default", { codec: text });
-      const { version } = await items.set("product", "old", { tags: ["price"], graceMs: 600_000 });
+      const { version } = await items.set("product", "old", { tags: ["price"], grace: 600_000 });
       await change(items);
       makeNearCachesLag(version);
       const { beginRead } = RunningLoader.prototype;

@@ -88,7 +88,7 @@ describe("a failing origin with a stale value available", () => {
     const { cache, items } = fake();
     const problems: ClientEvents["loadTrouble"][] = [];
     cache.on("loadTrouble", (problem) => void problems.push(problem));
-    await items.set("k", "old", { ttl: 10, graceMs: 3_600_000 });
+    await items.set("k", "old", { ttl: 10, grace: 3_600_000 });
     cache.advance(10);
     const fail = vi.fn((): Promise<never> => Promise.reject(new Error("origin is down")));
     const request = async (): Promise<void> => {
@@ -119,7 +119,7 @@ describe("a failing origin with a stale value available", () => {
       client.namespace("default", { codec: text }),
     );
     if (first === undefined || second === undefined) throw new Error("two clients");
-    await first.set("k", "old", { ttl: 1, graceMs: 3_600_000 });
+    await first.set("k", "old", { ttl: 1, grace: 3_600_000 });
     await eventually(async () => expect(await first.get("k")).toBeUndefined());
     const fail = vi.fn((): Promise<never> => Promise.reject(new Error("origin is down")));
     for (let failures = 1; failures <= 2; failures++) {

@@ -43,7 +43,7 @@ export const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby",
 const pollMs = 10;
 const flushAfterMs = 50;
 /** Overrides the namespace's settings, which are meant for results. */
-const exactTtl = { ttlJitterPct: 0, graceMs: 0 };
+const exactTtl = { ttlJitterPct: 0, grace: 0 };
 
 export class QueryHeartbeat {
   readonly #deps: QueryHeartbeatDeps;
