@@ -1,5 +1,6 @@
 // The polling loop of `status --watch` and `history --follow`.
 
+import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../src/model/cache-error.js";
 import type { Context } from "./context.js";
 import { type ExitCode, exitCodes } from "./exit-code.js";
@@ -17,7 +18,6 @@ export async function watch<Result>(
 ): Promise<ExitCode> {
   const stop = new AbortController();
   const { signal } = stop;
-  let wake = (): void => {};
   const loop = async (): Promise<void> => {
     let state: "starting" | "connected" | "failing" = "starting";
     while (!signal.aborted) {
@@ -34,13 +34,9 @@ export async function watch<Result>(
         if (state === "connected") context.note(`cachectl: ${error.message}; retrying`);
         state = "failing";
       }
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-        setTimeout(resolve, intervalMs);
-      });
+      await delay(intervalMs, undefined, { signal }).catch(() => undefined);
     }
   };
-  signal.addEventListener("abort", () => wake());
   await context.stoppable(() => stop.abort(), loop());
   return exitCodes.ok;
 }

@@ -2,6 +2,7 @@
 // given as `field=value` and validated locally; `--wait` returns once every shard has applied the
 // change.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import {
   type NamespaceConfig,
@@ -226,7 +227,7 @@ async function awaitApplied(
       const absent = error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE";
       if (!absent || performance.now() > deadline) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await delay(20);
   }
 }
 

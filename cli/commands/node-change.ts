@@ -1,6 +1,7 @@
 // `cachectl node add|drain|remove|reload`: rebalances shards onto a node, drains or decommissions
 // it, or reloads its configuration. The cluster keeps serving throughout.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import { CacheError, type NodeView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
@@ -176,7 +177,7 @@ async function awaitRegistration(context: Context, name: string): Promise<NodeVi
       hasAdvised = true;
       if (performance.now() > deadline) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await delay(100);
   }
 }
 

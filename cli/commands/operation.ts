@@ -1,6 +1,7 @@
 // `cachectl operation list|show|watch|cancel`, and the shared code with which other commands wait
 // for a long-running operation and show its progress (unless `--detach` is given).
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import { CacheError, type ChangeView, type OperationView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
@@ -246,7 +247,7 @@ export async function awaitCompletion(
     if (performance.now() > deadline) {
       throw new CacheError("DEADLINE_EXCEEDED", resumeHint);
     }
-    await new Promise((resolve) => setTimeout(resolve, pollMs));
+    await delay(pollMs);
   }
 }
 

@@ -1,6 +1,7 @@
 // `cachectl shard list|show|move|split|merge|failover`: shows which nodes host which slots, and
 // performs online resharding and planned failovers.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import { slotCount } from "../../src/model/slot.js";
 import type { AdminClient, OperationView, ShardStatus } from "../../src/sdk/index.js";
@@ -193,7 +194,7 @@ async function awaitNewPrimary(
         const text = `shard ${before.id} has no new primary yet; see \`cachectl shard show\``;
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }
-      await new Promise((resolve) => setTimeout(resolve, 50));
+      await delay(50);
     }
   };
   return context.withProgress(

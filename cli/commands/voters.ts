@@ -1,6 +1,7 @@
 // `cachectl raft add|promote|remove|replace|transfer`: Raft membership changes and leadership
 // transfer. Each command returns once the change is committed.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import { CacheError, type NodeView, type RaftView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
@@ -120,7 +121,7 @@ async function awaitChange(
       if (performance.now() > deadline) {
         throw new CacheError("DEADLINE_EXCEEDED", `timed out waiting until ${what}; ${see}`);
       }
-      await new Promise((resolve) => setTimeout(resolve, pollMs));
+      await delay(pollMs);
     }
   };
   const backgroundWork = `the membership change continues; ${see}`;

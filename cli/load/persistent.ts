@@ -1,6 +1,7 @@
 // The retry loop of the load generators: repeats a request until it succeeds or times out. The time
 // from first attempt to success measures an outage as an application would see it.
 
+import { setTimeout as delay } from "node:timers/promises";
 import { CacheError, type CallOptions } from "../../src/sdk/index.js";
 
 /** The default time in milliseconds after which a request counts as failed. */
@@ -82,7 +83,7 @@ export async function retry(
         outcomes.recordFailure(startedAt, cause);
         return false;
       }
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      await delay(pauseMs);
     }
   }
 }

@@ -3,6 +3,7 @@
 // Calls then go to a configured endpoint of the same node. If there is none, they go through
 // another node, which relays or forwards them.
 
+import { setTimeout as delay } from "node:timers/promises";
 import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
 import { targetOf } from "../../protocol/stream/dialing.js";
@@ -412,7 +413,7 @@ export class VerifiedPool {
 }
 
 function pause(ms: number): Promise<undefined> {
-  return new Promise((resolve) => setTimeout(() => resolve(undefined), ms).unref());
+  return delay(ms, undefined, { ref: false });
 }
 
 /** The first address that is found, or else the failure of the first search. */

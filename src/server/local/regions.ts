@@ -1,5 +1,6 @@
 // Assigns the nodes of a local cluster to regions, and sets the home region.
 
+import { setTimeout as delay } from "node:timers/promises";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
 import { UsageError } from "../config/flags.js";
@@ -50,7 +51,7 @@ export async function setHomeRegion(options: {
       if (!(changed instanceof NoResponse)) return undefined;
       reason = changed.reason;
       // A new cluster accepts the change a few seconds after it starts.
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      await delay(pauseMs);
     }
     return signal.aborted ? undefined : reason;
   } finally {
