@@ -1,12 +1,11 @@
 // Implements the `Logger` interface with pino, as JSON lines.
 
-import { openSync } from "node:fs";
+import { mkdirSync, openSync } from "node:fs";
 import { dirname } from "node:path";
 import { pino } from "pino";
 import type { LogFields, Logger } from "../ports/logger.js";
 import type { LogLevel } from "./log-level.js";
 import { LogSink } from "./log-sink.js";
-import { makeDirectory } from "./make-directory.js";
 
 export type PinoLogger = Logger & {
   /** Sets the minimum level to write. */
@@ -63,6 +62,6 @@ export function openPinoLogger(options: PinoLoggerOptions = {}): PinoLogger {
 
 /** Opens the file before anything is logged, so that a wrong path is reported at the start. */
 function openLog(file: string): number {
-  makeDirectory(dirname(file));
+  mkdirSync(dirname(file), { recursive: true });
   return openSync(file, "a");
 }
