@@ -6,9 +6,8 @@ import { limits } from "../src/model/limits.js";
 import type { Key } from "../src/sdk/index.js";
 import type { Context } from "./context.js";
 import { UsageError } from "./exit-code.js";
-import { type KeyFileFlag, readKeys } from "./key-file.js";
+import { type KeyFileFlag, readKeys, readKeyText } from "./key-file.js";
 import { jsonBytes } from "./output/json.js";
-import { readText } from "./saved-file.js";
 import { type Call, choiceOption, collect } from "./verb.js";
 
 export const keyFormats = ["lines", "json"] as const;
@@ -20,19 +19,6 @@ export type KeyListFlags = KeyFileFlag & {
 };
 
 const batchBytesMax = 1024 * 1024;
-
-const severalFields = "seems to have several fields, but is taken as one key";
-/** Signs that literal lines are not what their author meant. */
-const suspiciousLines: readonly (readonly [RegExp, string])[] = [
-  [/^\s|\s$/, "begins or ends with white space, which is part of the key"],
-  [
-    /^".*"$|^{"keys?":|^base64:|\\["\\bfnrtu]/,
-    "looks quoted or escaped, but is taken literally; see --key-format json",
-  ],
-  [/\t|\0|[,;]$/, severalFields],
-  [/^\s*\[\s*(?:["{\]]|$)/, "looks like a JSON array, but is taken as one key; write one per line"],
-  [/^\s*\d+\) /, "is numbered like the output of redis-cli; run that with --raw"],
-];
 
 export function withKeyListOptions(command: Command): Command {
   return command
@@ -62,29 +48,14 @@ export async function readKeyList(
   }
   const keys = new Map<string, Key>();
   for (const path of new Set(keysFrom)) {
-    const lines = (await readText(context.terminal, path)).split(/\r*\n|\r/);
+    const lines = (await readKeyText(context, path)).split(/\r*\n|\r/);
     const placeOf = (at: number): string => `line ${at + 1} of ${path === "-" ? "stdin" : path}`;
     for (const [at, line] of lines.entries()) {
       if (!isBlank(line) && !keys.has(line))
         keys.set(line, parseLine(line, keyFormat, placeOf(at)));
     }
-    for (const [text, at] of keyFormat === undefined ? suspicionsOf(lines) : [])
-      context.note(`cachectl: ${placeOf(at)} ${text}`);
   }
   return [...keys.values()];
-}
-
-/** The index of the first line that each warning applies to. */
-function suspicionsOf(lines: readonly string[]): Map<string, number> {
-  const found = new Map<string, number>();
-  for (const [pattern, text] of suspiciousLines) {
-    const at = lines.findIndex((line) => !isBlank(line) && pattern.test(line));
-    if (at >= 0) found.set(text, at);
-  }
-  // Some keys have a comma, but in CSV all lines do.
-  const first = lines.findIndex((line) => !isBlank(line));
-  const isCsv = first >= 0 && lines.every((line) => isBlank(line) || /[,;]/.test(line));
-  return isCsv ? found.set(severalFields, first) : found;
 }
 
 function isBlank(line: string): boolean {

@@ -12,7 +12,6 @@ import {
   parseDocument,
   visit,
 } from "yaml";
-import { pasteProblem, withLineFeeds } from "../src/base/yaml-text.js";
 import { canonicalName } from "../src/model/namespace-schema.js";
 import { type Policy, parsePolicy, type SettingTexts } from "../src/model/policy.js";
 import { type Grant, isRole, namespacesByRole, roles } from "../src/model/user.js";
@@ -41,14 +40,14 @@ export class PolicyFile {
     this.#name = name;
     // The failsafe schema keeps scalars as written: a namespace called 007 does not become 7.
     const options = { schema: "failsafe", prettyErrors: false, lineCounter: this.#counter };
-    const deepLine = tooDeepLine(withLineFeeds(text));
+    const deepLine = tooDeepLine(text);
     if (deepLine !== undefined) this.#fail(deepLine, tooDeepText);
-    const document = parseDocument(withLineFeeds(text), options);
+    const document = parseDocument(text, options);
     for (const { code, message, pos } of document.errors) {
       const hint = code === "BAD_ALIAS" ? '; write * in quotes, as "*"' : "";
       const problem = code === "MULTIPLE_DOCS" ? "expected a single document" : message + hint;
       const { line } = this.#counter.linePos(pos[0]);
-      this.#fail(line, `invalid YAML: ${pasteProblem(text, line) ?? problem}`);
+      this.#fail(line, `invalid YAML: ${problem}`);
     }
     if (isNull(document.contents)) this.#fail(1, "the file is empty");
     this.#resolveAliases(document);

@@ -42,7 +42,10 @@ export function readProfiles(env: Env): Readonly<Record<string, Profile>> {
     if (typeof content === "object" && content !== null && !Array.isArray(content)) {
       return content as Record<string, Profile>;
     }
-  } catch {
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) {
+      throw new UsageError(`cannot read ${path}: ${(error as Error).message}`);
+    }
     // The parser's error message would reveal part of the file.
   }
   throw new UsageError(`cannot parse ${path}; delete it and add the profiles again`);

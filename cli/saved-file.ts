@@ -1,4 +1,4 @@
-// Reads a text file or stdin, accepting the encodings that common editors produce.
+// Reads a text file or stdin.
 
 import { readFile } from "node:fs/promises";
 import { decodeTextFile } from "../src/base/text-files.js";

@@ -5,21 +5,14 @@ import { decodeTextFile } from "../../src/base/text-files.js";
 const text = "zone: münchen\r\n";
 const marked = `\ufeff${text}`;
 
+it.each([text, marked])("reads %j in UTF-8", (saved) => {
+  expect(decodeTextFile(Buffer.from(saved))).toBe(text);
+});
+
 it.each([
-  ["UTF-8", Buffer.from(text)],
-  ["UTF-8 with a BOM", Buffer.from(marked)],
-  ["UTF-16 with a BOM", Buffer.from(marked, "utf16le")],
-  ["UTF-16 without a BOM", Buffer.from(text, "utf16le")],
-  ["big-endian UTF-16", Buffer.from(marked, "utf16le").swap16()],
-])("reads %s", (_, bytes) => {
-  expect(decodeTextFile(bytes)).toBe(text);
-});
-
-it("does not mistake a single NUL byte for UTF-16", () => {
-  expect(decodeTextFile(Buffer.from("u\0" + "42"))).toBe("u\x0042");
-});
-
-it("rejects other encodings without revealing the content", () => {
-  const latin = Buffer.from(text, "latin1");
-  expect(() => decodeTextFile(latin)).toThrow("it is not in UTF-8; save it in that encoding");
+  ["Latin-1", Buffer.from(text, "latin1")],
+  ["UTF-16", Buffer.from("\ufeffa", "utf16le")],
+  ["big-endian UTF-16", Buffer.from("\ufeffa", "utf16le").swap16()],
+])("rejects %s without revealing the content", (_, bytes) => {
+  expect(() => decodeTextFile(bytes)).toThrow(/^it is not in UTF-8; save it in that encoding$/);
 });

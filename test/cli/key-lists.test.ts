@@ -31,9 +31,8 @@ it.each(["invalidate", "del"])(
   async (verb) => {
     await store(["a", "b", "b ", '"c\\n"', "à"]);
     const command = `${verb} --keys-from -`;
-    const { out, err } = await run(command, '\ufeffa\r\n\r\nb \n"c\\n"\rà\na');
+    const { out } = await run(command, '\ufeffa\r\n\r\nb \n"c\\n"\rà\na');
     expect(out).toMatch(/^(invalidated|deleted 4 of) 4 keys/);
-    expect(err).toMatch(/line 3 of stdin .* white space.*\n.*line 4 of stdin looks quoted/);
     for (const empty of ["", "\ufeff\r\n \n"]) expect((await run(command, empty)).code).toBe(0);
     expect(await remaining()).toBe("b\n");
   },
@@ -95,16 +94,13 @@ it("lists every key to a pipe, and reports how many of them existed", async () =
   expect(await run("keys")).toMatchObject({ out: "", err: expect.stringContaining("no keys") });
 });
 
-it.each([
-  ['["a","b"]', "JSON array"],
-  ['[\n"a"\n]', "JSON array"],
-  ["key,ttl\na,1\nb,2", "several fields"],
-  ['1) "a"\n2) "b"', "redis-cli"],
-  ["a,b\nc\n[1]:d", undefined],
-])("warns about the list %j", async (list, warning) => {
-  const { err } = await run("invalidate --keys-from -", list);
-  expect(err).toEqual(warning === undefined ? "" : expect.stringContaining(warning));
-});
+it.each(["invalidate --keys-from -", "del --keys-from -", "del --key-file -"])(
+  "%s refuses UTF-16 that is also valid UTF-8",
+  async (command) => {
+    const { code, err } = await run(command, Buffer.from("a\r\n", "utf16le").toString());
+    expect([code, err]).toEqual([2, expect.stringContaining("UTF-16")]);
+  },
+);
 
 it("sends a terminal no control characters from the cluster, and a pipe the exact value", async () => {
   const text = "a\x1b[31mb\x9b2Jc\u202ed\u061ce\rf\x07";

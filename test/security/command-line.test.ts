@@ -150,16 +150,18 @@ describe("cachectl", () => {
     expect(await pageOf(await issue())).toMatchObject({ status: 200 });
   });
 
-  it("reads its profiles and token files with Windows encodings", async () => {
+  it("reads its profiles and token files with a BOM and CRLF", async () => {
     const file = join(home, "holdfast", "profiles.json");
     const before = readFileSync(file, "utf8");
     const token = (await run("--profile admin user token admin")).out;
-    writeFileSync(join(home, "token"), Buffer.from(`\ufeff${token}`, "utf16le"));
+    writeFileSync(join(home, "token"), `\ufeff${token.trim()}\r\n`);
     const { node, authority } = secure;
     const connectFlags = `--endpoints ${node.address} --ca ${authority.ca}`;
     await run(`profile add saved ${connectFlags} --token-file ${join(home, "token")}`);
     writeFileSync(file, `\ufeff${readFileSync(file, "utf8").replaceAll("\n", "\r\n")}`);
     expect(await run("--profile saved health")).toMatchObject({ code: 0 });
+    writeFileSync(file, Buffer.from(`\ufeff${before}`, "utf16le"));
+    expect((await run("--profile admin health")).err).toContain("not in UTF-8");
     writeFileSync(file, before);
   });
 

@@ -56,9 +56,6 @@ describe("a node reads", () => {
   it.each<[string, () => string | Uint8Array]>([
     ["with a byte-order mark", () => `\ufeff${cert}`],
     ["with CRLF line endings", () => cert.replaceAll("\n", "\r\n")],
-    ["as PowerShell saves it", () => Buffer.from(`\ufeff${cert}`, "utf16le")],
-    ["indented, as copied out of a YAML file", () => cert.replace(/^/gm, "    ")],
-    ["with escaped newlines, as copied out of JSON", () => cert.replaceAll("\n", "\\n")],
     ["after its CA's", () => `${ca}\n${cert}`],
     ["beside its key", () => key + cert],
     ["with notes around it", () => `subject=CN=n1\nissuer=CN=ca\n${cert}\nend\n`],
@@ -102,6 +99,15 @@ describe("a node refuses", () => {
     }
   });
 
+  it.each<[string, () => string | Uint8Array, string]>([
+    ["in UTF-16", () => Buffer.from(`\ufeff${cert}`, "utf16le"), "not in UTF-8"],
+    ["in UTF-16 without a mark", () => Buffer.from(cert, "utf16le"), "no PEM certificate"],
+    ["that is indented", () => cert.replace(/^/gm, "    "), "malformed certificate"],
+    ["with escaped newlines", () => cert.replaceAll("\n", "\\n"), "malformed certificate"],
+  ])("a certificate %s", async (_, content, cause) => {
+    expect(await openErrorOf({ cert: saveFile(content()) })).toContain(cause);
+  });
+
   it("swapped files", async () => {
     expect(await openErrorOf({ cert: pair.key })).toContain("no PEM certificate, only a private");
     expect(await openErrorOf({ key: pair.cert })).toContain("no PEM private key, only a cert");
@@ -136,7 +142,7 @@ describe("the importer", () => {
   const url = "rediss://127.0.0.1:6379";
 
   it("reads files as nodes do, and names what is wrong with them", () => {
-    const withBom = saveFile(Buffer.from(`\ufeff${ca}${cert}`, "utf16le"));
+    const withBom = saveFile(`\ufeff${ca}${cert}`.replaceAll("\n", "\r\n"));
     expect(sourceAddressOf({ url, cert: withBom, key: pair.key }).tls?.cert).toBe(cert + ca);
     const encrypted = saveFile(keyAs("pkcs8", "aes-256-cbc"));
     expect(() => sourceAddressOf({ url, cert: pair.cert, key: encrypted })).toThrow("is encrypted");

@@ -1,6 +1,6 @@
-// Lenient parsing of PEM certificates and private keys for nodes and clients: surrounding text, any
-// order, indentation and combined files are accepted. OpenSSL's own errors say neither which file
-// is wrong nor how to fix it.
+// Parses PEM certificates and private keys for nodes and clients: surrounding text, any order and
+// combined files are accepted. OpenSSL's own errors say neither which file is wrong nor how to fix
+// it.
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 
@@ -96,8 +96,6 @@ function parsePrivateKey({ text, source }: PemText): KeyObject {
   }
 }
 
-/** Text from JSON or an environment variable often has a literal `\n` instead of line breaks. */
 function parseBlocks(text: string): readonly { readonly label: string; readonly pem: string }[] {
-  const lines = text.replace(/\\r|\\n/g, "\n").replace(/^[ \t]+|[ \t\r]+$/gm, "");
-  return [...lines.matchAll(block)].map(([pem, label = ""]) => ({ label, pem }));
+  return [...text.matchAll(block)].map(([pem, label = ""]) => ({ label, pem }));
 }

@@ -3,7 +3,6 @@
 import { readFileSync } from "node:fs";
 import { parse, YAMLParseError } from "yaml";
 import { decodeTextFile } from "../../base/text-files.js";
-import { pasteProblem, withLineFeeds } from "../../base/yaml-text.js";
 import { UsageError } from "./flags.js";
 import { withVariables } from "./variables.js";
 
@@ -26,13 +25,12 @@ function parseYamlFile(path: string): unknown {
   }
   try {
     // The parser's warnings quote lines of the file, which may hold passwords.
-    return parse(withLineFeeds(text), { logLevel: "error" });
+    return parse(text, { logLevel: "error" });
   } catch (error) {
     // So do its errors, after a colon.
     const [problem = ""] = (error as Error).message.split(/: |:?\n| at line \d/, 1);
     const [start] = error instanceof YAMLParseError ? (error.linePos ?? []) : [];
-    const cause = pasteProblem(text, start?.line ?? 0) ?? problem;
     const location = start === undefined ? "" : ` at line ${start.line}, column ${start.col}`;
-    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${cause}${location}`);
+    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${problem}${location}`);
   }
 }

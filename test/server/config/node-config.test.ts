@@ -131,17 +131,21 @@ it("lets --join override the voters of a file, but not those of a flag", () => {
 
 describe("configuration file variants", () => {
   const text = '{\r\n  "id": "n1",\r\n  "data": "d",\r\n  "zone": " zürich "\r\n}\r\n';
-  const big = Buffer.from(`\ufeff${text}`, "utf16le").swap16();
   const forms: [name: string, content: string | Uint8Array][] = [
     ["plain", text],
     ["with a byte-order mark", `\ufeff${text}`],
     ["with CR line endings", text.replaceAll("\r\n", "\r")],
-    ["in UTF-16 with a mark", Buffer.from(`\ufeff${text}`, "utf16le")],
-    ["in UTF-16 without one", Buffer.from(text, "utf16le")],
-    ["in big-endian UTF-16", big],
   ];
   it.each(forms)("%s", (_name, content) => {
     expect(read(file(content))).toMatchObject({ id: "n1", zone: "zürich" });
+  });
+
+  it.each([
+    ["\ufeff", "not in UTF-8"],
+    ["", "not valid JSON"],
+  ])("in UTF-16 with the mark %j is refused", (mark, cause) => {
+    const content = Buffer.from(`${mark}{ "id": "n1", "data": "d" }`, "utf16le");
+    expect(usageErrorOf(() => read(file(content)))).toContain(cause);
   });
 
   it("with other programs' size formats and quoted numbers", () => {

@@ -53,24 +53,27 @@ it.each([
   expect(() => read(text, environment)).toThrow(reason);
 });
 
-it.each([
-  ["utf8", ""],
-  ["utf8", "\ufeff"],
-  ["utf16le", "\ufeff"],
-] as const)("accepts common file encodings: %s, %j", (encoding, mark) => {
-  const path = join(folder, "saved.yaml");
-  const text = valid
-    .replaceAll("\n", "\r\n")
-    .replace(`\${DATABASE_URL}`, "postgres://u:Gr\u00fcn@db/app");
-  writeFileSync(path, Buffer.from(`${mark}${text}`, encoding));
-  expect(readWorkerFile(path, {}, originSettings).options.postgres).toBe(
-    "postgres://u:Gr\u00fcn@db/app",
-  );
-  writeFileSync(path, Buffer.from(text, "latin1"));
-  expect(() => readWorkerFile(path, {}, originSettings)).toThrow(
-    "it is not in UTF-8; save it in that encoding",
-  );
-});
+it.each(["", "\ufeff"])(
+  "accepts UTF-8 with CRLF and the mark %j, and no other encoding",
+  (mark) => {
+    const path = join(folder, "saved.yaml");
+    const text = valid
+      .replaceAll("\n", "\r\n")
+      .replace(`\${DATABASE_URL}`, "postgres://u:Gr\u00fcn@db/app");
+    writeFileSync(path, `${mark}${text}`);
+    expect(readWorkerFile(path, {}, originSettings).options.postgres).toBe(
+      "postgres://u:Gr\u00fcn@db/app",
+    );
+    writeFileSync(path, Buffer.from(`${mark}${valid}`, "utf16le"));
+    expect(() => readWorkerFile(path, {}, originSettings)).toThrow(
+      mark === "" ? "must contain a YAML mapping" : "not in UTF-8",
+    );
+    writeFileSync(path, Buffer.from(text, "latin1"));
+    expect(() => readWorkerFile(path, {}, originSettings)).toThrow(
+      "it is not in UTF-8; save it in that encoding",
+    );
+  },
+);
 
 it("takes numbers and flags from the environment, too", () => {
   const more = `connections: \${MOST}\ninspect: \${INSPECT}\n`;
