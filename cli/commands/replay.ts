@@ -38,7 +38,7 @@ export function addReplay(program: Command, register: RegisterVerb): void {
   const replay = program
     .command("replay")
     .description("get each key of a trace, and set it on a miss; by default in a scratch namespace")
-    .argument("<file>", "one key per line, plain or gzip; `-` is stdin")
+    .argument("<file>", "one key per line, plain or in a .gz file; `-` is stdin")
     .option("--create", "create --namespace first, or reconfigure and flush it if it exists")
     .option(
       "--eviction <policy>",

@@ -1,17 +1,30 @@
 // Streams the keys of a trace file, one per line, without loading the whole file. Concurrent
 // readers receive the keys in file order.
 
+import { createReadStream, type ReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
+import { pipeline, type Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
 import { UsageError } from "../exit-code.js";
 import { withoutTrailingBlanks } from "../key-file.js";
-import { TraceText } from "./trace-text.js";
 
 /** The longest line in bytes. A file without line endings is not a trace. */
 const lineBytesMax = 64 * 1024;
 /** LF, CRLF and CR line endings. */
 const lineEnd = /\r\n|\n|\r/;
+/** The byte order mark of UTF-8, with one character for each byte. */
+const byteOrderMark = /^\xef\xbb\xbf/;
+/** The read size. It is small, so that the bytes read track the reader's progress. */
+const fileChunkBytes = 16 * 1024;
 
 export class TraceReader implements AsyncDisposable {
-  readonly #text: TraceText;
+  readonly #name: string;
+  /** Undefined for standard input. */
+  readonly #file: ReadStream | undefined;
+  /** 0 for a pipe. */
+  readonly #fileBytes: number;
+  readonly #chunks: AsyncIterator<string>;
+  #isAtStart = true;
   #lines: string[] = [];
   #lineIndex = 0;
   #partialLine = "";
@@ -21,19 +34,37 @@ export class TraceReader implements AsyncDisposable {
   #fractionAfter = 0;
   #refill: Promise<void> | undefined;
 
-  private constructor(text: TraceText) {
-    this.#text = text;
+  private constructor(path: string, fileBytes: number) {
+    const file =
+      path === "-" ? undefined : createReadStream(path, { highWaterMark: fileChunkBytes });
+    let bytes: Readable = file ?? process.stdin;
+    // Errors also reach the reader of the last stream.
+    if (path.endsWith(".gz")) bytes = pipeline(bytes, createGunzip(), () => undefined);
+    this.#name = file === undefined ? "standard input" : path;
+    this.#file = file;
+    this.#fileBytes = fileBytes;
+    this.#chunks = bytes.setEncoding("latin1")[Symbol.asyncIterator]();
   }
 
-  /** Opens a trace; `-` is standard input. @throws {UsageError} when it cannot be read */
+  /**
+   * Opens a trace; `-` is standard input, and a name that ends in `.gz` means gzip.
+   * @throws {UsageError} when it cannot be read, or does not begin like a trace
+   */
   static async open(path: string): Promise<TraceReader> {
-    return new TraceReader(await TraceText.open(path));
+    // The first read reports a missing file.
+    const stats = path === "-" ? undefined : await stat(path).catch(() => undefined);
+    const reader = new TraceReader(path, stats?.size ?? 0);
+    await reader.#read().catch(async (error: unknown) => {
+      await reader[Symbol.asyncDispose]();
+      throw error;
+    });
+    return reader;
   }
 
   /** The approximate fraction of the file consumed so far, 0 to 1; undefined if unknown. */
   get fractionRead(): number | undefined {
     if (this.#ended && this.#lineIndex >= this.#lines.length) return 1;
-    if (this.#text.fractionRead === undefined) return undefined;
+    if (this.#fileBytes === 0) return undefined;
     const within = this.#lines.length === 0 ? 0 : this.#lineIndex / this.#lines.length;
     return this.#fractionBefore + (this.#fractionAfter - this.#fractionBefore) * within;
   }
@@ -54,12 +85,12 @@ export class TraceReader implements AsyncDisposable {
     return this.#refill.then(() => this.next());
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#text.close();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#chunks.return?.();
   }
 
   async #read(): Promise<void> {
-    const chunk = await this.#text.next();
+    const chunk = await this.#nextChunk();
     if (chunk === undefined) {
       this.#lines = [this.#partialLine];
       this.#partialLine = "";
@@ -73,6 +104,23 @@ export class TraceReader implements AsyncDisposable {
     }
     this.#lineIndex = 0;
     this.#fractionBefore = this.#fractionAfter;
-    this.#fractionAfter = this.#text.fractionRead ?? 0;
+    this.#fractionAfter = Math.min(1, (this.#file?.bytesRead ?? 0) / (this.#fileBytes || 1));
+  }
+
+  async #nextChunk(): Promise<string | undefined> {
+    const { done, value } = await this.#chunks.next().catch((error: Error) => {
+      throw new UsageError(`cannot read ${this.#name}: ${error.message}`);
+    });
+    if (done) return undefined;
+    // Keys may have any other byte, so nothing else tells a trace from a binary file.
+    if (value.includes("\0")) {
+      throw new UsageError(
+        `${this.#name} has NUL bytes, as UTF-16 and compressed files do; ` +
+          "save it in UTF-8, and decompress it unless it is a gzip file named *.gz",
+      );
+    }
+    const text = this.#isAtStart ? value.replace(byteOrderMark, "") : value;
+    this.#isAtStart = false;
+    return text;
   }
 }

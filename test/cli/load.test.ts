@@ -33,11 +33,13 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-async function traceFile(content: string | Buffer): Promise<string> {
-  const path = join(folder, "trace");
+async function traceFile(content: string | Buffer, name = "trace"): Promise<string> {
+  const path = join(folder, name);
   await writeFile(path, content);
   return path;
 }
+
+const gzipFile = (content: string | Buffer) => traceFile(gzipSync(content), "trace.gz");
 
 async function keysOf(path: string): Promise<string[]> {
   await using trace = await TraceReader.open(path);
@@ -54,37 +56,36 @@ describe("a trace", () => {
 
   it("is read line by line, plain or gzip, with any line ends and none at the end", async () => {
     expect(await keysOf(await traceFile("a\r\nb\n\nc"))).toEqual(["a", "b", "c"]);
-    expect(await keysOf(await traceFile(gzipSync("a\nb\n")))).toEqual(["a", "b"]);
+    expect(await keysOf(await gzipFile("a\nb\n"))).toEqual(["a", "b"]);
     expect(await keysOf(await traceFile(""))).toEqual([]);
-    expect(await keysOf(await traceFile(gzipSync(many.join("\n"))))).toEqual(many);
+    expect(await keysOf(await gzipFile(many.join("\n")))).toEqual(many);
   });
 
-  it("yields the same keys in every common text encoding", async () => {
+  it("yields the same keys with a byte order mark and any line endings", async () => {
     const plain = "a\nbücher/7\na\n";
     const marked = `\ufeff${plain}`;
-    const bigEndian = Buffer.from(marked, "utf16le").swap16();
-    const forms = [
-      plain,
-      marked,
-      Buffer.from(marked, "utf16le"),
-      bigEndian,
-      gzipSync(Buffer.from(marked, "utf16le")),
-      plain.replaceAll("\n", "\r"),
-      marked.replaceAll("\n", "\r\n"),
-    ];
     const expected = ["a", Buffer.from("bücher/7").toString("latin1"), "a"];
-    for (const form of forms) expect(await keysOf(await traceFile(form))).toEqual(expected);
-    const long = many.map((key) => `${key}\r\n`).join("");
-    expect(await keysOf(await traceFile(Buffer.from(`\ufeff${long}`, "utf16le")))).toEqual(many);
+    for (const form of [marked, plain.replaceAll("\n", "\r"), marked.replaceAll("\n", "\r\n")]) {
+      expect(await keysOf(await traceFile(form))).toEqual(expected);
+      expect(await keysOf(await gzipFile(form))).toEqual(expected);
+    }
   });
 
-  it("in an unsupported compression or encoding is rejected with the reason", async () => {
-    const zstd = Buffer.from("28b52ffd04000000", "hex");
-    await expect(keysOf(await traceFile(zstd))).rejects.toThrow(
-      /compressed with zstd; .* `zstdcat /,
-    );
-    const unmarked = Buffer.from("a\nb\n", "utf16le");
-    await expect(keysOf(await traceFile(unmarked))).rejects.toThrow(/without a byte order mark/);
+  it("keeps bytes that are not UTF-8", async () => {
+    expect(await keysOf(await traceFile(Buffer.from("\xff\xa0\n", "latin1")))).toEqual([
+      "\xff\xa0",
+    ]);
+  });
+
+  it.each([
+    ["zstd", Buffer.from("28b52ffd0458210000610a620a", "hex")],
+    ["gzip under another name", gzipSync("a\nb\n")],
+    ["UTF-16", Buffer.from("\ufeffa\nb\n", "utf16le")],
+    ["UTF-16 without a mark", Buffer.from("a\nb\n", "utf16le")],
+  ])("in %s is refused before its first key", async (_, content) => {
+    const cause = /UTF-16 and compressed files/;
+    await expect(TraceReader.open(await traceFile(content))).rejects.toThrow(cause);
+    await expect(TraceReader.open(await gzipFile(content))).rejects.toThrow(cause);
   });
 
   it("yields every key once across concurrent readers", async () => {
@@ -106,12 +107,15 @@ describe("a trace", () => {
 
   it("that is truncated is an error", async () => {
     const complete = gzipSync(many.join("\n"));
-    const path = await traceFile(complete.subarray(0, complete.length >> 1));
+    const path = await traceFile(complete.subarray(0, complete.length >> 1), "trace.gz");
     await expect(keysOf(path)).rejects.toThrow(/unexpected end of file/);
     // A trace short enough to be read completely before the first key is requested.
-    const args = [...at, "replay", await traceFile(gzipSync("a\nb\n").subarray(0, 20))];
+    const args = [...at, "replay", await traceFile(gzipSync("a\nb\n").subarray(0, 20), "trace.gz")];
     const { code, err } = await cachectl(args);
-    expect([code, err]).toEqual([2, expect.stringMatching(/^cachectl: .*truncated.*\n$/m)]);
+    expect([code, err]).toEqual([
+      2,
+      expect.stringMatching(/^cachectl: .*unexpected end of file\n$/m),
+    ]);
   });
 });
 

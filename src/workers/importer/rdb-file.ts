@@ -133,7 +133,9 @@ function readHeader(input: RdbInput): { readonly vendor: Vendor; readonly versio
   if (head === "") throw new DamagedFile("the file is empty");
   if (/^(?:\*\d+\r\n|#TS:)/.test(head))
     throw new DamagedFile(`this is an append-only file (AOF); ${workaround}`);
-  throw new DamagedFile("not an RDB file: it does not begin with REDIS or VALKEY");
+  throw new DamagedFile(
+    "not an RDB file: it does not begin with REDIS or VALKEY; a gzip file must be named *.gz",
+  );
 }
 
 /** Returns the version of the format. */

@@ -1,4 +1,4 @@
-// Random access to the bytes of an RDB file, which may be compressed.
+// Random access to the bytes of an RDB file, which is compressed if its name ends in `.gz`.
 
 import { randomUUID } from "node:crypto";
 import {
@@ -17,14 +17,9 @@ import { createGunzip } from "node:zlib";
 import type { RdbSource } from "../../redis/rdb/rdb-input.js";
 import { messageOf } from "./connection.js";
 
-const gzipMagic = 0x1f8b;
-
 /** @throws {Error} when the file cannot be opened or decompressed */
 export async function fileSource(path: string): Promise<RdbSource & Disposable> {
-  const source = sourceOf(openSync(path, "r"));
-  if (source.size < 2 || source.read(0, 2).readUInt16BE() !== gzipMagic) return source;
-  source[Symbol.dispose]();
-  return sourceOf(await decompressToTempFile(path));
+  return sourceOf(path.endsWith(".gz") ? await decompressToTempFile(path) : openSync(path, "r"));
 }
 
 /** The content is read several times and may exceed memory, so it goes to a temporary file. */

@@ -93,7 +93,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       `\x16\x05table\x02\x81${big}\x01a\x011\0\x01b\x012`,
       `\x17\x06packed${string(listpack)}`,
     ];
-    const file = join(files.folder, "backup");
+    const file = join(files.folder, "backup.gz");
     writeFileSync(
       file,
       gzipSync(Buffer.from(`REDIS0012${values.join("")}\xff${"\0".repeat(8)}`, "latin1")),
@@ -252,18 +252,22 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     const intact = readFileSync(await saveRdb(server));
     const file = join(server.folder, "damaged.rdb");
     const changed = Buffer.from(intact.toString("latin1").replace("first", "worst"), "latin1");
-    for (const [bytes, cause] of [
+    for (const [bytes, cause, suffix = ""] of [
       [intact.subarray(0, -20), "unexpected end of file"],
       [changed, "checksum mismatch"],
-      [gzipSync(intact).subarray(0, -9), "failed: unexpected end of file"],
-      [gzipSync(changed), "checksum mismatch"],
+      [gzipSync(intact).subarray(0, -9), "failed: unexpected end of file", ".gz"],
+      [gzipSync(changed), "checksum mismatch", ".gz"],
+      [gzipSync(intact), "a gzip file must be named *.gz"],
       [Buffer.from(""), "the file is empty"],
       [Buffer.from("*2\r\n$6\r\nSELECT\r\n"), "this is an append-only file"],
       [Buffer.concat([intact, Buffer.from("*2\r\n")]), "followed by append-only file"],
       [Buffer.from("REDIS0099\x63\x01k\0"), 'key "k" has unknown type 99 in Redis RDB version 99'],
     ] as const) {
-      writeFileSync(file, bytes);
-      expect(await run(file)).toMatchObject({ code: 1, err: expect.stringContaining(cause) });
+      writeFileSync(file + suffix, bytes);
+      expect(await run(file + suffix)).toMatchObject({
+        code: 1,
+        err: expect.stringContaining(cause),
+      });
     }
     expect((await run(join(server.folder, "absent.rdb"))).err).toContain("no such file");
     expect(await node.client().dbsize()).toBe(0);
