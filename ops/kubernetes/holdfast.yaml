@@ -297,7 +297,6 @@ spec:
   # The controller replaces outdated pods. Kubernetes would do so even while another pod is down.
   updateStrategy:
     type: OnDelete
-    rollingUpdate: null
   selector:
     matchLabels:
       app: "cache"

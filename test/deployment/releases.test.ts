@@ -17,9 +17,10 @@ import { ControlPlane, hasKubernetes, Release } from "./control-plane.js";
 
 const shards = { total: 4, serving: 4, underReplicated: 0 };
 const healthy = { leader: "cache-1", silentVoters: [], lostVotes: [], shards };
-const releasedChart = "eb621196:ops/helm";
+/** The commits of the previous release's chart, and of one that owns the CA's secret. */
+const [previousChart, unsupportedChart] = ["3e3019aa5", "eb621196"];
 const hasHistory =
-  spawnSync("git", ["cat-file", "-e", releasedChart], { cwd: repoRoot }).status === 0;
+  spawnSync("git", ["cat-file", "-e", unsupportedChart], { cwd: repoRoot }).status === 0;
 const forceReplace = ["--force-replace", "--server-side=false"];
 
 async function apiOf(
@@ -53,6 +54,14 @@ async function issueCertificates(release: Release): Promise<void> {
 async function specOf({ plane, namespace }: Release): Promise<StatefulSet["spec"]> {
   const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/cache`;
   return (await plane.call<StatefulSet>("GET", path)).spec;
+}
+
+function chartOf({ plane }: Release, commit: string): string {
+  const chart = join(plane.folder, `${commit}.tgz`);
+  execFileSync("git", ["archive", "--prefix=holdfast/", "-o", chart, `${commit}:ops/helm`], {
+    cwd: repoRoot,
+  });
+  return chart;
 }
 
 describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", () => {
@@ -128,29 +137,20 @@ describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", (
   });
 
   it.skipIf(!hasHistory).each([true, false])(
-    "upgrades the chart of 0.3.0 (server-side: %s)",
+    "upgrades an older chart only through the previous one (server-side: %s)",
     async (isServerSide) => {
       const release = new Release(plane, `released-${isServerSide}`);
-      const chart = join(plane.folder, "released.tgz");
-      execFileSync("git", ["archive", "--prefix=holdfast/", "-o", chart, releasedChart], {
-        cwd: repoRoot,
-      });
-      await release.helm(
-        "install",
-        "cache",
-        chart,
-        "--create-namespace",
-        `--server-side=${isServerSide}`,
-      );
+      const flags = ["--create-namespace", `--server-side=${isServerSide}`];
+      await release.helm("install", "cache", chartOf(release, unsupportedChart), ...flags);
       await issueCertificates(release);
       await release.scale(5);
       const secrets = await release.secrets();
-      if (isServerSide) {
-        expect(await release.upgrade()).toContain("Repeat this upgrade");
-        expect((await specOf(release))?.updateStrategy?.rollingUpdate?.partition).toBeGreaterThan(
-          5,
-        );
-      }
+      const step = "upgrade through the 1.0.0-rc.3 chart";
+      await expect(release.upgrade()).rejects.toThrow(step);
+      await expect(release.upgrade("--set=tls.nodesSecret=own")).rejects.toThrow(step);
+      expect(await release.secrets()).toEqual(secrets);
+
+      await release.helm("upgrade", "cache", chartOf(release, previousChart));
       await release.upgrade();
       expect(await specOf(release)).toMatchObject({
         replicas: 5,
@@ -158,6 +158,21 @@ describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", (
       });
       await release.upgrade(...forceReplace);
       expect(await release.secrets()).toEqual(secrets);
+    },
+  );
+
+  it.skipIf(!hasHistory)(
+    "protects the secrets of an older chart without its StatefulSet",
+    async () => {
+      const release = new Release(plane, "orphaned");
+      await release.helm(
+        "install",
+        "cache",
+        chartOf(release, unsupportedChart),
+        "--create-namespace",
+      );
+      await plane.call("DELETE", "/apis/apps/v1/namespaces/orphaned/statefulsets/cache");
+      await expect(release.upgrade()).rejects.toThrow("the secret cache-authority is from an");
     },
   );
 

@@ -3,6 +3,11 @@
 {{- lookup "apps/v1" "StatefulSet" .Release.Namespace (include "holdfast.name" .) | toJson -}}
 {{- end -}}
 
+{{/* Stops the upgrade of a release that this chart would damage; takes the object that shows it. */}}
+{{- define "holdfast.refuseUpgrade" -}}
+{{- fail (printf "%s is from an unsupported chart: upgrade through the 1.0.0-rc.3 chart" .) -}}
+{{- end -}}
+
 {{/* The `replicas` value as text; empty if it is null. */}}
 {{- define "holdfast.configuredReplicas" -}}
 {{- if not (kindIs "invalid" .Values.replicas) }}{{ int .Values.replicas }}{{ end -}}
@@ -13,12 +18,8 @@
 {{- $configured := include "holdfast.configuredReplicas" . -}}
 {{- $count := $configured | default "3" -}}
 {{- with include "holdfast.installed" . | fromJson -}}
-  {{- /* Earlier charts wrote no annotation. Their value counts as unchanged after a manual scale. */ -}}
-  {{- $assumed := "" -}}
-  {{- range .metadata.managedFields -}}
-    {{- if eq (.subresource | default "") "scale" }}{{ $assumed = $configured }}{{ end -}}
-  {{- end -}}
-  {{- $previous := dig "annotations" "holdfast/configured-replicas" $assumed .metadata -}}
+  {{- $previous := dig "annotations" "holdfast/configured-replicas" nil .metadata -}}
+  {{- if kindIs "invalid" $previous }}{{ include "holdfast.refuseUpgrade" "the StatefulSet" }}{{ end -}}
   {{- if has $configured (list "" $previous) }}{{ $count = int .spec.replicas }}{{ end -}}
 {{- end -}}
 {{- $count -}}

@@ -66,21 +66,11 @@ metadata:
 data:
   profiles.json: {{ dict "cluster" $profile | toJson | squote }}
 {{- if $issues }}
-{{- /*
-The controller creates its secrets, so that no Helm operation can empty them. The chart of 0.3.0
-owned them: they are rendered once more, with the annotation that stops Helm from deleting them.
-*/}}
+{{- /* The controller creates its secrets. Helm would delete one that it owns, and with it the CA. */}}
 {{- range list "-authority" "-tls" "-admin" }}
 {{- $annotations := lookup "v1" "Secret" $.Release.Namespace (print $name .) | dig "metadata" "annotations" dict }}
 {{- if and (hasKey $annotations "meta.helm.sh/release-name") (not (hasKey $annotations "helm.sh/resource-policy")) }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  {{- include "holdfast.metadata" (list $ .) | nindent 2 }}
-  annotations:
-    helm.sh/resource-policy: keep
-type: Opaque
+{{- include "holdfast.refuseUpgrade" (printf "the secret %s%s" $name .) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -26,7 +26,7 @@ spec:
   podManagementPolicy: Parallel
   # The controller replaces outdated pods. Kubernetes would do so even while another pod is down.
   updateStrategy:
-    {{- include "holdfast.updateStrategy" . | trim | nindent 4 }}
+    type: OnDelete
   selector:
     matchLabels:
       app: {{ $name | quote }}
