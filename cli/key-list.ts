@@ -63,6 +63,11 @@ function isBlank(line: string): boolean {
 }
 
 function parseLine(line: string, format: KeyFormat | undefined, place: string): Key {
+  // Such space is usually unintended, and the intended key would silently stay.
+  if (format === undefined && line !== line.trim()) {
+    const fix = "remove it, or pass --key-format lines if it is part of the key";
+    throw new UsageError(`${place} begins or ends with white space; ${fix}`);
+  }
   const key = format === "json" ? parseJsonKey(line.trim()) : line;
   if (key === undefined) {
     const expected = 'a JSON string, or {"key": "…", "encoding": "utf8" or "base64"}';

@@ -30,7 +30,9 @@ it.each(["invalidate", "del"])(
   "%s reads literal lines, and ignores an empty list",
   async (verb) => {
     await store(["a", "b", "b ", '"c\\n"', "à"]);
-    const command = `${verb} --keys-from -`;
+    const { code, err } = await run(`${verb} --keys-from -`, "a\nb \n");
+    expect([code, err]).toEqual([2, expect.stringMatching(/line 2 of stdin .* white space/)]);
+    const command = `${verb} --keys-from - --key-format lines`;
     const { out } = await run(command, '\ufeffa\r\n\r\nb \n"c\\n"\rà\na');
     expect(out).toMatch(/^(invalidated|deleted 4 of) 4 keys/);
     for (const empty of ["", "\ufeff\r\n \n"]) expect((await run(command, empty)).code).toBe(0);
