@@ -10,9 +10,9 @@ const value = new Uint8Array(1);
 
 it.each([
   [{ graceMs: 1000 }, "there is no option graceMs; use grace"],
-  [{ grace: -1 }, "grace must be"],
-  [{ grace: 1.5 }, "grace must be"],
-  [{ grace: Number.NaN }, "grace must be"],
+  [{ grace: -1 }, /^grace (is|must be)/],
+  [{ grace: 1.5 }, /^grace (is|must be)/],
+  [{ grace: Number.NaN }, /^grace (is|must be)/],
 ])("refuses %o in sets and loads", async (options: object, message) => {
   const fetch = vi.fn();
   const viaFetch = connectByFetch({ endpoints: ["http://127.0.0.1:1"], fetch });
