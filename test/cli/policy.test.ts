@@ -39,7 +39,7 @@ it("previews the guide's example, applies it in one entry, and then finds no cha
   expect(diff).toMatchObject({ code: 1 });
   expect(diff.out).toContain("~ cluster\n    return_wait: 2m → 5m\n");
   expect(diff.out).toContain("+ namespace sessions\n    max_bytes: 32mb\n    eviction: none\n");
-  expect((await run("diff -f -", example.replaceAll("\n", "\r"))).out).toBe(diff.out);
+  expect((await run("diff -f -", `\ufeff${example.replaceAll("\n", "\r\n")}`)).out).toBe(diff.out);
   expect((await run("apply -f - --dry-run", example)).out).toContain(diff.out);
   const { index } = JSON.parse((await run("apply -f - --wait --json", example)).out);
   const events = (await secure.admin.admin.history()).filter((row) => row.index === index);

@@ -1,5 +1,6 @@
 // Tag invalidations share a request stream to their home node, where they may block for a long
 // time.
+import { setTimeout as delay } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { connect } from "../../../src/sdk/index.js";
@@ -30,6 +31,8 @@ it.each([
   const items = client.namespace("default");
   const home = cluster.node(cluster.shardOf(utf8("default")).primary?.node ?? "");
   await items.invalidateTags(["first"]);
+  // On virtual time, that response would otherwise seem to follow the next request.
+  await delay(5);
   home.hung = isAvoided;
   cluster.stalledTags.add("stalled");
   const options = { timeoutMs: 900 };
