@@ -223,6 +223,7 @@ export class CacheClient implements AsyncDisposable {
       invalidator: new Invalidator({
         ...shared,
         streams: this.#streams,
+        trace: telemetry && (() => telemetry.current?.trace),
         detours,
         backoff: slowBackoff,
       }),

@@ -10,6 +10,7 @@ import { limits } from "../model/limits.js";
 import { slotCount, slotOf } from "../model/slot.js";
 import { allSlots, type Range } from "../model/slot-ranges.js";
 import { tagLogSlotOf } from "../model/tag-skips.js";
+import type { TraceContext } from "../model/trace-context.js";
 import { failureOf } from "./call/call-failure.js";
 import { type GuardParts, isPatient, runUnlessDown } from "./call/reachability.js";
 import type { Detours } from "./call/relay-routes.js";
@@ -120,7 +121,11 @@ export const confirmedKeys = new WeakMap<
 >();
 
 type Request = { namespace: string; keys: Uint8Array[]; tags: string[] };
-type Parts = InvalidatorParts & { readonly streams: InvalidationStreams };
+type Parts = InvalidatorParts & {
+  readonly streams: InvalidationStreams;
+  /** The caller's trace, if it is sampled. */
+  readonly trace?: (() => TraceContext | undefined) | undefined;
+};
 
 export class Invalidator {
   readonly #parts: Parts;
@@ -233,9 +238,9 @@ export class Invalidator {
     message: cache.v1.InvalidateRequest.$Properties,
     target: CallTarget,
   ): Promise<cache.v1.InvalidateResponse> {
-    const { streams, now } = this.#parts;
+    const { streams, now, trace } = this.#parts;
     return fitsStream(message)
-      ? invalidateOnStream(streams, message, target, now())
+      ? invalidateOnStream(streams, message, target, now(), trace?.())
       : callUnary(cacheServiceDefinition.invalidate, message, target);
   }
 

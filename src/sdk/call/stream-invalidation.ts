@@ -4,6 +4,7 @@
 import { cache } from "../../gen/messages.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { slot } from "../../model/ids.js";
+import type { TraceContext } from "../../model/trace-context.js";
 import { resultField } from "../../protocol/wire/reply-frames.js";
 import { whenAborted } from "../call-options.js";
 import { Attempt } from "./attempt.js";
@@ -19,6 +20,7 @@ export function invalidateOnStream(
   invalidate: cache.v1.InvalidateRequest.$Properties,
   { address, timeoutMs, signal }: CallTarget,
   now: number,
+  trace: TraceContext | undefined,
 ): Promise<cache.v1.InvalidateResponse> {
   if (signal?.aborted) return Promise.reject(abortedBeforeStartError(signal));
   return new Promise((resolve, reject) => {
@@ -33,6 +35,7 @@ export function invalidateOnStream(
     const owner = {
       deadline: now + timeoutMs,
       isDone: false,
+      span: { trace },
       onResponse: (_: Attempt, response: unknown): void => {
         end();
         resolve(response as cache.v1.InvalidateResponse);
@@ -68,7 +71,8 @@ function operationOf(
     hasOwnStream: true,
     // The node may wait for its peers. That must not block other operations or liveness probes.
     waitMs,
-    write: (to, { tag, deadlineMs }) => writeGenerated(to, { tag, deadlineMs, invalidate }),
+    write: (to, { tag, deadlineMs, trace }) =>
+      writeGenerated(to, { tag, deadlineMs, invalidate, ...(trace && { trace }) }),
     read(from, result) {
       expectField(result, resultField.invalidate, "delete");
       return cache.v1.InvalidateResponse.decode(from.buffer.subarray(result.at, result.end));
