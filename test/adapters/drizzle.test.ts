@@ -170,6 +170,8 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     const client = new pg.Client();
     expect(() => holdfastCache(fixture.cache, drizzle({ client }))).toThrow("needs a Pool");
     const other = { _: 0, session: {} };
-    expect(() => holdfastCache(fixture.cache, other)).toThrow("from `drizzle(pool)`");
+    expect(() => holdfastCache(fixture.cache, other)).toThrow(
+      "holdfastCache(cache, drizzle(pool))",
+    );
   });
 });
