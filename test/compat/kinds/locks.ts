@@ -3,22 +3,18 @@ import { expect } from "vitest";
 import { json } from "../../../src/sdk/index.js";
 import { createNamespace, type DataKind, keptPolicy } from "./kind.js";
 
-type ReleasedLock = (
-  key: string,
-  options: object,
-  work: (held: Held) => unknown,
-) => Promise<number>;
-type Held = { readonly fence: number };
+type Work = (held: { readonly fence: number }) => unknown;
 
 const limit = { max: 2, per: "10d" };
 
 export const locks: DataKind = {
   since: 3,
-  async write({ client }) {
+  async write({ client, version }) {
     await createNamespace(client, "locks", { ...keptPolicy, min_in_sync: "2" });
     const items = client.namespace("locks", { codec: json<number>() });
-    // This order of arguments is the only one that all releases accept.
-    const lock = items.lock.bind(items) as unknown as ReleasedLock;
+    // Early releases take the options before the work.
+    const lock = (key: string, options: object, work: Work): Promise<number> =>
+      Reflect.apply(items.lock, items, version < 7 ? [key, options, work] : [key, work, options]);
     await items.set("last fence", await lock("released", {}, ({ fence }) => fence));
     await new Promise((onHeld) => {
       void lock("held", { ttl: "1d" }, () => new Promise(() => onHeld(undefined)));
