@@ -1,12 +1,43 @@
-// The deliberate breaks of the latest release's interfaces. Recording a release empties this list.
+// The deliberate breaks of the latest release's interfaces. Empty this list after a release.
 
 export type Removal = {
-  /** The snapshot in interfaces/. */
-  readonly file: string;
-  /** Exactly what `breakingChanges` reports. */
-  readonly breaks: readonly string[];
   /** Text that the upgrade notes of the coming release must contain. */
   readonly step: string;
+  /** The lines that are gone, by their file in interfaces/. Some interfaces have no snapshot. */
+  readonly lines?: Readonly<Record<string, readonly string[]>>;
 };
 
-export const removals: readonly Removal[] = [];
+export const removals: readonly Removal[] = [
+  {
+    step: "graceMs",
+    lines: { "sdk.txt": ["LoadOptions.graceMs?: number", "SetOptions.graceMs?: number"] },
+  },
+  { step: "attemptsMax", lines: { "sdk.txt": ["ConnectOptions.attemptsMax?: number"] } },
+  {
+    step: "lock(key, options, work)",
+    lines: {
+      "sdk.txt": [
+        "NamespaceClient.lock(2): LockOptions",
+        "NamespaceClient.lock(3): (held: Held) => Result | Promise<Result>",
+      ],
+    },
+  },
+  {
+    // These fields are always present now, which breaks code that builds such results.
+    step: "ClusterStatus",
+    lines: {
+      "sdk.txt": [
+        "ClusterStatus.asOf: undefined",
+        "ClusterStatus.copies: null",
+        "ClusterStatus.delays?: readonly NodeDelays[]",
+        "ClusterStatus.itemBytes?: null",
+        "ClusterStatus.itemBytes?: number",
+        "NamespaceStatsView.unflushed?: number",
+      ],
+    },
+  },
+  { step: "failover --force", lines: { "cachectl.txt": ["cachectl shard failover --force"] } },
+  { step: "cached(client, query)" },
+  { step: "Drizzle" },
+  { step: "holdfast_namespace_" },
+];

@@ -16,7 +16,9 @@ describe(`code written against ${latestRelease.commit.slice(0, 7)}`, () => {
   for (const [name, linesOf] of Object.entries(surfaces)) {
     it(`finds all of ${name} unchanged, apart from the listed removals`, async () => {
       const old = readSnapshot(name).trimEnd().split("\n");
-      const listed = removals.filter(({ file }) => file === name).flatMap(({ breaks }) => breaks);
+      const listed = removals
+        .flatMap(({ lines }) => lines?.[name] ?? [])
+        .map((line) => `gone: ${line}`);
       expect(breakingChanges(old, await linesOf()).sort()).toEqual(listed.sort());
     });
   }
