@@ -1,5 +1,5 @@
 // Distinguishes errors that share a code but need different handling (PROTOCOL §14 and §16).
-// Earlier releases recognize such a reason only by its message, so that remains its encoding.
+// A reason is encoded as its message; see released-texts.ts.
 
 import { CacheError, type ErrorCode } from "./cache-error.js";
 import { reasonTexts } from "./released-texts.js";

@@ -1,7 +1,7 @@
 // Drops items with invalid tags from the data of old releases. Releases up to cluster version 3
-// stored items whose tags exceed the bounds of the format, and may still send them or have them in
-// a checkpoint. Decoders drop such an item and keep the rest: rejecting it would reject its whole
-// frame or checkpoint, on every attempt.
+// stored items whose tags exceed the bounds of the format, and may have left them in a checkpoint.
+// Decoders drop such an item and keep the rest: rejecting it would reject its whole frame or
+// checkpoint, on every attempt.
 
 import { type DataRecord, type GroupChange, itemTags } from "./data-record.js";
 

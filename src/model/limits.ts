@@ -9,7 +9,7 @@ export const limits = {
   keyBytesMax: 64 * kib,
   /** Bytes of a value: it must fit into a replication frame and a gRPC message. */
   valueBytesMax: 8 * mib,
-  /** Tags on one item: item runs read the count as one byte of a varint. See tag-limit.ts. */
+  /** Tags on one item: item runs read the count as one byte of a varint. */
   tagsPerItemMax: 127,
   /** Bytes of one tag. */
   tagBytesMax: 256,

@@ -106,14 +106,14 @@ function valueText(setting: NamespaceSetting, value: string | number | boolean):
 export function configToMessage(
   config: NamespaceConfig,
 ): Record<string, string | number | boolean> {
-  // Clients of the third release reject max_step_elements=0, but accept that it is missing.
+  // The API reports an unlimited max_step_elements as a missing field.
   const rows = settingRows.filter(([key]) => key !== "maxStepElements" || config[key] !== 0);
   return Object.fromEntries(rows.map(([key, { name }]) => [camelCase(name), config[key]]));
 }
 
 /**
- * Reads a config from such a message. A node of an older version lacks newer settings, which get
- * their defaults.
+ * Reads a config from such a message. A node of the previous release lacks newer settings, which
+ * get their defaults.
  */
 export function configFromMessage(message: object): NamespaceParseResult {
   const values = message as Readonly<Record<string, unknown>>;

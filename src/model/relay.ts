@@ -1,5 +1,5 @@
 // The messages with which a node passes requests on to the old Redis server during a live
-// migration, through the import worker (PROTOCOL §19). Requires cluster version 3.
+// migration, through the import worker (PROTOCOL §19).
 
 import {
   bytes,
@@ -57,6 +57,7 @@ const responseShape = union({
 export type RelayRequest = ValueOf<typeof requestShape>;
 export type RelayResponse = ValueOf<typeof responseShape>;
 
+// These have only the fields that data requests and replies had at cluster version 3.
 export const relayRequest = message(requestShape, { what: "an importer request", format: 1 }, 3);
 export const relayResponse = message(responseShape, { what: "an importer response", format: 1 }, 3);
 

@@ -1,15 +1,14 @@
 // Messages between nodes and the Raft leader: leases, replication positions and shard releases.
 // Each may be lost, repeated, delayed or reordered without harm.
 
+import { DecodeError } from "../../../base/binary.js";
 import {
   bits32,
   counter,
   flag,
-  kindSince,
   list,
   omittable,
   optional,
-  since,
   struct,
   union,
   type ValueOf,
@@ -43,7 +42,7 @@ const primaryReport = struct({
    */
   namespacesVersion: counter(),
   /** Whether the shard has unflushed write-behind changes. */
-  hasDirty: omittable(since(7, optional(flag), undefined), undefined),
+  hasDirty: omittable(optional(flag), undefined),
 });
 
 /** A primary's promise never to serve, ack or change the in-sync set at this epoch again. */
@@ -53,7 +52,7 @@ const releasedShard = struct({
   operation: counter(),
   lastSequence: counter<Sequence>(),
   /** The shard's time, read at the same instant for all shards of the heartbeat. */
-  time: omittable(since(3, optional(counter<ShardTime>()), undefined), undefined),
+  time: omittable(optional(counter<ShardTime>()), undefined),
 });
 
 /** How much longer the shard must not be served, in milliseconds from receipt. */
@@ -68,9 +67,9 @@ const positionReport = struct({
   /** The replica is staging a rewind; `position` refers to its old state. */
   staged: flag,
   /** The replica comes from a checkpoint, and has received no record since. */
-  isRestored: omittable(since(9, optional(flag), undefined), undefined),
+  isRestored: omittable(optional(flag), undefined),
   /** Set if its checkpoint has proof that the primary acknowledged no later write. */
-  isFinal: omittable(since(10, optional(flag), undefined), undefined),
+  isFinal: omittable(optional(flag), undefined),
 });
 
 /** Permits whose loads may still run, and whose completion will not be reported (PROTOCOL §C5). */
@@ -122,19 +121,19 @@ const heartbeatContent = struct({
   released: list(releasedShard),
   /** Whether the process is shutting down and needs its primaries handed over. */
   leaving: flag,
-  /** Unused since the first format; always false. */
+  /** Unused and always false, but part of the format. */
   lagging: flag,
   /** One for every namespace whose origin has a budget. */
-  origins: omittable(since(2, optional(list(originReport)), undefined), undefined),
+  origins: omittable(optional(list(originReport)), undefined),
   /** The node's Raft term at send time, which proves that it had not voted in a later term. */
-  raftTerm: omittable(since(2, optional(counter<Term>()), undefined), undefined),
-  memory: omittable(since(5, optional(memoryReport), undefined), undefined),
+  raftTerm: omittable(optional(counter<Term>()), undefined),
+  memory: omittable(optional(memoryReport), undefined),
   /** Whether the node cannot keep journals, because its disk is nearly full or fails. */
-  hasBadDisk: omittable(since(6, optional(flag), undefined), undefined),
+  hasBadDisk: omittable(optional(flag), undefined),
   /** Undefined means none. */
-  silentBackups: omittable(since(10, optional(list(silentBackup)), undefined), undefined),
+  silentBackups: omittable(optional(list(silentBackup)), undefined),
   /** Whether a shard whose primary this process is has failed its verification. */
-  hasFailedVerification: omittable(since(10, optional(flag), undefined), undefined),
+  hasFailedVerification: omittable(optional(flag), undefined),
 });
 
 /** Every message of peer kind "lease". Add new kinds at the end: each is encoded as its index. */
@@ -166,7 +165,7 @@ const leaseMessage = union(
       mapVersion: counter<MapVersion>(),
       serveAfter: list(serveAfter),
       /** The response to the heartbeat's `origins`. */
-      origins: omittable(since(2, optional(list(originGrant)), undefined), undefined),
+      origins: omittable(optional(list(originGrant)), undefined),
     }),
     /** Asks a candidate for the positions of its replicas. */
     "position-query": struct({
@@ -208,42 +207,33 @@ const leaseMessage = union(
      * An indirect probe: asks a node which peers it can reach. To the leader, a broken link is
      * indistinguishable from the failure of the nodes behind it.
      */
-    "hearing-query": kindSince(
-      3,
-      struct({
-        term: counter<Term>(),
-        round: counter(),
-        /** The timeout after which a peer counts as unreachable. */
-        withinMs: counter(),
-        nodes: list(nodeName),
-      }),
-    ),
+    "hearing-query": struct({
+      term: counter<Term>(),
+      round: counter(),
+      /** The timeout after which a peer counts as unreachable. */
+      withinMs: counter(),
+      nodes: list(nodeName),
+    }),
     /** Echoes the query's term and round, and lists the processes that responded to the sender. */
-    "hearing-answer": kindSince(
-      3,
-      struct({
-        term: counter<Term>(),
-        round: counter(),
-        incarnation: counter<Incarnation>(),
-        heard: list(member),
-      }),
-    ),
+    "hearing-answer": struct({
+      term: counter<Term>(),
+      round: counter(),
+      incarnation: counter<Incarnation>(),
+      heard: list(member),
+    }),
     /** The leader asks a standby to take over shards, repeatedly until they have a primary. */
-    "takeover-request": kindSince(
-      10,
-      struct({
-        /** The log index at which the shards had no in-sync replica that could serve. */
-        index: counter(),
-        items: list(
-          struct({
-            shard: counter<ShardId>(),
-            since: counter(),
-            /** Whether the shard would otherwise start empty now. */
-            isLastResort: flag,
-          }),
-        ),
-      }),
-    ),
+    "takeover-request": struct({
+      /** The log index at which the shards had no in-sync replica that could serve. */
+      index: counter(),
+      items: list(
+        struct({
+          shard: counter<ShardId>(),
+          since: counter(),
+          /** Whether the shard would otherwise start empty now. */
+          isLastResort: flag,
+        }),
+      ),
+    }),
   },
   1,
 );
@@ -270,17 +260,22 @@ export type TakeoverRequest = MessageOf<"takeover-request">;
 export type IndirectProbeQuery = MessageOf<"hearing-query">;
 export type IndirectProbeResponse = MessageOf<"hearing-answer">;
 
-const format = new VersionedFormat("a lease message", 2, leaseMessage);
+const firstFormat = 2;
+const format = new VersionedFormat("a lease message", firstFormat, leaseMessage);
+/** Lease messages are never stored, so the schema has no form for earlier versions. */
+const oldestFormat = firstFormat + supportedVersions.oldest - 1;
 
-/** @param version the locally applied cluster version */
+/** @param version the locally applied cluster version, which is lower while the log is replayed */
 export function encodeLeaseMessage(
   message: LeaseMessage,
   version: ClusterVersion = supportedVersions.oldest,
 ): Uint8Array {
-  return format.encode(message, version);
+  return format.encode(message, Math.max(version, supportedVersions.oldest));
 }
 
 /** @throws {DecodeError} when the bytes are not a valid lease message */
 export function decodeLeaseMessage(bytes: Uint8Array): LeaseMessage {
+  const [actual = oldestFormat] = bytes;
+  if (actual < oldestFormat) throw new DecodeError(`a lease message has outdated format ${actual}`);
   return format.decode(bytes);
 }

@@ -71,10 +71,14 @@ describe("the lease message codec", () => {
     expect(() => decodeLeaseMessage(new Uint8Array([...bytes, 0]))).toThrow(DecodeError);
   });
 
+  it.each(messages)("encodes a $kind for version 10 while an older log is replayed", (message) => {
+    expect(encodeLeaseMessage(message, 1)).toEqual(encodeLeaseMessage(message, 10));
+  });
+
   it("rejects another version, an unknown tag and an invalid node id", () => {
-    expect(() => decodeLeaseMessage(new Uint8Array([1, 1]))).toThrow("format 1");
-    expect(() => decodeLeaseMessage(new Uint8Array([2, 99]))).toThrow("kind 99");
-    expect(() => decodeLeaseMessage(new Uint8Array([2, 1, 1, 0x20]))).toThrow("node id");
+    expect(() => decodeLeaseMessage(new Uint8Array([10, 1]))).toThrow("format 10");
+    expect(() => decodeLeaseMessage(new Uint8Array([11, 99]))).toThrow("kind 99");
+    expect(() => decodeLeaseMessage(new Uint8Array([11, 1, 1, 0x20]))).toThrow("node id");
   });
 
   it("throws nothing but DecodeError on garbage", () => {
