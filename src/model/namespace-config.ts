@@ -389,8 +389,7 @@ export function findUnsupportedSetting(
   for (const [key, setting] of settingRows) {
     const value = config[key];
     const later = setting.kind === "choice" ? setting.later?.[value as string] : undefined;
-    const isNew = value === setting.newDefault;
-    const needed = Math.max(setting.since ?? 1, later ?? 1, isNew ? introducedIn.newDefaults : 1);
+    const needed = Math.max(setting.since ?? 1, later ?? 1);
     if (needed > version && value !== setting.default) {
       return { what: `${setting.name}=${value}`, needed };
     }

@@ -6,7 +6,6 @@ import {
   type CacheEngineOptions,
   createCacheEngine,
 } from "../../../src/core/cache/cache-engine.js";
-import { type ClusterVersion, supportedVersions } from "../../../src/model/cluster-version.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import {
   epoch,
@@ -27,8 +26,6 @@ import { type ConfigOptions, configRecord, emptyResult, firstEpoch } from "./req
 export type SingleShardOptions = CacheEngineOptions & {
   /** The namespace's config record; the default has id 7, name `n`, and default settings. */
   readonly config?: ConfigOptions;
-  /** By default the newest. */
-  readonly clusterVersion?: ClusterVersion;
 };
 
 export class SingleShard {
@@ -42,7 +39,6 @@ export class SingleShard {
 
   constructor(options: SingleShardOptions = {}, firstSequence = firstEpoch) {
     this.engine = createCacheEngine(options);
-    this.engine.setClusterVersion(options.clusterVersion ?? supportedVersions.newest);
     this.store = this.engine.open(shardId(0));
     this.last = firstSequence - 1;
     this.log({ kind: "epoch", epoch: epoch(1) });
