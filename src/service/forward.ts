@@ -71,7 +71,3 @@ export const forwardVersion = 10;
 
 export const forwardRequest = message(forward, undefined, forwardVersion);
 export const forwardResponse = message(forwardResponseShape, undefined, forwardVersion);
-
-export function forwardFormatOf(_version: typeof forwardVersion) {
-  return { requestCodec: forwardRequest, responseCodec: forwardResponse };
-}

@@ -59,7 +59,3 @@ export type NodeReport = ValueOf<typeof report>;
 export const nodeReport = message(report);
 /** The payload of a request: the cluster version of the report's format. */
 export const nodeReportRequest = Uint8Array.of(10);
-
-export function nodeReportFormat(_request: Uint8Array): typeof nodeReport {
-  return nodeReport;
-}

@@ -133,11 +133,3 @@ export function decodeResults(
   reader.end();
   return { isUrgent, results };
 }
-
-export function responseFormatOf(_version: 10) {
-  return {
-    requestCodec: invalidateRequest,
-    encode: (parts: readonly ReceiptPart[], at: MapVersion) => encodeResults(parts, at, false),
-    decode: (...args: Parameters<typeof decodeResults>) => decodeResults(...args).results,
-  };
-}
