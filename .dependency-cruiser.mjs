@@ -8,18 +8,15 @@ const pure = {
   base: [],
   model: ["base"],
   "core/raft": ["model", "base"],
-  "core/control": ["core/compat", "model", "base"],
+  "core/control": ["model", "base"],
   "core/replication": ["model", "base"],
-  // What only an older release needs; deleted whole once no release speaks its version any more.
-  "core/compat": ["model", "base"],
-  "core/cache": ["core/compat", "model", "base"],
+  "core/cache": ["model", "base"],
   "protocol/resp": ["ports", "model", "base"],
   // Near caches and CLIENT TRACKING follow invalidations in the same way.
   "protocol/near": ["gen", "model", "base"],
   "core/changes": ["model", "base"],
   ports: ["model", "base"],
   driver: [
-    "core/compat",
     "core/raft",
     "core/control",
     "core/replication",
@@ -54,7 +51,6 @@ const worldly = {
   "src/platform": [
     "src/protocol/stream",
     "src/protocol/tls",
-    "src/core/compat",
     "src/ports",
     "src/model",
     "src/base",
@@ -91,7 +87,6 @@ const worldly = {
     "src/service",
     "src/protocol/stream",
     "src/platform",
-    "src/core/compat",
     "src/driver",
     "src/core/raft",
     "src/core/control",
@@ -110,7 +105,6 @@ const worldly = {
     "src/protocol/near",
     "src/protocol/stream",
     "src/protocol/tls",
-    "src/core/compat",
     "src/model",
     "src/base",
     "src/protocol/wire",
@@ -168,7 +162,6 @@ const worldly = {
     "src/sdk",
     // `cachectl size` charges items as the engine does.
     "src/core/cache/footprint",
-    "src/core/compat",
     "src/model",
     "src/base",
     "src/gen",
@@ -181,6 +174,14 @@ const stacks = {
   // The files of the folder itself execute commands and scripts.
   redis: ["[^/]+[.]ts", "commands", "rdb", "lua", "types"],
 };
+
+/** The replay of old entries, with their namespace defaults, and the outcomes in old files. */
+const oldVersionReaders = [
+  "core/control/commands",
+  "core/control/state",
+  "model/namespace-config",
+  "core/cache/dedupe",
+];
 
 const ours = "^(?:src|cli|test|jepsen-like|scripts)/";
 const anyOf = (folders) => `(?:${folders.join("|")})`;
@@ -227,6 +228,13 @@ export default {
     ...wireRules,
     ...worldlyRules,
     ...stackRules,
+    {
+      name: "old-versions",
+      comment: "only the replay of the Raft log and the readers of old files know old versions",
+      severity: "error",
+      from: { path: "^(?:src|cli)/", pathNot: `^src/${anyOf(oldVersionReaders)}[/.]` },
+      to: { path: "^src/model/feature-versions[.]ts$" },
+    },
     {
       name: "no-circular",
       comment: "two files that need each other are one file, or hide a third",

@@ -2,7 +2,7 @@
 // the exit code, for scripts and container health checks.
 
 import type { Command } from "commander";
-import { itemsFraction, poolFractionAt } from "../../src/model/memory/room.js";
+import { itemsFraction, poolFraction } from "../../src/model/memory/room.js";
 import { remedyFor } from "../../src/model/redis-rejections.js";
 import { slowNodeProblems } from "../../src/model/slow-nodes.js";
 import { CacheError, type ClusterStatus, type NamespaceView } from "../../src/sdk/index.js";
@@ -162,11 +162,11 @@ function awaitedText({ awaitedNodes = [] }: ClusterStatus): [string, string][] {
 }
 
 /** Explains why a full cluster holds less than its `--memory`. */
-function memoryText({ nodes, itemBytes, version }: ClusterStatus): [string, string][] {
+function memoryText({ nodes, itemBytes }: ClusterStatus): [string, string][] {
   const total = nodes.reduce((sum, { pid, memoryBytes }) => sum + (pid ? memoryBytes : 0), 0);
   if (total === 0) return [];
   // Namespaces of a fixed size can use part of the reserve.
-  const usable = Math.max(itemBytes, Math.floor(total * itemsFraction * poolFractionAt(version)));
+  const usable = Math.max(itemBytes, Math.floor(total * itemsFraction * poolFraction));
   const reserved = Math.max(0, Math.round(100 * (1 - usable / total)));
   const used = `${itemBytes === 0 ? 0 : bytesText(itemBytes)} of ${sizeText(usable)} used`;
   const whole = `${sizeText(total)} in total, ${reserved}% reserved`;

@@ -232,7 +232,6 @@ export class NodeDriver {
       background: this.background,
       state: () => this.state,
       submit: (command) => this.#submitInternal(command, false),
-      registerEmpty: () => this.#registration.restart(),
     });
   }
 

@@ -86,7 +86,7 @@ export class Registration {
   }
 
   /** Registers again as a new process. */
-  restart(): void {
+  #restart(): void {
     this.#wasRegistered = false;
     this.#bootId = `${this.#process}/${++this.#restarts}`;
     this.#nextAttemptAt = distantPast;
@@ -102,7 +102,7 @@ export class Registration {
     }
     if (own === undefined && this.#wasRegistered) {
       // A delayed registration of an earlier process replaced this one: register as a new one.
-      this.restart();
+      this.#restart();
     }
     return own;
   }

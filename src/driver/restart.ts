@@ -48,8 +48,6 @@ type WarmRestartOptions = Pick<NodeOptions, "ports" | "engine"> & {
   readonly background: Background;
   readonly state: () => ControlState;
   readonly submit: (command: Command) => void;
-  /** Registers the process again, without the checkpoint. */
-  readonly registerEmpty: () => void;
 };
 
 /** The restore of one registration. */

@@ -7,6 +7,7 @@
 // - a field or a kind described by base/schema.ts: `since(11, …)`, `kindSince(11, …)`;
 // - another outcome of `apply` for a known command: compare `draft.clusterVersion` with a new entry
 //   in feature-versions.ts;
+// - other behavior: compare with a named constant, and delete that with the previous release;
 // - a request that needs the new version: refuse it with {@link versionRequiredError}.
 
 import { type CacheError, invalid } from "./cache-error.js";

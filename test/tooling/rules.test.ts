@@ -80,7 +80,7 @@ describe("the layer rules", () => {
     "floor-driver": ["src/driver/wire.ts", 'import { a } from "../gen/messages.js";'],
     "floor-service": ["src/service/side.ts", 'import { a } from "../platform/clock.js";'],
     "floor-wire": ["src/protocol/wire/npm.ts", 'import pino from "pino";'],
-    "floor-compat": ["src/core/compat/up.ts", 'import { a } from "../../platform/clock.js";'],
+    "old-versions": ["src/driver/gate.ts", 'import { a } from "../model/feature-versions.js";'],
     "floor-platform": ["src/platform/up.ts", 'import { a } from "../service/service.js";'],
     "floor-server": ["src/server/side.ts", 'import { a } from "../sdk/index.js";'],
     "floor-api": ["src/api/grpc/up.ts", 'import { a } from "../../server/main.js";'],
@@ -103,6 +103,8 @@ describe("the layer rules", () => {
     "src/driver/mailbox.ts":
       'import type { Clock } from "../ports/clock.js";\nexport const a = 1;\n',
     "src/gen/messages.js": 'import protobuf from "protobufjs/minimal.js";\nexport const a = 1;\n',
+    "src/model/feature-versions.ts": exporting("a"),
+    "src/core/control/commands/replay.ts": 'import "../../../model/feature-versions.js";\n',
     "src/model/ids.ts": exporting("a"),
     "src/platform/clock.ts":
       'import pino from "pino";\nimport "node:fs";\nexport const a = pino;\n',

@@ -24,7 +24,6 @@ export const layers = {
   ground: ["base", "protocol/wire", "gen", "protocol/stream", "protocol/tls"],
   cores: [
     "model",
-    "core/compat",
     "core/raft",
     "core/control",
     "core/replication",

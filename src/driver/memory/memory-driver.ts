@@ -5,7 +5,7 @@ import type { RoomPlan } from "../../core/cache/budget/room-plan.js";
 import type { MemoryReport } from "../../core/control/lease/message.js";
 import { type ControlState, initialControlState } from "../../core/control/state/control-state.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { poolFractionAt, unevictableBytesOf } from "../../model/memory/room.js";
+import { poolFraction, unevictableBytesOf } from "../../model/memory/room.js";
 import {
   allReplicasOf,
   hasMember,
@@ -213,7 +213,6 @@ export class MemoryDriver {
         reserved: this.#reservedBy(slots),
       };
     });
-    const poolFraction = poolFractionAt(this.#state.clusterVersion);
     // ⚑ replay-takes-room
     const replayed = this.#options.replayedBytes();
     if (replayed === undefined) {

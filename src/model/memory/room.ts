@@ -2,18 +2,15 @@
 // its replicas, and a write must fit the grant of every node that hosts its shard.
 
 import { counter, flag, signed, struct, type ValueOf } from "../../base/schema.js";
-import { introducedIn } from "../feature-versions.js";
 
 /** The fraction of memory for items. The rest allows for fragmentation (PROTOCOL §C2: 12 %). */
 export const itemsFraction = 1 / 1.12;
 
 /**
  * The fraction that the pool may use of the memory left by other namespaces. The rest absorbs
- * delays. Commands depend on it, so the figure of a released cluster version never changes.
+ * delays. Commands depend on it, so a change needs a cluster version.
  */
-export function poolFractionAt(clusterVersion: number): number {
-  return clusterVersion >= introducedIn.largerPool ? 0.98 : 0.9;
-}
+export const poolFraction = 0.98;
 
 /** The fraction for the pool's unevictable items. The rest keeps caches working beside them. */
 export const pinnedFraction = 0.9;

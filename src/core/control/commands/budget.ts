@@ -3,7 +3,7 @@
 import { type MapPart, memoizeByPart, SortedMap } from "../../../base/sorted-map.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { NodeId } from "../../../model/ids.js";
-import { poolFractionAt } from "../../../model/memory/room.js";
+import { poolFraction as largerPoolFraction } from "../../../model/memory/room.js";
 import {
   defaultNamespaceName,
   initialNamespaceConfig,
@@ -212,7 +212,7 @@ export function resizeAutoNamespaces(draft: Draft): void {
   const reserved = sumOfBytes(
     [...draft.namespaces.values()].filter((one) => !autoSized.includes(one)),
   );
-  const poolFraction = poolFractionAt(draft.clusterVersion);
+  const poolFraction = draft.clusterVersion >= introducedIn.largerPool ? largerPoolFraction : 0.9;
   const capacities = budgetSites(draft).map((site) => {
     const nodes = countedNodes.filter((node) => isAtSite(site, node));
     const memory = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
