@@ -22,6 +22,7 @@ import type {
 import { DataDirectoryError } from "./data-directory-error.js";
 import { freeBytesIn } from "./free-space.js";
 import { checkLevelFiles, hasLevelFiles } from "./level-files.js";
+import { makeDirectory } from "./make-directory.js";
 import { randomIdentity } from "./random-identity.js";
 import { changeFormat, markPath, readFormat } from "./store-format.js";
 import { DurableMark } from "./sync-counter.js";
@@ -390,7 +391,7 @@ function corruptError(directory: string, how: string): CacheError {
 
 function makeStoreDirectory(directory: string): void {
   try {
-    mkdirSync(directory, { recursive: true });
+    makeDirectory(directory);
     // LevelDB has no option for the mode of its files.
     mkdirSync(levelPath(directory), { recursive: true, mode: 0o700 });
   } catch (error) {

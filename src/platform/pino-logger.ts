@@ -1,11 +1,12 @@
 // Implements the `Logger` interface with pino, as JSON lines.
 
-import { mkdirSync, openSync } from "node:fs";
+import { openSync } from "node:fs";
 import { dirname } from "node:path";
 import { pino } from "pino";
 import type { LogFields, Logger } from "../ports/logger.js";
 import type { LogLevel } from "./log-level.js";
 import { LogSink } from "./log-sink.js";
+import { makeDirectory } from "./make-directory.js";
 
 export type PinoLogger = Logger & {
   /** Sets the minimum level to write. */
@@ -62,6 +63,6 @@ export function openPinoLogger(options: PinoLoggerOptions = {}): PinoLogger {
 
 /** Opens the file before anything is logged, so that a wrong path is reported at the start. */
 function openLog(file: string): number {
-  mkdirSync(dirname(file), { recursive: true });
+  makeDirectory(dirname(file));
   return openSync(file, "a");
 }

@@ -1,9 +1,10 @@
 // Marks a data directory while `raft recover` writes it. Without the mark, the remains of an
 // interrupted recovery would look like a new node's directory, and bootstrap an empty cluster.
 
-import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectoryError } from "./data-directory-error.js";
+import { makeDirectory } from "./make-directory.js";
 import { syncPathBlocking } from "./sync-path.js";
 
 const markerFile = "recovery-unfinished";
@@ -16,7 +17,7 @@ export function isUnfinished(directory: string): boolean {
 /** @throws {DataDirectoryError} when the directory cannot be written */
 export function markUnfinished(directory: string): void {
   try {
-    mkdirSync(directory, { recursive: true });
+    makeDirectory(directory);
     writeFileSync(join(directory, markerFile), `To finish, ${advice}.\n`, { flush: true });
     syncPathBlocking(directory);
   } catch (error) {

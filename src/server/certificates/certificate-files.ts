@@ -1,11 +1,12 @@
 // The directory of a private CA: `ca.pem`, `ca.key`, and two files per certificate. Keys are
 // readable only by their owner.
 
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import { decodeTextFile } from "../../base/text-files.js";
 import { parseCertificateIdentity } from "../../model/certificate-identity.js";
+import { makeDirectory } from "../../platform/make-directory.js";
 import { PemError, parseCertificates, parseKeyPair } from "../../protocol/tls/pem.js";
 import { UsageError } from "../config/flags.js";
 import { issue, type KeyPair, makeAuthority, type Subject } from "./authority.js";
@@ -26,7 +27,7 @@ export async function initAuthority(folder: string, days: number): Promise<strin
     throw new UsageError(`${folder} already has a CA; use --renew to add a new one`);
   }
   const { cert, key } = await makeAuthority(days);
-  mkdirSync(folder, { recursive: true });
+  makeDirectory(folder);
   writeSecret(keyPath, key);
   writeAtomically(certPath, cert, worldReadable);
   return certPath;
@@ -60,7 +61,7 @@ export async function writeCertificate(
 ): Promise<string> {
   const [certPath, keyPath] = authorityPaths(folder);
   const { cert, key } = await issue(readAuthority(certPath, keyPath), subject, days);
-  mkdirSync(to, { recursive: true });
+  makeDirectory(to);
   const path = join(to, `${file}.pem`);
   writeSecret(join(to, `${file}.key`), key);
   writeAtomically(path, cert, worldReadable);

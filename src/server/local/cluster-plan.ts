@@ -1,13 +1,14 @@
 // Plans the nodes of a local cluster: directories, ports, initial voters and config files. Changes
 // that a user made in an existing file are kept, unless a flag overrides them.
 
-import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { targetVoterCount } from "../../core/control/leader/voters.js";
 import { defaultShardCount } from "../../model/first-shards.js";
 import { nodeId, type StoreId, storeId } from "../../model/ids.js";
 import { defaultMemory } from "../../platform/default-memory.js";
 import { formatStore, requireUnlocked } from "../../platform/level-log-store.js";
+import { makeDirectory } from "../../platform/make-directory.js";
 import { readConfigObject } from "../config/config-file.js";
 import { checkNodeFile, configPath } from "../config/node-config.js";
 import { tlsPathsOf } from "./credential-paths.js";
@@ -235,7 +236,7 @@ function votersIn(config: ConfigFile | undefined): Voter[] | undefined {
 }
 
 function writeConfig(path: string, config: ConfigFile): void {
-  mkdirSync(dirname(path), { recursive: true });
+  makeDirectory(dirname(path));
   writeFileSync(`${path}.new`, `${JSON.stringify(config, undefined, 2)}\n`);
   renameSync(`${path}.new`, path);
 }

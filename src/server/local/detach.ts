@@ -2,9 +2,10 @@
 // ready. Until then, the cluster stops if this process fails or is interrupted.
 
 import { once } from "node:events";
-import { closeSync, fstatSync, mkdirSync, openSync, readFileSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTerminationSignal } from "../../platform/end-signals.js";
+import { makeDirectory } from "../../platform/make-directory.js";
 import { printFailure } from "../config/failure.js";
 import { UsageError } from "../config/flags.js";
 import { backgroundHint } from "./banner.js";
@@ -40,7 +41,7 @@ export async function runDetached(args: readonly string[], data: string): Promis
 /** Appends, since the file may belong to a cluster that is already running. */
 function openLog(data: string, log: string): number {
   try {
-    mkdirSync(data, { recursive: true });
+    makeDirectory(data);
     return openSync(log, "a");
   } catch (error) {
     throw new UsageError(`cannot create ${log}: ${(error as Error).message}`);
