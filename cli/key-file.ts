@@ -25,7 +25,7 @@ export async function readKeys(
   }
   return Promise.all(
     args.map(async (path) => {
-      const key = withoutTrailingBlanks(await readKeyText(context, path));
+      const key = withoutTrailingBlanks(await readText(context.terminal, path));
       if (/[\r\n]/.test(key)) {
         context.note(
           `cachectl: ${path === "-" ? "stdin" : path} has several lines, which --key-file reads ` +
@@ -35,16 +35,6 @@ export async function readKeys(
       return key;
     }),
   );
-}
-
-/**
- * Reads keys as text. A NUL byte is not allowed: UTF-16 can be valid UTF-8, but names other keys.
- * @throws {UsageError}
- */
-export async function readKeyText({ terminal }: Context, path: string): Promise<string> {
-  const text = await readText(terminal, path);
-  if (!text.includes("\0")) return text;
-  throw new UsageError(`cannot read ${path}: it has NUL bytes, as UTF-16 does; save it in UTF-8`);
 }
 
 /** Unlike `trimEnd`, this keeps U+00A0, which in a trace is the last byte of a letter like "à". */

@@ -6,8 +6,9 @@ import { limits } from "../src/model/limits.js";
 import type { Key } from "../src/sdk/index.js";
 import type { Context } from "./context.js";
 import { UsageError } from "./exit-code.js";
-import { type KeyFileFlag, readKeys, readKeyText } from "./key-file.js";
+import { type KeyFileFlag, readKeys } from "./key-file.js";
 import { jsonBytes } from "./output/json.js";
+import { readText } from "./saved-file.js";
 import { type Call, choiceOption, collect } from "./verb.js";
 
 export const keyFormats = ["lines", "json"] as const;
@@ -48,7 +49,7 @@ export async function readKeyList(
   }
   const keys = new Map<string, Key>();
   for (const path of new Set(keysFrom)) {
-    const lines = (await readKeyText(context, path)).split(/\r*\n|\r/);
+    const lines = (await readText(context.terminal, path)).split(/\r*\n|\r/);
     const placeOf = (at: number): string => `line ${at + 1} of ${path === "-" ? "stdin" : path}`;
     for (const [at, line] of lines.entries()) {
       if (!isBlank(line) && !keys.has(line))

@@ -355,7 +355,7 @@ export function findChoice<T extends string>(choices: readonly T[], text: string
 }
 
 /** The API spelling of a setting's value. Any other text is returned unchanged. */
-export function canonicalValue(name: string, text: string): string {
+function canonicalValue(name: string, text: string): string {
   const setting = rowsByName.get(name)?.[1];
   if (setting?.kind !== "choice") return text;
   if (name === "write_policy" && findChoice(["cache-aside"], text)) return "cache";

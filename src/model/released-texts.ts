@@ -28,9 +28,6 @@ export const unsentPrefix = "not sent: ";
 /** Ends the error of a read that may succeed in smaller parts. */
 export const smallerReadHint = "ask for less at once";
 
-/** How nodes before 0.6.0 reject an invalidation that spares an irreplaceable item. */
-export const unknownModeText = "unknown mode";
-
 /** The leader's response to the registration of a removed store. */
 export function removedStoreText(node: string): string {
   return `${node} was removed; it may come back with an empty data directory`;

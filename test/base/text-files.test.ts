@@ -12,7 +12,8 @@ it.each([text, marked])("reads %j in UTF-8", (saved) => {
 it.each([
   ["Latin-1", Buffer.from(text, "latin1")],
   ["UTF-16", Buffer.from("\ufeffa", "utf16le")],
+  ["UTF-16 without a mark", Buffer.from("a", "utf16le")],
   ["big-endian UTF-16", Buffer.from("\ufeffa", "utf16le").swap16()],
 ])("rejects %s without revealing the content", (_, bytes) => {
-  expect(() => decodeTextFile(bytes)).toThrow(/^it is not in UTF-8; save it in that encoding$/);
+  expect(() => decodeTextFile(bytes)).toThrow(/^it is not in UTF-8, or has NUL bytes; save it in UTF-8$/);
 });

@@ -100,7 +100,7 @@ it.each(["invalidate --keys-from -", "del --keys-from -", "del --key-file -"])(
   "%s refuses UTF-16 that is also valid UTF-8",
   async (command) => {
     const { code, err } = await run(command, Buffer.from("a\r\n", "utf16le").toString());
-    expect([code, err]).toEqual([2, expect.stringContaining("UTF-16")]);
+    expect([code, err]).toEqual([2, expect.stringContaining("not in UTF-8")]);
   },
 );
 

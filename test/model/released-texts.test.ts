@@ -41,7 +41,6 @@ it("keeps the other released sentences", () => {
   expect(texts).toMatchObject({
     unsentPrefix: "not sent: ",
     smallerReadHint: "ask for less at once",
-    unknownModeText: "unknown mode",
   });
   expect(texts.removedStoreText("n1")).toBe(
     "n1 was removed; it may come back with an empty data directory",

@@ -101,7 +101,7 @@ describe("a node refuses", () => {
 
   it.each<[string, () => string | Uint8Array, string]>([
     ["in UTF-16", () => Buffer.from(`\ufeff${cert}`, "utf16le"), "not in UTF-8"],
-    ["in UTF-16 without a mark", () => Buffer.from(cert, "utf16le"), "no PEM certificate"],
+    ["in UTF-16 without a mark", () => Buffer.from(cert, "utf16le"), "not in UTF-8"],
     ["that is indented", () => cert.replace(/^/gm, "    "), "malformed certificate"],
     ["with escaped newlines", () => cert.replaceAll("\n", "\\n"), "malformed certificate"],
   ])("a certificate %s", async (_, content, cause) => {

@@ -140,12 +140,9 @@ describe("configuration file variants", () => {
     expect(read(file(content))).toMatchObject({ id: "n1", zone: "zürich" });
   });
 
-  it.each([
-    ["\ufeff", "not in UTF-8"],
-    ["", "not valid JSON"],
-  ])("in UTF-16 with the mark %j is refused", (mark, cause) => {
+  it.each(["\ufeff", ""])("in UTF-16 with the mark %j is refused", (mark) => {
     const content = Buffer.from(`${mark}{ "id": "n1", "data": "d" }`, "utf16le");
-    expect(usageErrorOf(() => read(file(content)))).toContain(cause);
+    expect(usageErrorOf(() => read(file(content)))).toContain("not in UTF-8");
   });
 
   it("with other programs' size formats and quoted numbers", () => {

@@ -66,11 +66,11 @@ it.each(["", "\ufeff"])(
     );
     writeFileSync(path, Buffer.from(`${mark}${valid}`, "utf16le"));
     expect(() => readWorkerFile(path, {}, originSettings)).toThrow(
-      mark === "" ? "must contain a YAML mapping" : "not in UTF-8",
+      "not in UTF-8",
     );
     writeFileSync(path, Buffer.from(text, "latin1"));
     expect(() => readWorkerFile(path, {}, originSettings)).toThrow(
-      "it is not in UTF-8; save it in that encoding",
+      "it is not in UTF-8, or has NUL bytes; save it in UTF-8",
     );
   },
 );
