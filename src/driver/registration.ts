@@ -1,6 +1,7 @@
 // Registers this process with the control plane. It retries until the registration appears in the
 // control state, and registers again if a delayed registration of an earlier process replaced it.
 
+import { Backoff } from "../base/backoff.js";
 import { after, distantPast, type Instant } from "../base/time.js";
 import type { Bootstrap, SealedReplicas } from "../core/control/commands/command.js";
 import type { ControlState } from "../core/control/state/control-state.js";
@@ -46,8 +47,7 @@ export class Registration {
   readonly #mayRegister: (() => boolean) | undefined;
   #wasRegistered = false;
   #nextAttemptAt: Instant = distantPast;
-  /** The number of registrations that are logged but not yet applied locally. */
-  #unappliedCount = 0;
+  readonly #applyWait = new Backoff(applyWaitMs);
   #conflictSince: Instant | undefined;
   /** Why the leader keeps deferring the registration. */
   problem: string | undefined;
@@ -98,7 +98,7 @@ export class Registration {
     const own = record?.bootId === this.#bootId ? record.incarnation : undefined;
     if (own !== undefined) {
       this.#wasRegistered = true;
-      this.#unappliedCount = 0;
+      this.#applyWait.reset();
     }
     if (own === undefined && this.#wasRegistered) {
       // A delayed registration of an earlier process replaced this one: register as a new one.
@@ -163,9 +163,7 @@ export class Registration {
       if (submitted.result.ok) {
         this.#conflictSince = undefined;
         this.problem = undefined;
-        const doubled = applyWaitMs.first * 2 ** Math.min(this.#unappliedCount++, 10);
-        const timeout = Math.min(applyWaitMs.max, doubled);
-        this.#nextAttemptAt = after(this.#options.ports.clock.now(), timeout);
+        this.#nextAttemptAt = after(this.#options.ports.clock.now(), this.#applyWait.next());
         return;
       }
       if (submitted.result.code === "CONFLICT") this.#onConflict(submitted.result.message);

@@ -6,6 +6,7 @@ import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Level } from "level";
+import { pauseAfter } from "../base/backoff.js";
 import { Reader, Writer } from "../base/binary.js";
 import { fromUtf8, utf8 } from "../base/bytes.js";
 import { RingBuffer } from "../base/ring-buffer.js";
@@ -277,7 +278,7 @@ class LevelLogStore implements LogStore {
   async #persist(batch: StoreBatch): Promise<StoreError | undefined> {
     if (this.#error !== undefined) return this.#error;
     const { signal } = this.#closing;
-    for (let pauseMs = retryMs.first; ; pauseMs = Math.min(2 * pauseMs, retryMs.max)) {
+    for (let failures = 1; ; failures++) {
       try {
         // ⚑ failed-write-reopens-the-store
         if (this.failure !== undefined) await this.#reopen();
@@ -291,7 +292,7 @@ class LevelLogStore implements LogStore {
         this.failure = messageOf(error);
       }
       do {
-        await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+        await delay(pauseAfter(failures, retryMs), undefined, { signal }).catch(() => undefined);
         if (signal.aborted) return { message: this.failure };
       } while (freeBytesIn(this.#directory) < reopenBytesMin);
     }

@@ -2,6 +2,7 @@
 // joining. It applies and acknowledges records in order, and reports its position when it detects a
 // gap.
 
+import { Backoff, pauseAfter } from "../../base/backoff.js";
 import { DecodeError } from "../../base/binary.js";
 import { after, type Instant } from "../../base/time.js";
 import type { Sequence } from "../../model/ids.js";
@@ -82,7 +83,7 @@ export class Backup {
   /** The end cursors of the ranges listed for the primary, from the scan cursor on. */
   #listedTo: number[] = [scanEnd];
   /** How long the replica backs off after its next failure to apply a record. */
-  #backoffMs = backoffMs.first;
+  readonly #backoff = new Backoff(backoffMs);
   #ackDue = false;
   /** Whether the acknowledgement can wait for the next tick, and the bytes that it covers. */
   #isAckDeferred = false;
@@ -117,7 +118,8 @@ export class Backup {
    * since they evict heavily and the replica may be too large for its node anyway.
    */
   get isOutOfMemory(): boolean {
-    return this.#resyncReason === "cannot-apply" && this.#backoffMs < backoffMs.max;
+    const nextPauseMs = pauseAfter(this.#backoff.failures + 1, backoffMs);
+    return this.#resyncReason === "cannot-apply" && nextPauseMs < backoffMs.max;
   }
 
   /** Whether a verification has found that its items differ from the primary's. */
@@ -422,7 +424,7 @@ export class Backup {
     data.advanceScan(message.to);
     this.#listRetained();
     if (message.to === scanEnd) {
-      this.#backoffMs = backoffMs.first;
+      this.#backoff.reset();
       this.#outbox.record({ kind: "caught-up", at: data.last, items: this.#itemsScanned });
     }
     this.#onStreamResumed();
@@ -553,8 +555,7 @@ export class Backup {
     // A partial replica is useless, so free its memory.
     this.#data.clear();
     this.#beginRound();
-    this.#resumedAt = after(now, this.#backoffMs);
-    this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.max);
+    this.#resumedAt = after(now, this.#backoff.next());
   }
 
   /** Runs a change of the store. If it fails, the replica stops acking and raises an alarm. */

@@ -2,6 +2,7 @@
 // the control plane what its write-ahead log contains. If it is chosen as the source, it replays
 // the log and asks to become primary. Every node derives that choice from the control state.
 
+import { pauseAfter } from "../../base/backoff.js";
 import { after, distantPast, type Instant } from "../../base/time.js";
 import type { Command, OfferItem } from "../../core/control/commands/command.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
@@ -62,7 +63,7 @@ type Attempt = {
   replayed?: readonly ReplayedRange[];
   cancel?: () => void;
   /** When a failed attempt is retried, and the current backoff. */
-  retry?: { readonly at: Instant; readonly pauseMs: number };
+  retry?: { readonly at: Instant; readonly failures: number };
   submittedAt: Instant;
 };
 
@@ -233,8 +234,9 @@ export class Recoveries {
       attempt.replay?.discard();
       attempt.replay = undefined;
       attempt.survey = undefined;
-      const pauseMs = Math.min(retryMs.max, 2 * (attempt.retry?.pauseMs ?? retryMs.first / 2));
-      attempt.retry = { at: after(this.#deps.clock.now(), pauseMs), pauseMs };
+      const failures = (attempt.retry?.failures ?? 0) + 1;
+      const pauseMs = pauseAfter(failures, retryMs);
+      attempt.retry = { at: after(this.#deps.clock.now(), pauseMs), failures };
       const reason = error instanceof Error ? error.message : String(error);
       attempt.failure = reason;
       this.#deps.logger.error("cannot recover durable data from the journal", {

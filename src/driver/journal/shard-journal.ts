@@ -4,6 +4,7 @@
 // files; without those, the journal is not ready. Hot path: `npm run bench -- durable`.
 
 import { assert } from "../../base/assert.js";
+import { Backoff } from "../../base/backoff.js";
 import type { StreamRecord } from "../../core/replication/message.js";
 import type { JournaledReplica, ReplicaJournal } from "../../core/replication/replica-journal.js";
 import type { DataRecord } from "../../model/data-record.js";
@@ -112,7 +113,7 @@ export class ShardJournal implements ReplicaJournal {
   #nextCheckBytes = 0;
   #syncTimer: Timer | undefined;
   #retryTimer: Timer | undefined;
-  #retryMs = retryMs.first;
+  readonly #backoff = new Backoff(retryMs);
 
   /** @param onChange called when `isReady`, `hasFailed` or `safeThrough` changes asynchronously */
   constructor(parts: JournalEnvironment, onChange: () => void, inheritance?: SegmentAncestry) {
@@ -533,7 +534,7 @@ export class ShardJournal implements ReplicaJournal {
     if (this.isReady) {
       this.hasFailed = false;
       this.isEnabling = false;
-      this.#retryMs = retryMs.first;
+      this.#backoff.reset();
     }
     if (header.mode === "off") {
       this.#closeSegment();
@@ -566,11 +567,11 @@ export class ShardJournal implements ReplicaJournal {
     this.#inheritance = undefined;
     this.hasFailed = true;
     this.#parts.onError(error);
-    this.#retryTimer ??= this.#parts.timers.after(this.#retryMs, () => {
+    const pauseMs = this.#backoff.next();
+    this.#retryTimer ??= this.#parts.timers.after(pauseMs, () => {
       this.#retryTimer = undefined;
       this.#rotateIfNeeded();
     });
-    this.#retryMs = Math.min(2 * this.#retryMs, retryMs.max);
     this.#onChange();
     this.hasJustFailed = false;
   }

@@ -2,6 +2,7 @@
 // every other, since only that verifies which node is at an address (PROTOCOL R10).
 
 import { status } from "@grpc/grpc-js";
+import { pauseAfter } from "../../base/backoff.js";
 import type { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import { rejectingCluster } from "../../model/released-texts.js";
@@ -246,11 +247,7 @@ export class PeerDialer {
     this.disconnect();
     // A peer that asked for a retry is at this address, so do not rotate to the next.
     if (pauseMs === undefined) this.#addressIndex++;
-    const backoffCapMs = Math.min(
-      backoffMs.max,
-      backoffMs.first * 2 ** Math.min(this.#failures, 10),
-    );
-    this.#failures++;
+    const backoffCapMs = pauseAfter(++this.#failures, backoffMs);
     const pause = pauseMs ?? backoffCapMs * (0.5 + Math.random() / 2);
     this.#timer = setTimeout(() => this.#connect(), pause);
     this.#onChange();

@@ -1,6 +1,8 @@
 // The retry policy: exponential backoff with jitter, limited by the deadline, a maximum number of
 // attempts, and a retry budget that prevents retry storms.
 
+import { pauseAfter } from "../../base/backoff.js";
+
 export type BackoffOptions = {
   /** Milliseconds before the first retry, before jitter. */
   readonly initialMs: number;
@@ -22,7 +24,7 @@ export const slowBackoff: BackoffOptions = { initialMs: 50, maxMs: 500, random: 
  * together do not return together.
  */
 export function backoffDelay(attempt: number, options: BackoffOptions): number {
-  const full = Math.min(options.maxMs, options.initialMs * 2 ** Math.min(attempt - 1, 20));
+  const full = pauseAfter(attempt, { first: options.initialMs, max: options.maxMs });
   return full / 2 + (full / 2) * options.random();
 }
 

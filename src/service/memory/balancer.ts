@@ -1,6 +1,7 @@
 // The policy for moving memory between namespaces with `balance=auto`. It moves small amounts,
 // measures each move before the next, and backs off when it reverses direction.
 
+import { pauseAfter } from "../../base/backoff.js";
 import { after, type Instant } from "../../base/time.js";
 import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
 import { adviceFor, type MemoryCandidate, roundBytes } from "./advice.js";
@@ -11,15 +12,14 @@ const defaultSettledMs = 5 * 60_000;
 const shrinkRatioMax = 0.1;
 const growthRatioMax = 0.5;
 /** The cooldown before a move may be reversed. It doubles with each reversal, up to the maximum. */
-const cooldownMsMin = 30 * 60_000;
-const cooldownMsMax = 7 * 24 * 60 * 60_000;
+const cooldownMs = { first: 30 * 60_000, max: 7 * 24 * 60 * 60_000 };
 
 export class Balancer {
   readonly #settledMs: number;
   /** The direction that the previous check recommended. */
   #lastDirection: string | undefined;
-  /** For each direction, the end and duration of its cooldown. */
-  readonly #cooldowns = new Map<string, { readonly until: Instant; readonly ms: number }>();
+  /** For each direction, the end of its cooldown, and the moves that led to it. */
+  readonly #cooldowns = new Map<string, { readonly until: Instant; readonly moves: number }>();
 
   constructor(settledMs = defaultSettledMs) {
     this.#settledMs = settledMs;
@@ -31,7 +31,7 @@ export class Balancer {
    */
   check(candidates: readonly MemoryCandidate[], now: Instant): MemoryAdvice | undefined {
     for (const [direction, { until }] of this.#cooldowns) {
-      if (now > until + cooldownMsMax) this.#cooldowns.delete(direction);
+      if (now > until + cooldownMs.max) this.#cooldowns.delete(direction);
     }
     const settledMs = this.#settledMs;
     const settled = candidates.filter(({ curve }) => (curve?.observedMs ?? settledMs) >= settledMs);
@@ -49,9 +49,9 @@ export class Balancer {
 
   /** Records a completed move. */
   recordMove({ from, to }: MemoryAdvice, now: Instant): void {
-    const previousMs = this.#cooldowns.get(directionOf(from, to))?.ms ?? 0;
-    const ms = Math.min(cooldownMsMax, Math.max(cooldownMsMin, 2 * previousMs));
-    this.#cooldowns.set(directionOf(to, from), { until: after(now, ms), ms });
+    const moves = (this.#cooldowns.get(directionOf(from, to))?.moves ?? 0) + 1;
+    const until = after(now, pauseAfter(moves, cooldownMs));
+    this.#cooldowns.set(directionOf(to, from), { until, moves });
     this.#lastDirection = undefined;
   }
 }

@@ -5,6 +5,7 @@
 import { once, setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
+import { Backoff } from "../../base/backoff.js";
 import { redactSecrets } from "../../base/redaction.js";
 import type { ChangeFeed } from "../../core/changes/change-feed.js";
 import { Targets } from "../../core/changes/targets.js";
@@ -104,8 +105,7 @@ type Databases = {
 const followerConnections = 3;
 /** Retry delays. A standby worker polls quickly, since the active one may stop at any time. */
 const standbyRetryMs = 500;
-const retryMsMin = 250;
-const retryMsMax = 10_000;
+const retryMs = { first: 250, max: 10_000 };
 const importRetryMs = 1000;
 const lagSampleMs = 1000;
 /** The shortest interval between log lines about failed tasks. */
@@ -358,21 +358,20 @@ export class OriginWorker implements AsyncDisposable {
       return;
     }
     void this.#sampleLag(databases.primary);
-    let pauseMs = retryMsMin;
+    const backoff = new Backoff(retryMs);
     while (!signal.aborted) {
       try {
         await this.#follow(databases, () => {
-          pauseMs = retryMsMin;
+          backoff.reset();
         });
       } catch (error) {
         if (signal.aborted) return;
         if (error instanceof SlotInUse) this.#setState("waiting");
         else this.#fail(error);
         const isWaiting = this.#state === "waiting";
-        await delay(isWaiting ? standbyRetryMs : pauseMs, undefined, { signal }).catch(
+        await delay(isWaiting ? standbyRetryMs : backoff.next(), undefined, { signal }).catch(
           () => undefined,
         );
-        if (!isWaiting) pauseMs = Math.min(2 * pauseMs, retryMsMax);
       }
     }
   }
@@ -503,7 +502,7 @@ export class OriginWorker implements AsyncDisposable {
         signal.throwIfAborted();
         this.#counts.failures++;
         this.#reports.logger?.warn("origin worker failed", { reason: this.#keepError(error) });
-        await delay(retryMsMax, undefined, { signal });
+        await delay(retryMs.max, undefined, { signal });
       }
     }
   }

@@ -2,6 +2,7 @@
 // flight, rate-limited or backing off, so a failing target gets no extra requests and misses no
 // key.
 
+import { Backoff } from "../../base/backoff.js";
 import { RateBucket } from "../../base/rate-bucket.js";
 import { type Instant, instant } from "../../base/time.js";
 import { PurgeError, type PurgeTarget, type RequestRate } from "./purge-target.js";
@@ -12,8 +13,7 @@ export const purgeAllKey = "";
 /** Every shard reports an invalidation separately, so keys are collected for this long. */
 const batchMs = 20;
 const requestMsMax = 10_000;
-const backoffMsMin = 250;
-const backoffMsMax = 30_000;
+const backoffMs = { first: 250, max: 30_000 };
 /** The longest rate-limit window of a supported CDN. It bounds a nonsensical `Retry-After`. */
 const retryAfterMsMax = 3_600_000;
 /** With more keys than this queued, the whole target is purged instead. */
@@ -52,7 +52,7 @@ export class PurgeQueue {
   #lastTicket = 0;
   #lastAdded = 0;
   #notBefore = 0;
-  #backoffMs = backoffMsMin;
+  readonly #backoff = new Backoff(backoffMs);
   #timer: NodeJS.Timeout | undefined;
   /** Why the last request failed; undefined means that it succeeded. */
   error: string | undefined;
@@ -173,7 +173,7 @@ export class PurgeQueue {
 
   #onSuccess(): void {
     this.error = undefined;
-    this.#backoffMs = backoffMsMin;
+    this.#backoff.reset();
     const dueAt = now() + this.#repeatDelayMs;
     for (const [key, { needsRepeat }] of this.#inFlight) {
       if (!needsRepeat || this.#repeatDelayMs === 0) continue;
@@ -191,8 +191,8 @@ export class PurgeQueue {
   #onFailure(error: unknown): void {
     this.error = error instanceof Error ? error.message : String(error);
     const requestedMs = error instanceof PurgeError ? error.retryAfterMs : 0;
-    this.#notBefore = now() + Math.max(this.#backoffMs, Math.min(requestedMs, retryAfterMsMax));
-    this.#backoffMs = Math.min(backoffMsMax, 2 * this.#backoffMs);
+    this.#notBefore =
+      now() + Math.max(this.#backoff.next(), Math.min(requestedMs, retryAfterMsMax));
     const later = this.#queued;
     this.#queued = this.#inFlight;
     this.#inFlight = new Map();

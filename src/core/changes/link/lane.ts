@@ -3,6 +3,7 @@
 // the pending set. Pure: the caller performs the tasks that `ready` returns, and reports each
 // result once.
 
+import { pauseAfter } from "../../../base/backoff.js";
 import { after, distantFuture, distantPast, type Instant } from "../../../base/time.js";
 import type { LogPosition } from "../log-position.js";
 import { BacklogRepeats } from "./backlog-repeats.js";
@@ -53,8 +54,7 @@ const slowMs = 1000;
 /** A delay of this length may reorder invalidations that the application made in order. */
 const reorderMs = 150;
 const pollMs = 10;
-const backoffMsMin = 50;
-const backoffMsMax = 500;
+const backoffMs = { first: 50, max: 500 };
 
 /** A database query that is repeated while it is needed. */
 type Poll = { isRunning: boolean; notBefore: Instant };
@@ -77,7 +77,7 @@ export class Lane {
   #received = 0;
   #sendAt: Instant = distantPast;
   /** 0 while requests succeed. */
-  #backoffMs = 0;
+  #failures = 0;
   /** The response time without a delay. It rises slowly, in case the route has changed. */
   #usualMs = Number.POSITIVE_INFINITY;
 
@@ -155,7 +155,10 @@ export class Lane {
   ready(now: Instant): LaneTask[] {
     const tasks: LaneTask[] = [];
     if (now >= this.#sendAt && this.#canSend()) {
-      this.#sendAt = after(now, this.#backoffMs || roundIntervalMs);
+      this.#sendAt = after(
+        now,
+        this.#failures > 0 ? pauseAfter(this.#failures, backoffMs) : roundIntervalMs,
+      );
       while (this.#canSend()) tasks.push(...this.#send(now));
       // ⚑ link-notices-backlog
       if (!this.#pending.isEmpty) this.#repeats.onBacklog(now);
@@ -203,8 +206,8 @@ export class Lane {
     this.#inFlight.delete(batch);
     this.#namesInFlight -= Math.max(1, batch.names.length);
     if (isConfirmed) {
-      if (this.#backoffMs > 0) this.#sendAt = now;
-      this.#backoffMs = 0;
+      if (this.#failures > 0) this.#sendAt = now;
+      this.#failures = 0;
       this.#usualMs = Math.min(tookMs, this.#usualMs + (isDelayed ? 1 : 0));
       if (!isRepeat) this.#repeats.onConfirmed(batch, now);
       return;
@@ -213,14 +216,13 @@ export class Lane {
     if (!isRepeat) this.#repeats.onFailure(sentAt);
     // ⚑ link-retries
     (isRepeat ? this.#repeats.due : this.#pending).add(batch);
-    this.#backoffMs = Math.min(backoffMsMax, Math.max(backoffMsMin, 2 * this.#backoffMs));
-    this.#sendAt = after(now, this.#backoffMs);
+    this.#sendAt = after(now, pauseAfter(++this.#failures, backoffMs));
   }
 
   /** @param position undefined means the read failed */
   onPosition(position: LogPosition | undefined, now: Instant): void {
     this.#gate?.onPosition(position);
-    if (position === undefined) this.#positionAt = after(now, backoffMsMax);
+    if (position === undefined) this.#positionAt = after(now, backoffMs.max);
   }
 
   /** @param position undefined means the read failed */
@@ -228,7 +230,7 @@ export class Lane {
     const poll = this.#replicaPolls[replica];
     if (poll === undefined) return;
     poll.isRunning = false;
-    poll.notBefore = after(now, position === undefined ? backoffMsMax : pollMs);
+    poll.notBefore = after(now, position === undefined ? backoffMs.max : pollMs);
     if (position === undefined) return;
     const { batches = [], spanMs = 0 } = this.#gate?.release(replica, position) ?? {};
     const needed = batches.filter((batch) => this.#clients?.needsRepeat(batch, now) ?? true);
@@ -239,7 +241,7 @@ export class Lane {
 
   /** A failing target gets one request at a time. */
   #canSend(): boolean {
-    const hasCapacity = this.#inFlight.size < (this.#backoffMs > 0 ? 1 : inFlightMax);
+    const hasCapacity = this.#inFlight.size < (this.#failures > 0 ? 1 : inFlightMax);
     const isOpen = this.#namesInFlight < namesInFlightMax && this.#bytesInFlight < this.#window;
     return hasCapacity && isOpen && this.#hasUnsent();
   }

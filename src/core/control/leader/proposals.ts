@@ -1,7 +1,8 @@
 // Tracks the Raft proposals that the leader's control loop has in flight: at most one per shard or
 // node. Their outcome is determined from the Raft log, never from a timeout.
 
-import { after, type Duration, type Instant } from "../../../base/time.js";
+import { Backoff } from "../../../base/backoff.js";
+import { after, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import type { Command, CommandResult } from "../commands/command.js";
 
@@ -16,8 +17,7 @@ export type ProposalScope = {
 };
 
 /** The backoff after a rejection, doubled for each consecutive one. */
-const backoffMs: Duration = 25;
-const backoffMaxMs: Duration = 2000;
+const backoffMs = { first: 25, max: 2000 };
 
 type Entry = { readonly scope: ProposalScope; heldUntil: Instant | undefined };
 
@@ -30,7 +30,7 @@ export class ProposalTracker {
   readonly #nodes = new Set<NodeId>();
   readonly #topics = new Set<string>();
   #outgoing: CoordinatorProposal[] = [];
-  #rejectionStreak = 0;
+  readonly #backoff = new Backoff(backoffMs);
   #changes = 0;
 
   /** Incremented whenever a scope is locked or released. */
@@ -69,12 +69,11 @@ export class ProposalTracker {
     const entry = this.#entries.get(token);
     if (entry === undefined || entry.heldUntil !== undefined) return false;
     if (result !== "lost" && result.ok && result.conflicts.length === 0) {
-      this.#rejectionStreak = 0;
+      this.#backoff.reset();
       this.#release(token, entry.scope);
       return true;
     }
-    const pause = Math.min(backoffMaxMs, backoffMs * 2 ** Math.min(this.#rejectionStreak, 10));
-    this.#rejectionStreak++;
+    const pause = this.#backoff.next();
     entry.heldUntil = after(now, pause);
     return false;
   }
@@ -100,7 +99,7 @@ export class ProposalTracker {
     this.#nodes.clear();
     this.#topics.clear();
     this.#outgoing = [];
-    this.#rejectionStreak = 0;
+    this.#backoff.reset();
   }
 
   #release(token: number, scope: ProposalScope): void {

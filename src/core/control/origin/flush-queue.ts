@@ -1,6 +1,7 @@
 // Batches and retries the write-behind flushes of one namespace and shard (PROTOCOL §14). The queue
 // exists only on the primary; a new primary resends all dirty items.
 
+import { Backoff } from "../../../base/backoff.js";
 import { byteText } from "../../../base/bytes.js";
 import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import { flushStages } from "../../../model/flush.js";
@@ -69,7 +70,7 @@ export class FlushQueue {
   isFenceNeeded = false;
   #batch: Batch | undefined;
   #backoffUntil: Instant = distantPast;
-  #backoffMs = backoffMs.first;
+  readonly #backoff = new Backoff(backoffMs);
   /** Permanently rejected writes, by key. A newer change of the item is tried again. */
   readonly #refused = new Map<string, RejectedWrite>();
   /** The end of the backoff for each key whose row was locked in the origin. */
@@ -151,11 +152,10 @@ export class FlushQueue {
     this.#batch = undefined;
     if (outcome.kind === "again") return [];
     if (outcome.kind === "failed") {
-      this.#backoffUntil = after(now, this.#backoffMs);
-      this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.max);
+      this.#backoffUntil = after(now, this.#backoff.next());
       return [];
     }
-    this.#backoffMs = backoffMs.first;
+    this.#backoff.reset();
     return batch.items.filter((item, at) => {
       const wasFresh = this.stageOf(item) === flushStages.fresh;
       const failedAt = this.#failedAt(item) ?? now;

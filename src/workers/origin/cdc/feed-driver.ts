@@ -4,6 +4,7 @@
 
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
+import { pauseAfter } from "../../../base/backoff.js";
 import type { Batch, ChangeFeed } from "../../../core/changes/change-feed.js";
 import type { LogPosition, Snapshot } from "../../../core/changes/log-position.js";
 import type { Targets } from "../../../core/changes/targets.js";
@@ -32,8 +33,7 @@ export type FeedPorts = {
 /** The maximum number of invalidation targets in flight. The rest wait in the feed. */
 const inFlightMax = 50_000;
 /** Milliseconds between checks for a change that readers do not see yet. */
-const pollMsMin = 1;
-const pollMsMax = 20;
+const pollMs = { first: 1, max: 20 };
 /** The retry delay for an unresponsive replica. */
 const replicaRetryMs = 500;
 const confirmMs = 200;
@@ -166,12 +166,11 @@ export class FeedDriver {
   async #pollSnapshot(): Promise<void> {
     if (this.#isPolling) return;
     this.#isPolling = true;
-    for (let pauseMs = pollMsMin; this.#feed.awaitsSnapshot; ) {
+    for (let polls = 1; this.#feed.awaitsSnapshot; polls++) {
       this.#feed.onSnapshot(await this.#ports.snapshot());
       this.#process();
       if (!this.#feed.awaitsSnapshot) break;
-      await this.#sleep(pauseMs);
-      pauseMs = Math.min(2 * pauseMs, pollMsMax);
+      await this.#sleep(pauseAfter(polls, pollMs));
     }
     this.#isPolling = false;
   }
@@ -183,7 +182,7 @@ export class FeedDriver {
       if (position !== undefined) this.#feed.onReplayed(replica, position);
       this.#process();
       if (this.#feed.awaitedReplay(replica) === undefined) break;
-      await this.#sleep(position === undefined ? replicaRetryMs : pollMsMax);
+      await this.#sleep(position === undefined ? replicaRetryMs : pollMs.max);
     }
     this.#pollingReplicas.delete(replica);
   }

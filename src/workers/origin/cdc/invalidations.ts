@@ -4,6 +4,7 @@
 // no load.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { Backoff } from "../../../base/backoff.js";
 import { appendTo } from "../../../base/maps.js";
 import type { Targets } from "../../../core/changes/targets.js";
 import { CacheError } from "../../../model/cache-error.js";
@@ -13,8 +14,7 @@ import { queriesNamespace } from "../../../sdk/query-contract.js";
 import { reloadableClient } from "../../../sdk/reloadable-client.js";
 
 /** Milliseconds before a failed invalidation is retried. */
-const pauseMsMin = 50;
-const pauseMsMax = 500;
+const pauseMs = { first: 50, max: 500 };
 /**
  * Request timeouts for the first attempt and for retries. A retry gets longer: the node may be
  * waiting for a failover, or be too busy to finish within the first timeout.
@@ -61,7 +61,7 @@ type Lane = {
   /** The current batch size. */
   names: number;
   /** Milliseconds to wait after the next failure. */
-  pauseMs: number;
+  readonly backoff: Backoff;
 };
 
 type Request = {
@@ -147,7 +147,7 @@ export class Invalidations {
   async #request(lane: Lane, { first, parts, names }: Request): Promise<void> {
     const { job, namespace } = first;
     const { signal, onFailure } = job.options;
-    const timeoutMs = lane.pauseMs === pauseMsMin ? requestMs : requestMsMax;
+    const timeoutMs = lane.backoff.failures === 0 ? requestMs : requestMsMax;
     const startedAt = performance.now();
     let isRefused = false;
     try {
@@ -156,7 +156,7 @@ export class Invalidations {
       lane.names = isSlow
         ? Math.max(batchSizeMin, lane.names / 2)
         : Math.min(batchSizeMax, lane.names * 2);
-      lane.pauseMs = pauseMsMin;
+      lane.backoff.reset();
       for (const part of parts) finishPart(part.job);
       return;
     } catch (error) {
@@ -171,8 +171,7 @@ export class Invalidations {
       }
     }
     lane.names = batchSizeMin;
-    await delay(lane.pauseMs, undefined, { signal }).catch(() => undefined);
-    lane.pauseMs = Math.min(2 * lane.pauseMs, pauseMsMax);
+    await delay(lane.backoff.next(), undefined, { signal }).catch(() => undefined);
     for (const part of parts) {
       if (signal.aborted) part.job.reject(signal.reason);
       // Other nodes may serve the keys by now. If the cache rejects a name, invalidate the whole
@@ -197,7 +196,7 @@ export class Invalidations {
 }
 
 function newLane(): Lane {
-  return { waiting: [], running: 0, names: batchSizeMax, pauseMs: pauseMsMin };
+  return { waiting: [], running: 0, names: batchSizeMax, backoff: new Backoff(pauseMs) };
 }
 
 function finishPart(job: Job): void {

@@ -1,6 +1,7 @@
 // Rebalances primaries by handover after a node returns from a short absence (PROTOCOL §7).
 // Primaries that were placed explicitly are not moved.
 
+import { pauseAfter } from "../../../../base/backoff.js";
 import { after, type Duration, type Instant, later } from "../../../../base/time.js";
 import type { NodeId } from "../../../../model/ids.js";
 import { expectationOf } from "../../../../model/shard-map.js";
@@ -14,10 +15,7 @@ import { type PlannedMove, planPrimaryMoves } from "./rebalance.js";
  * How long a node must have been up before it gets more primaries. Doubled for each outage within
  * the window, since a flapping node would interrupt its clients each time.
  */
-const backoffMs: { readonly first: Duration; readonly max: Duration } = {
-  first: 5000,
-  max: 80_000,
-};
+const backoffMs = { first: 5000, max: 80_000 };
 const windowMs: Duration = 600_000;
 
 const topic = "leveling";
@@ -98,7 +96,7 @@ export class PrimaryBalance {
     const rejoins = this.#rejoinTimes.get(node) ?? [];
     const last = rejoins.at(-1);
     if (last === undefined) return this.#initialDelayEnd;
-    const delayMs = Math.min(backoffMs.first * 2 ** (rejoins.length - 1), backoffMs.max);
+    const delayMs = pauseAfter(rejoins.length, backoffMs);
     return later(this.#initialDelayEnd, after(last, delayMs));
   }
 }
