@@ -2132,7 +2132,7 @@ export namespace cache {
             state: string;
 
             /**
-             * Why not everything was compared: old-version, no-primary, no-backup, changed, catching-up or
+             * Why not everything was compared: no-primary, no-backup, changed, catching-up or
              * unresponsive. A diverged shard may have a reason too.
              */
             reason: string;
@@ -2194,7 +2194,7 @@ export namespace cache {
                 state?: (string|null)|undefined;
 
                 /**
-                 * Why not everything was compared: old-version, no-primary, no-backup, changed, catching-up or
+                 * Why not everything was compared: no-primary, no-backup, changed, catching-up or
                  * unresponsive. A diverged shard may have a reason too.
                  */
                 reason?: (string|null)|undefined;
@@ -17790,13 +17790,10 @@ export namespace cache {
              */
             relaysFor: { [k: string]: number };
 
-            /**
-             * How the items of each namespace in `flushes_for` map to rows. An entry also declares support
-             * for conditional writes. ListWorkers omits this field.
-             */
+            /** How the items of each namespace in `flushes_for` map to rows. ListWorkers omits this field. */
             mappings: { [k: string]: cache.v1.TableMapping };
 
-            /** Whether it checks `FlushPart.registration`, and can run a `reclaim` task. */
+            /** Always true. Without it, a node of 1.0.0-rc.3 sends no `reclaim` task. */
             canReclaim: boolean;
 
             /** Namespaces whose items it invalidates when their rows change. */
@@ -17894,13 +17891,10 @@ export namespace cache {
                  */
                 relaysFor?: ({ [k: string]: number }|null)|undefined;
 
-                /**
-                 * How the items of each namespace in `flushes_for` map to rows. An entry also declares support
-                 * for conditional writes. ListWorkers omits this field.
-                 */
+                /** How the items of each namespace in `flushes_for` map to rows. ListWorkers omits this field. */
                 mappings?: ({ [k: string]: cache.v1.TableMapping.$Properties }|null)|undefined;
 
-                /** Whether it checks `FlushPart.registration`, and can run a `reclaim` task. */
+                /** Always true. Without it, a node of 1.0.0-rc.3 sends no `reclaim` task. */
                 canReclaim?: (boolean|null)|undefined;
 
                 /** Namespaces whose items it invalidates when their rows change. */
@@ -18507,10 +18501,10 @@ export namespace cache {
             /** FlushTask parts. */
             parts: cache.v1.FlushPart[];
 
-            /** Whether the result may report delayed rows. Older nodes would treat them as written. */
+            /** Always true. Without it, a worker of 1.0.0-rc.3 does not report delayed rows. */
             mayDelay: boolean;
 
-            /** Whether all nodes of the cluster honor `TableMapping.by_key`. */
+            /** Always true. Without it, a worker of 1.0.0-rc.3 does not rely on `TableMapping.by_key`. */
             mapsByKey: boolean;
 
             /**
@@ -18548,10 +18542,10 @@ export namespace cache {
                 /** FlushTask parts */
                 parts?: (cache.v1.FlushPart.$Properties[]|null)|undefined;
 
-                /** Whether the result may report delayed rows. Older nodes would treat them as written. */
+                /** Always true. Without it, a worker of 1.0.0-rc.3 does not report delayed rows. */
                 mayDelay?: (boolean|null)|undefined;
 
-                /** Whether all nodes of the cluster honor `TableMapping.by_key`. */
+                /** Always true. Without it, a worker of 1.0.0-rc.3 does not rely on `TableMapping.by_key`. */
                 mapsByKey?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -18600,7 +18594,7 @@ export namespace cache {
 
             /**
              * The last `FlushResult.registration` that the node had before the batch began, or empty. The
-             * origin rejects the transaction unless it is current. Older nodes omit it.
+             * origin rejects the transaction unless it is current.
              */
             registration?: (string|null)|undefined;
 
@@ -18653,7 +18647,7 @@ export namespace cache {
 
                 /**
                  * The last `FlushResult.registration` that the node had before the batch began, or empty. The
-                 * origin rejects the transaction unless it is current. Older nodes omit it.
+                 * origin rejects the transaction unless it is current.
                  */
                 registration?: (string|null)|undefined;
 
@@ -20362,6 +20356,9 @@ export namespace cache {
             /** The intended recipient. Any other node rejects the connection. */
             to: string;
 
+            /** Ignored: one connection carries both lanes. */
+            lane: cache.v1.PeerHello.Lane;
+
             /** The inclusive range of cluster versions that the sender supports; absent = version 1 only. */
             oldestVersion: number;
 
@@ -20430,6 +20427,9 @@ export namespace cache {
                 /** The intended recipient. Any other node rejects the connection. */
                 to?: (string|null)|undefined;
 
+                /** Ignored: one connection carries both lanes. */
+                lane?: (cache.v1.PeerHello.Lane|null)|undefined;
+
                 /** The inclusive range of cluster versions that the sender supports; absent = version 1 only. */
                 oldestVersion?: (number|null)|undefined;
 
@@ -20463,6 +20463,19 @@ export namespace cache {
 
             /** Shape of a PeerHello. */
             type $Shape = cache.v1.PeerHello.$Properties;
+
+            /** Lane enum. */
+            enum Lane {
+
+                /** LANE_UNSPECIFIED value */
+                LANE_UNSPECIFIED = 0,
+
+                /** CONTROL value */
+                CONTROL = 1,
+
+                /** BULK value */
+                BULK = 2
+            }
         }
 
         /**

@@ -29622,6 +29622,7 @@ export const cache = $root.cache = (() => {
             PeerHello.prototype.protocol = 0;
             PeerHello.prototype.from = "";
             PeerHello.prototype.to = "";
+            PeerHello.prototype.lane = 0;
             PeerHello.prototype.oldestVersion = 0;
             PeerHello.prototype.newestVersion = 0;
             PeerHello.prototype.holdsVersion = false;
@@ -29648,6 +29649,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(18).string(message.from);
                 if (message.to != null && $Object.hasOwnProperty.call(message, "to") && message.to !== "")
                     writer.uint32(26).string(message.to);
+                if (message.lane != null && $Object.hasOwnProperty.call(message, "lane") && message.lane !== 0)
+                    writer.uint32(32).int32(message.lane);
                 if (message.oldestVersion != null && $Object.hasOwnProperty.call(message, "oldestVersion") && message.oldestVersion !== 0)
                     writer.uint32(40).uint32(message.oldestVersion);
                 if (message.newestVersion != null && $Object.hasOwnProperty.call(message, "newestVersion") && message.newestVersion !== 0)
@@ -29722,6 +29725,15 @@ export const cache = $root.cache = (() => {
                                 message.to = value;
                             else
                                 delete message.to;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.int32())
+                                message.lane = value;
+                            else
+                                delete message.lane;
                             continue;
                         }
                     case 5: {
@@ -29812,6 +29824,14 @@ export const cache = $root.cache = (() => {
                     throw $Error("missing end group");
                 return message;
             };
+
+            PeerHello.Lane = (function() {
+                const valuesById = $Object.create(null), values = $Object.create(valuesById);
+                values[valuesById[0] = "LANE_UNSPECIFIED"] = 0;
+                values[valuesById[1] = "CONTROL"] = 1;
+                values[valuesById[2] = "BULK"] = 2;
+                return values;
+            })();
 
             return PeerHello;
         })();

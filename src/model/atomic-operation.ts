@@ -128,12 +128,8 @@ export type StepItems = PlainItems & {
   readonly namespace: { readonly config: StoredConfig };
   /** Whether the program may throw the reason `slice-exceeded` to be run in the background. */
   readonly mayDefer: boolean;
-  /** Whether all nodes accept records of up to `limits.longStepBytesMax`. */
-  readonly hasLargeRecords: boolean;
   /** Whether the namespace has `link=writes`. */
   forwardsWrites(): boolean;
-  /** Whether all nodes support pages. */
-  readonly hasPages: boolean;
   /** The pages of the current item; undefined if it has none. */
   pages(key: Uint8Array): StepPages | undefined;
   /** Pages for an item that has none yet. They are kept if it is written with them. */
@@ -155,8 +151,6 @@ export type StepItems = PlainItems & {
   readonly expect?: ((keys: readonly Uint8Array[]) => void) | undefined;
   /** Undoes everything that the step has done, so that it can begin again. */
   discard(): void;
-  /** Lets the step use `limits.longStepChangesMax` keys, although that blocks its node longer. */
-  allowManyKeys(): void;
   /** Lets the step exceed a full namespace's limit by a margin, since it helps to empty it. */
   allowOverLimit(): void;
   /**

@@ -61,6 +61,9 @@ export type RelayResponse = ValueOf<typeof responseShape>;
 export const relayRequest = message(requestShape, { what: "an importer request", format: 1 }, 3);
 export const relayResponse = message(responseShape, { what: "an importer response", format: 1 }, 3);
 
+/** The term with which an importer offers to create a namespace. Any claim exceeds it. */
+export const reservationTerm = 1;
+
 /** The namespace through which importers, operators and nodes coordinate. */
 export const importsNamespace = "imports";
 

@@ -41,6 +41,7 @@ export type DigestRequest = HashRange & {
 export type RangeDigest = { readonly to: number; readonly items: readonly ItemDigest[] };
 
 const reasons = [
+  // Never reported. It keeps the codes of the others.
   "old-version",
   "no-primary",
   "no-backup",
@@ -53,7 +54,7 @@ const reasons = [
 export type IncompleteReason = (typeof reasons)[number];
 
 export const incompleteTexts: Readonly<Record<IncompleteReason, string>> = {
-  "old-version": "verification needs cluster version 9",
+  "old-version": "the node does not support verification",
   "no-primary": "no primary responded",
   "no-backup": "there is no other replica to compare",
   changed: "the primary or the replicas changed during the comparison",

@@ -106,7 +106,6 @@ class Step implements ScriptHost {
   constructor(environment: ExecutorEnvironment, prepared: PreparedCall, view: StepItems) {
     const call = prepared.step;
     const { tag = emptyBytes } = call;
-    if (tag.length > 0) view.allowManyKeys();
     view.countLookups(false, false);
     this.slice =
       view.mayDefer && environment.thread !== "background" ? environment.thread?.slice : undefined;

@@ -17,8 +17,6 @@ export class PrefixedItems implements StepItems {
   readonly namespace: StepItems["namespace"];
   readonly now: StepItems["now"];
   readonly last: StepItems["last"];
-  readonly hasPages: boolean;
-  readonly hasLargeRecords: boolean;
   readonly mayDefer: boolean;
   readonly hasWaited: boolean;
   readonly expect: StepItems["expect"];
@@ -32,8 +30,6 @@ export class PrefixedItems implements StepItems {
     this.namespace = items.namespace;
     this.now = items.now;
     this.last = items.last;
-    this.hasPages = items.hasPages;
-    this.hasLargeRecords = items.hasLargeRecords;
     this.mayDefer = items.mayDefer;
     this.hasWaited = items.hasWaited;
     this.expect =
@@ -85,10 +81,6 @@ export class PrefixedItems implements StepItems {
 
   allowOverLimit(): void {
     this.#items.allowOverLimit();
-  }
-
-  allowManyKeys(): void {
-    this.#items.allowManyKeys();
   }
 
   forwardsWrites(): boolean {

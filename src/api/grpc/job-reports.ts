@@ -4,13 +4,12 @@
 import { oneLine } from "../../base/one-line.js";
 import type { cache } from "../../gen/messages.js";
 import { limits } from "../../model/limits.js";
+import { reservationTerm } from "../../model/relay.js";
 import { type JobKind, type JobReport, jobKinds } from "../../model/worker-jobs.js";
 
 /** Whether the worker's user has a permission on a namespace, or without one on any. */
 export type Permits = (action: "read" | "write", namespace?: string) => boolean;
 
-/** The term with which an importer offers to create a namespace. */
-const reservationTerm = 1;
 const nameLengthMax = 200;
 const jobsMax = jobKinds.length * limits.namespacesMax;
 

@@ -13,7 +13,7 @@ local function caught(isDone, ...)
   return isDone, ...
 end
 
--- As in Redis, pcall returns an error table as its text. Scripts written for earlier releases read
+-- As in Redis, pcall returns an error table as its text. Scripts may also read
 -- fields such as e.err, so the text keeps them until the script ends.
 local stringMeta, errorTables = getmetatable(""), nil
 local function errorField(text, name)

@@ -40,8 +40,6 @@ type Lookup = {
 /** Also serves as the item of the current key, which is valid until another key is used. */
 export class BatchView implements StepItems, StepItem {
   readonly mayDefer = true;
-  readonly hasLargeRecords = true;
-  readonly hasPages = true;
   readonly hasWaited = false;
   /** Set when a command reads pages. Its caller clears it. */
   hasReadPages = false;
@@ -224,7 +222,6 @@ export class BatchView implements StepItems, StepItem {
   readonly wait = decline;
   readonly keys = decline;
   readonly discard = decline;
-  readonly allowManyKeys = decline;
   readonly allowOverLimit = decline;
 
   #switchToKey(key: Uint8Array): void {

@@ -68,7 +68,7 @@ export type PhaseRequest = {
   readonly id: string;
   readonly turn: "switch" | "back";
   readonly isForced: boolean;
-  /** How long clients' requests may be held. An earlier cachectl does not send it. */
+  /** How long clients' requests may be held. */
   readonly maxPauseMs?: number | undefined;
 };
 

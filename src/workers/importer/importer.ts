@@ -7,7 +7,12 @@ import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { cache } from "../../gen/messages.js";
-import { type RelayResponse, relayRequest, relayResponse } from "../../model/relay.js";
+import {
+  type RelayResponse,
+  relayRequest,
+  relayResponse,
+  reservationTerm,
+} from "../../model/relay.js";
 import type { Logger } from "../../ports/logger.js";
 import { NodeLinks } from "../../sdk/node-links.js";
 import { messageOf } from "./connection.js";
@@ -43,8 +48,6 @@ type Assignment = EnrolledDatabase & {
 /** The intervals of claim attempts and of inspections. */
 const claimIntervalMs = 250;
 const inspectionMs = 1000;
-/** The term for a reserved namespace, which any claim exceeds. */
-const reservationTerm = 1;
 
 const noProgress: Progress = {
   ...{ phase: "none", isComplete: false, scanned: 0, keys: 0, pending: 0, relayed: 0 },

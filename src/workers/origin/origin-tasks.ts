@@ -156,7 +156,7 @@ export class OriginTasks {
     if (flush && source?.flush !== undefined) {
       const parts = flush.parts.map(flushPartOf);
       for (const { rows } of parts) this.counts.writes += rows.length;
-      return { flushed: flushResultOf(await source.flush(namespace, parts, signal, flush)) };
+      return { flushed: flushResultOf(await source.flush(namespace, parts, signal)) };
     }
     if (reclaim && source?.reclaim !== undefined) {
       const reclaimed = await source.reclaim(namespace, signal);

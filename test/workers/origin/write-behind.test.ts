@@ -258,20 +258,16 @@ describe.skipIf(isPostgresMissing)("rows in a batch", () => {
       UPDATE public.seats SET n = 9 WHERE id IN ('5', '6')`);
     const ids = [...Array.from({ length: 40 }, (_, i) => `${i + 1}`), "new"];
     const rows = [...ids.map((id) => put(id, { n: 1 })), put("6")];
-    const first = await source.flush("seats", batchOf(1, ...rows), signal, { mayDelay: true });
+    const first = await source.flush("seats", batchOf(1, ...rows), signal);
     expect(first.refused).toEqual([]);
     expect(first.delayed.map(({ row }) => row).sort((a, b) => a - b)).toEqual([4, 5, 40, 41]);
     const sum = async () => await postgres.sql("SELECT sum(n)::int FROM public.seats");
     expect(await sum()).toEqual([{ sum: 38 }]);
     await other.query("ROLLBACK; BEGIN; LOCK TABLE public.seats");
-    const locked = source.flush("seats", batchOf(2, put("5", { n: 1 })), signal, {
-      mayDelay: true,
-    });
+    const locked = source.flush("seats", batchOf(2, put("5", { n: 1 })), signal);
     await expect(locked).rejects.toThrow("the table is locked");
     await other.end();
-    const last = await source.flush("seats", batchOf(3, put("5", { n: 1 })), signal, {
-      mayDelay: true,
-    });
+    const last = await source.flush("seats", batchOf(3, put("5", { n: 1 })), signal);
     expect(last).toEqual({ outdated: [], refused: [], delayed: [], altered: [] });
     expect(await sum()).toEqual([{ sum: 39 }]);
   });

@@ -125,8 +125,6 @@ class DetachedView implements StepItems {
   readonly now: ShardTime;
   readonly last: Sequence;
   readonly hasWaited: boolean;
-  readonly hasPages = true;
-  readonly hasLargeRecords = true;
   readonly mayDefer = false;
   readonly expect: (keys: readonly Uint8Array[]) => void;
   readonly forwardsWrites: () => boolean;
@@ -225,10 +223,6 @@ class DetachedView implements StepItems {
 
   allowOverLimit(): void {
     this.#allowsOverLimit = true;
-  }
-
-  allowManyKeys(): void {
-    // No-op: every step may use that many keys.
   }
 
   awaitReplicas(): void {

@@ -55,8 +55,6 @@ export class StepView implements StepItems {
   readonly keysRead: Uint8Array[] = [];
   readonly hasWaited: boolean;
   readonly mayDefer = true;
-  readonly hasPages = true;
-  readonly hasLargeRecords = true;
   /**
    * Whether the step replays a long operation's writes. That operation has counted its reads and
    * its keys, and does not return to a key that it has written, so drafts need no index.
@@ -199,10 +197,6 @@ export class StepView implements StepItems {
 
   allowOverLimit(): void {
     this.#decision.mayExceedLimit = true;
-  }
-
-  allowManyKeys(): void {
-    // No-op: every step may use that many keys.
   }
 
   wait(wait: StepWait): void {

@@ -19,24 +19,18 @@ class WrongRows extends Error {
 /** Rows that one statement can write. */
 export type Statement = readonly PendingRow[];
 
-type AttemptsOptions = {
-  readonly signal: AbortSignal;
-  /** Whether a timeout fails only the attempt, and not the transaction. */
-  readonly mayDelay: boolean;
-};
-
 export class RowAttempts {
   readonly client: PoolClient;
   /** The written rows that the table has stored with other values. */
   readonly altered: RowPosition[] = [];
-  readonly #options: AttemptsOptions;
+  readonly #signal: AbortSignal;
   #hasSavepoint = false;
   /** The statements that the table is known to accept. */
   readonly #accepted = new Set<string>();
 
-  constructor(client: PoolClient, options: AttemptsOptions) {
+  constructor(client: PoolClient, signal: AbortSignal) {
     this.client = client;
-    this.#options = options;
+    this.#signal = signal;
   }
 
   /** Runs the commands, and keeps all that has happened so far. Call it before any attempt. */
@@ -102,7 +96,7 @@ export class RowAttempts {
 
   /** @param work returns the altered rows */
   async #attempt(work: () => Promise<readonly PendingRow[]>): Promise<Error | undefined> {
-    const { signal, mayDelay } = this.#options;
+    const signal = this.#signal;
     signal.throwIfAborted();
     let altered: readonly PendingRow[];
     try {
@@ -110,7 +104,7 @@ export class RowAttempts {
     } catch (error) {
       const isOwn = error instanceof RowNotDeletedError || error instanceof WrongRows;
       const isTimeout = isLockTimeout(error) || isCancelledStatement(error);
-      if (!isOwn && !isRowError(error) && !(mayDelay && isTimeout)) throw error;
+      if (!isOwn && !isRowError(error) && !isTimeout) throw error;
       signal.throwIfAborted();
       await this.#undo();
       return error as Error;

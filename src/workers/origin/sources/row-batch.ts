@@ -12,12 +12,6 @@ import { RowAttempts, type Statement } from "./row-attempts.js";
 import { type BatchState, RowDependencies } from "./row-dependencies.js";
 import { RowOutcomes } from "./row-outcomes.js";
 
-type BatchOptions = {
-  readonly signal: AbortSignal;
-  /** Whether rows may be deferred. */
-  readonly mayDelay: boolean;
-};
-
 /** The retry limit for rows that may depend on others in ways that the catalog does not show. */
 const retriesMax = 3;
 /** After this many rejected rows, a statement's other rows are tried from their newest end. */
@@ -30,19 +24,16 @@ const lockedRowMessage = "the row is locked by another transaction";
 
 export class RowBatch {
   readonly #rows: readonly PendingRow[];
-  readonly #mayDelay: boolean;
   readonly #state: BatchState;
   readonly #dependencies: RowDependencies;
   #lockWaits = 0;
   /** The number of rows that had an outcome when the stage began. */
   #settledBefore = 0;
 
-  constructor(client: PoolClient, rows: readonly PendingRow[], options: BatchOptions) {
-    const { signal, mayDelay } = options;
-    const attempts = new RowAttempts(client, options);
-    const budget = new FlushBudget(mayDelay ? statementMsFor(signal) : Number.POSITIVE_INFINITY);
+  constructor(client: PoolClient, rows: readonly PendingRow[], signal: AbortSignal) {
+    const attempts = new RowAttempts(client, signal);
+    const budget = new FlushBudget(statementMsFor(signal));
     this.#rows = rows;
-    this.#mayDelay = mayDelay;
     this.#state = { attempts, budget, outcomes: new RowOutcomes(attempts) };
     this.#dependencies = new RowDependencies(this.#state, rows);
   }
@@ -53,11 +44,10 @@ export class RowBatch {
    */
   async write(): Promise<Omit<Flushed, "outdated">> {
     const { attempts, outcomes, budget } = this.#state;
-    const limit = this.#mayDelay ? [`SET LOCAL lock_timeout = ${lockMs.first}`] : [];
     // Check deferred constraints now, so that a violation rejects only its own row.
     await attempts.keep(
       "SET CONSTRAINTS ALL IMMEDIATE",
-      ...limit,
+      `SET LOCAL lock_timeout = ${lockMs.first}`,
       ...timeoutSql(budget.statementMs),
     );
     // Rows of the later stages have been slow or bad before, so they begin with small statements.

@@ -14,11 +14,6 @@ export type SourceItem = {
 /** The result of a set has the item as stored. That of a delete says whether there was one. */
 export type Written = { readonly item?: SourceItem | undefined; readonly existed?: boolean };
 
-export type FlushOptions = {
-  /** Whether rows may be deferred. Default: false */
-  readonly mayDelay?: boolean;
-};
-
 export type Source = {
   readonly mapping?: TableMapping;
   /** Reads the columns of `mapping`. Writes do this themselves. */
@@ -47,7 +42,6 @@ export type Source = {
     namespace: string,
     parts: readonly FlushPart[],
     signal: AbortSignal,
-    options?: FlushOptions,
   ) => Promise<Flushed>;
   /** Takes the namespace's slots back from other clusters, and returns their number. */
   readonly reclaim?: (namespace: string, signal: AbortSignal) => Promise<number>;

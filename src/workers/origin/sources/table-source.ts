@@ -14,7 +14,6 @@ import { RowBatch } from "./row-batch.js";
 import {
   ConditionNotMet,
   commitError,
-  type FlushOptions,
   type Source,
   type SourceItem,
   type Written,
@@ -160,17 +159,12 @@ export class TableSource implements Source {
     }
   }
 
-  flush(
-    namespace: string,
-    parts: readonly FlushPart[],
-    signal: AbortSignal,
-    { mayDelay = false }: FlushOptions = {},
-  ): Promise<Flushed> {
+  flush(namespace: string, parts: readonly FlushPart[], signal: AbortSignal): Promise<Flushed> {
     return this.#fence.commit(namespace, parts, signal, async () => {
       await this.prepare();
       const { rows, refused } = await pendingRowsOf(parts, (key) => this.#tableOf(key));
       return async (client) => {
-        const flushed = await new RowBatch(client, rows, { signal, mayDelay }).write();
+        const flushed = await new RowBatch(client, rows, signal).write();
         return { ...flushed, refused: [...refused, ...flushed.refused] };
       };
     });

@@ -30,7 +30,7 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     const source = await tableSource(database, table);
     const signal = ms === undefined ? new AbortController().signal : deadlineSignal(ms);
     const parts = [{ batch: ++batch, rows, fence: undefined }];
-    const flushing = source.flush(table, parts, signal, { mayDelay: true });
+    const flushing = source.flush(table, parts, signal);
     return flushing.catch((error: unknown) => expect.fail(`nothing was committed: ${error}`));
   }
 
@@ -77,7 +77,7 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     });
     batch++;
     const source = await tableSource(database, "shared");
-    await source.flush("shared", parts, deadlineSignal(10_000), { mayDelay: true });
+    await source.flush("shared", parts, deadlineSignal(10_000));
     const counts = await postgres.sql<{ count: number }>(`
       SELECT count(id)::int FROM unnest('{a,b,c}'::text[]) AS shard
       LEFT JOIN public.shared ON left(id, 1) = shard GROUP BY shard ORDER BY 1`);

@@ -50,7 +50,6 @@ export function fitWithoutEviction(plans: readonly ReplicaPlan[], cluster: Leade
   return fits;
 }
 
-/** Nodes report nothing before cluster version 5. */
 export function memoryReports({ roster, state }: LeaderView): {
   readonly free: Map<NodeId, number>;
   readonly sizes: ReadonlyMap<ShardId, MemoryReport["shards"][number]>;
