@@ -2,7 +2,7 @@
 // rolled back before its cluster version is raised, and upgraded again, while clients of both
 // versions use it. Exits with 0 only when no client saw an error that it did not recover from,
 // nothing was lost, and rolling upgrades from older versions stop harmlessly. `--quick` leaves out
-// the release's workers, and tries only one of those versions.
+// the release's workers and those older versions.
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -191,8 +191,7 @@ async function main(): Promise<void> {
   const report = new Report();
   try {
     await run(report, !values.quick);
-    const mistakes = values.quick ? outdatedClusters.slice(0, 1) : outdatedClusters;
-    for (const outdated of mistakes) {
+    for (const outdated of values.quick ? [] : outdatedClusters) {
       const name = `a rolling upgrade from ${outdated.name} stops at its first node`;
       await report.step(name, [], () => attemptRollingUpgrade(outdated));
     }
