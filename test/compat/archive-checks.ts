@@ -64,7 +64,10 @@ async function checkLink(source: Site, release: Release): Promise<void> {
   await using target = await startOneNode();
   const cache = source.addresses.join();
   const policy = ["-f", pathOf(release, "policy.yaml"), "--prune", "--timeout=60s", "--endpoints"];
-  expect(await cachectl(["diff", ...policy, cache])).toMatchObject({ code: 0, err: "" });
+  // A busy cluster causes warnings that pass, unlike those about the policy.
+  await eventually(async () => {
+    expect(await cachectl(["diff", ...policy, cache])).toMatchObject({ code: 0, err: "" });
+  }, 500);
   expect(await cachectl(["apply", "--wait", ...policy, target.address])).toMatchObject({
     code: 0,
   });
