@@ -39,6 +39,17 @@ export const upgradeMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "registration-precedes-replay",
+    rule: "§2 migration: a leader that has not applied its log accepts no command",
+    at: "commands-await-migration",
+    change: replaced(
+      "machine.version <",
+      "machine.state.clusterId !== undefined && machine.version <",
+    ),
+    scenarios: ["migration-races-replay"],
+    seedsMax: 3,
+  },
+  {
     name: "coordinator-precedes-migration",
     rule: "§2 migration: the leader fences no node before it",
     at: "coordinator-awaits-migration",

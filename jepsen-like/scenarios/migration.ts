@@ -45,7 +45,7 @@ export function drawOlderLog(random: Random): OlderLog {
   return {
     version: random.between(1, target - 1),
     isCompacted: random.chance(0.3),
-    isCommitUnknown: random.chance(0.3),
+    unawareNodes: random.pick([0, 0, 1, 2, 5]),
     tail,
   };
 }

@@ -31,8 +31,8 @@ export type OlderLog = {
   readonly version: number;
   /** Whether a snapshot has replaced the committed entries. */
   readonly isCompacted?: boolean;
-  /** Whether the nodes stopped before they stored any commit index, and so start with no state. */
-  readonly isCommitUnknown?: boolean;
+  /** How many of the first nodes have stored no commit index, and so start with no state. */
+  readonly unawareNodes?: number;
   /**
    * The commands that only the first voter has appended. The second one then has an entry of a
    * later term in their place, so the next election decides whether they take effect.
@@ -88,7 +88,9 @@ export function olderStores(cluster: OlderCluster): OlderStores {
     const hardState = encodeHardState({
       term: term(olderTermMax),
       votedFor: undefined,
-      commitIndex: logIndex(log.isCommitUnknown && !log.isCompacted ? 0 : committed.length),
+      commitIndex: logIndex(
+        at < (log.unawareNodes ?? 0) && !log.isCompacted ? 0 : committed.length,
+      ),
       lastDurableIndex: logIndex(committed.length + tail.length),
     });
     const batch: StoreBatch = {

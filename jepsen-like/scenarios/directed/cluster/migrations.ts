@@ -113,14 +113,18 @@ const crashes = [
 const racingRegistration: Directed = {
   name: "migration-races-replay",
   rule: "§2 migration: a leader that has not applied its log accepts no registration",
-  // Only a learner registers before it has applied anything.
-  knobs: { olderLog: { version: 6, isCommitUnknown: true }, nodes: 4 },
+  // The other voters register as soon as they have applied their logs.
+  knobs: { olderLog: { version: 6, unawareNodes: 1 } },
   startsCluster: true,
   script(stage) {
     const acks = stage.hold({ raft: ({ kind }) => kind === "appendAccepted" });
+    const votes = stage.others(stage.node(1)).map((from) => {
+      return stage.drop({ from, raft: ({ kind }) => kind === "vote" });
+    });
     stage.cluster.bootAll();
     const leader = awaitLeader(stage);
-    const requests = stage.watch({ from: stage.node(4), to: leader, kind: "call" });
+    for (const rule of votes) rule.discard();
+    const requests = stage.watch({ to: leader, kind: "call" });
     stage.until("a registration at the leader", () => requests.seen > 0);
     stage.runFor(100);
     stage.assume(stage.running(leader).driver.state.appliedIndex === 0, "nothing is applied yet");
