@@ -1,14 +1,6 @@
 // Mutation tests for the rules that keep intact data through ordinary mishaps (PROTOCOL §12).
 
-import {
-  alwaysFalse,
-  alwaysTrue,
-  dropped,
-  replaced,
-  valued,
-  whenFalseOnly,
-  without,
-} from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const mishapMutants: readonly Mutant[] = [
@@ -79,7 +71,7 @@ export const mishapMutants: readonly Mutant[] = [
     name: "sealed-primary-is-silent",
     rule: "§12 a primary sends its last sequence when it seals",
     at: "sealing-primary-sends-the-proof",
-    change: alwaysFalse,
+    change: dropped,
     scenarios: ["proof-replaces-the-primary"],
     seedsMax: 6,
   },
@@ -175,7 +167,7 @@ export const mishapMutants: readonly Mutant[] = [
     name: "outage-empties-volatile-namespaces",
     rule: "§12 a long stop keeps the keys that a volatile policy cannot evict",
     at: "outage-spares-permanent-keys",
-    change: whenFalseOnly,
+    change: valued('"all"'),
     scenarios: ["restarts"],
     seedsMax: 150,
   },

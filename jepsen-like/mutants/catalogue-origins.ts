@@ -147,10 +147,13 @@ export const originMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
-    name: "set-invalidates-then-marks",
+    name: "set-invalidates-without-claim",
     rule: "PROTOCOL §14 overlapping attempts of a set commit once",
     at: "claim-is-atomic",
-    change: valued('request.kind === "delete"'),
+    change: replaced(
+      "identified,",
+      'request.kind === "set" ? { ...identified, claim: undefined } : identified,',
+    ),
     scenarios: ["write-through-stalls"],
     seedsMax: 5,
   },

@@ -1,6 +1,6 @@
 // Mutants of the rules for outages that outlast a failover.
 
-import { alwaysFalse, alwaysTrue, dropped, replaced, valued, whenFalseOnly } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const outageMutants: readonly Mutant[] = [
@@ -86,7 +86,7 @@ export const outageMutants: readonly Mutant[] = [
     name: "outage-outdates-permanent-keys",
     rule: "§12 an outage spares the items that a volatile policy cannot evict",
     at: "outage-spares-permanent-keys",
-    change: whenFalseOnly,
+    change: valued('"all"'),
     scenarios: ["outage-under-volatile-policy"],
     seedsMax: 3,
   },

@@ -261,7 +261,7 @@ export const raftMutants: readonly Mutant[] = [
     name: "votes-given-against-operators",
     rule: "§3 R11",
     at: "operators-voters-stay",
-    change: without(2, { of: 2 }),
+    change: alwaysFalse,
     scenarios: ["voters-chosen-by-operators-stay"],
     seedsMax: 5,
   },

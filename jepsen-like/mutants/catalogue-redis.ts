@@ -1,6 +1,6 @@
 // Mutation tests for the Redis engine (PROTOCOL §16, §18).
 
-import { dropped, replaced, valued, whenTrueOnly } from "./change.js";
+import { dropped, replaced, valued, whenFalseOnly, whenTrueOnly } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const redisMutants: readonly Mutant[] = [
@@ -40,7 +40,7 @@ export const redisMutants: readonly Mutant[] = [
     name: "large-job-not-logged",
     rule: "§16 a new primary replays replies of up to 1 MiB in an unevictable namespace",
     at: "large-job-is-logged",
-    change: valued("false"),
+    change: whenFalseOnly,
     scenarios: ["large-job-across-failover"],
     seedsMax: 3,
   },
@@ -55,7 +55,10 @@ export const redisMutants: readonly Mutant[] = [
     name: "slow-forward-resent",
     rule: "§C1 a slow call or reply is no reason to resend",
     at: "slow-reply-is-awaited",
-    change: dropped,
+    change: replaced(
+      "onResend }",
+      "onResend, isOverdue: ((at) => (now) => now >= at)(this.#node.clock.now() + 1000) }",
+    ),
     scenarios: ["forward-slow"],
     seedsMax: 3,
   },

@@ -270,7 +270,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "submitted-activation-is-ignored",
     rule: "§12 a stop after the activation was submitted saves the replicas again",
     at: "submitted-activation-may-commit",
-    change: without(2, { of: 2 }),
+    change: alwaysFalse,
     scenarios: ["restart-stopped-in-activation"],
     seedsMax: 5,
   },
