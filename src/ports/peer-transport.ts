@@ -21,9 +21,9 @@ export type PeerInfo = {
   readonly versions: SupportedVersions;
   /** Whether its operator asked not to raise the cluster version automatically. */
   readonly holdsVersion: boolean;
-  /** The random id of the process; absent means an earlier release. */
+  /** The random id of the process. */
   readonly process?: string;
-  /** The id of its data directory; empty or absent means an earlier release. */
+  /** The id of its data directory. */
   readonly storeId?: string;
   /** Its cluster when it connected; empty or absent if it had none. */
   readonly cluster?: string;
@@ -43,7 +43,7 @@ export type ForeignPeer = {
 /** A connecting process, as described by its handshake. */
 export type PeerProcess = {
   readonly node: NodeId;
-  /** Empty means an earlier release. */
+  /** The random id of the process. */
   readonly process: string;
   /** Its address for other nodes, "host:port"; empty means unchanged. */
   readonly address: string;

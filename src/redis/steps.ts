@@ -102,7 +102,7 @@ const noTouchCall = message(noTouchFields, { what: "a step", format: noTouchForm
 export class PreparedCall {
   readonly step: StepCall;
 
-  constructor(step: StepCall, _clusterVersion?: number) {
+  constructor(step: StepCall) {
     this.step = step;
   }
 

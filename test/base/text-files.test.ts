@@ -15,5 +15,7 @@ it.each([
   ["UTF-16 without a mark", Buffer.from("a", "utf16le")],
   ["big-endian UTF-16", Buffer.from("\ufeffa", "utf16le").swap16()],
 ])("rejects %s without revealing the content", (_, bytes) => {
-  expect(() => decodeTextFile(bytes)).toThrow(/^it is not in UTF-8, or has NUL bytes; save it in UTF-8$/);
+  expect(() => decodeTextFile(bytes)).toThrow(
+    /^it is not in UTF-8, or has NUL bytes; save it in UTF-8$/,
+  );
 });

@@ -4,9 +4,9 @@ import { mapVersion, slot } from "../../src/model/ids.js";
 import { noSequence } from "../../src/model/sequence.js";
 import { encodeFrame, serveFrame } from "../../src/service/batch/run-frames.js";
 import {
-  type PartResult,
   decodeResults,
   encodeResults,
+  type PartResult,
 } from "../../src/service/invalidation/fan-out-message.js";
 
 type Run = {

@@ -9,7 +9,6 @@ import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { decodeFrame } from "../../src/core/replication/codec.js";
 import { decodeStreamRecord } from "../../src/core/replication/stream-record.js";
 import { rareFields } from "../../src/model/data-record.js";
-import { ItemRun } from "../../src/model/item-run.js";
 import { readCheckpoint } from "../core/replication/read-checkpoint.js";
 import { invalidItemsFile, invalidTags, keptKey } from "./invalid-items.js";
 import { unpack } from "./stores.js";
@@ -32,25 +31,13 @@ it("are omitted from the checkpoints that eb621196 wrote", async () => {
 
 const stillInvalid = { ...invalidTags, [keptKey]: Array.from({ length: 128 }, (_, at) => `${at}`) };
 
-describe.each(Object.entries(stillInvalid))("with %s tags from an older primary", (_name, tags) => {
-  const head = { shard: 5, epoch: 7, round: 1, time: 1000 };
+describe.each(Object.entries(stillInvalid))("with %s tags in a stored record", (_name, tags) => {
   const fields = { value: utf8("value"), stamp: 9, ...rareFields.usual };
   const valid = { key: utf8("valid"), ...fields, tags: ["tag"] };
   const invalid = { key: utf8("invalid"), ...fields, tags };
-  const copy = { namespace: 3, version: 10, writtenAt: 900, frequency: 0 };
   const deleted = { kind: "delete", key: invalid.key };
 
-  /** Decodes the message as a replica would, and collects the reported problems. */
-  function receive(sent: object) {
-    const frame = { from: 1, to: 2, allowance: 1, messages: [{ ...head, ...sent }] };
-    const reports: number[][] = [];
-    const { messages } = decodeFrame(encodeFrame(frame as never), [], (...report) => {
-      reports.push(report);
-    });
-    return { message: messages[0], reports };
-  }
-
-  it("become deletes in the stream, also in the bytes that are logged", () => {
+  it("become deletes, also in the bytes that are logged again", () => {
     const outcome = { status: "INCREMENTED", value: 1, expiresAt: 0 };
     const dedupe = { clientId: "client", requestSeq: 2, ackedUpTo: 1, outcome };
     const changes = [valid, invalid].map((item) => ({ kind: "set", ...item }));
@@ -58,36 +45,25 @@ describe.each(Object.entries(stillInvalid))("with %s tags from an older primary"
       { kind: "group", namespace: 3, changes, insync: false },
       { kind: "set", namespace: 3, ...invalid, dedupe },
     ].map((record, at) => ({ sequence: 10 + at, time: 1000, record }));
-    const append = { kind: "append", previous: 9, walked: 0, acked: 9, records };
-    const { message, reports } = receive(append);
+    const append = {
+      kind: "append",
+      shard: 5,
+      epoch: 7,
+      previous: 9,
+      walked: 0,
+      acked: 9,
+      records,
+    };
+    const frame = { from: 1, to: 2, allowance: 1, messages: [{ round: 1, time: 1000, ...append }] };
+    const [message] = decodeFrame(encodeFrame(frame as never)).messages;
     const entries = message?.kind === "append" ? [...message.records] : [];
     const logged = entries.map(({ encoded = utf8("") }) => decodeStreamRecord(new Reader(encoded)));
     const expected = [
       { sequence: 10, record: { kind: "group", changes: [changes[0], deleted] } },
       { sequence: 11, record: { kind: "group", changes: [deleted], dedupe } },
     ];
-    expect(entries).toMatchObject(expected);
+    expect(entries).toMatchObject(expected.map((entry) => ({ ...entry, dropped: 1 })));
     expect(logged).toMatchObject(expected);
     expect(logged.map(({ dropped }) => dropped)).toEqual([undefined, undefined]);
-    expect(reports).toEqual([
-      [5, 1],
-      [5, 1],
-    ]);
-  });
-
-  it.each(["chunk", "changes"])("are omitted from the %s of a catch-up", (kind) => {
-    const sent = [invalid, valid, invalid, invalid, valid].map((item) => ({ ...copy, ...item }));
-    const items = ItemRun.of(sent as never);
-    const { message, reports } = receive({ kind, at: 10, from: 0, to: 9, items, kept: [] });
-    const read = message !== undefined && "items" in message ? [...message.items] : [];
-    expect(read).toMatchObject([valid, valid]);
-    expect(reports).toEqual([[5, 3]]);
-  });
-
-  it("count as absent in a rewind response", () => {
-    const answers = [invalid, valid].map((item) => ({ ...copy, ...item }));
-    const { message, reports } = receive({ kind: "rewind-answer", offset: 0, at: 10, answers });
-    expect(message).toMatchObject({ answers: [undefined, valid] });
-    expect(reports).toEqual([[5, 1]]);
   });
 });

@@ -74,8 +74,8 @@ export class Overlaps {
       apply(sequence, record, now);
     };
     store.setAside = () => {
-      watched.isComparing = setAside();
-      return watched.isComparing;
+      setAside();
+      watched.isComparing = true;
     };
     store.dropSetAside = () => {
       watched.isComparing = false;

@@ -1,7 +1,6 @@
 // Redis commands as the requests that a node sends to a shard's primary, and their replies.
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
-import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import {
   type ParsedReply,
@@ -31,10 +30,7 @@ export function redisRequest(
   const work = commands.some(([name]) => name === "EVALSHA")
     ? ({ kind: "mixed", commands: encoded, scripts } as const)
     : ({ kind: "commands", commands: encoded } as const);
-  const call = new PreparedCall(
-    { version: 2, watched: [], isKept: false, work },
-    supportedVersions.newest,
-  );
+  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work });
   const key = utf8(commands[0]?.[1] ?? "");
   const rest = { writeConcern: undefined, identity: undefined, ...overrides };
   return { kind: "step", namespace, key, call, isRead, ...rest };

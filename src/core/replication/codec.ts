@@ -6,15 +6,7 @@ import { DecodeError, Reader, Writer } from "../../base/binary.js";
 import { bytesIn, viewOf } from "../../base/byte-ranges.js";
 import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../../base/large-buffers.js";
 import type { PlainItem } from "../../model/fast-path-item.js";
-import {
-  epoch,
-  type Incarnation,
-  incarnation,
-  type ShardId,
-  shardId,
-  shardTime,
-} from "../../model/ids.js";
-import { hasInvalidTags } from "../../model/invalid-items.js";
+import { epoch, type Incarnation, incarnation, shardId, shardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { streamSequence } from "../../model/sequence.js";
 import {
@@ -41,10 +33,6 @@ export type ReplicationFrame = {
   readonly answer?: FrameAck | undefined;
   readonly messages: readonly ReplicationMessage[];
 };
-
-/** Called with invalid items that were dropped while decoding; see model/invalid-items.ts. */
-export type OnDropped = (shard: ShardId, items: number) => void;
-const ignoreDropped: OnDropped = () => undefined;
 
 type FrameHead = Omit<ReplicationFrame, "messages">;
 
@@ -124,7 +112,7 @@ export function cloneMessage<Message extends ReplicationMessage>(message: Messag
   encodeMessage(writer, message);
   const bytes = writer.finish();
   const plain = new PlainReader(bytes, viewOf(bytes));
-  return decodeMessage(new Reader(bytes), plain, ignoreDropped) as Message;
+  return decodeMessage(new Reader(bytes), plain) as Message;
 }
 
 /**
@@ -132,11 +120,7 @@ export function cloneMessage<Message extends ReplicationMessage>(message: Messag
  * @param items objects from earlier frames, reused for plain sets
  * @throws {DecodeError} when the bytes are not a valid frame
  */
-export function decodeFrame(
-  payload: Uint8Array,
-  items: PlainItem[] = [],
-  onDropped = ignoreDropped,
-): ReplicationFrame {
+export function decodeFrame(payload: Uint8Array, items: PlainItem[] = []): ReplicationFrame {
   const view = viewOf(payload);
   // Callers copy what they retain with `slice`, which would not copy if this were a Buffer.
   const bytes = bytesIn(view, 0, payload.length);
@@ -151,7 +135,7 @@ export function decodeFrame(
   const parts = reader.varint();
   if (parts === 0 || parts > allowanceScale)
     throw new DecodeError(`invalid memory allowance of ${parts} thousandths`);
-  const messages = reader.list(() => decodeMessage(reader, plain, onDropped));
+  const messages = reader.list(() => decodeMessage(reader, plain));
   const number = isNumbered ? reader.varint() : 0;
   const answer = isNumbered ? decodeAck(reader) : undefined;
   reader.end();
@@ -189,13 +173,9 @@ function encodeMessage(writer: Writer, message: ReplicationMessage): void {
 }
 
 /** @throws {DecodeError} when the bytes are not a valid message */
-function decodeMessage(
-  reader: Reader,
-  plain: PlainReader,
-  onDropped: OnDropped,
-): ReplicationMessage {
+function decodeMessage(reader: Reader, plain: PlainReader): ReplicationMessage {
   const code = reader.next;
-  if (code !== appendCode && code !== ackCode) return decodeRare(reader, onDropped);
+  if (code !== appendCode && code !== ackCode) return rareMessage.read(reader);
   reader.u8();
   const shard = reader.varint();
   if (shard >= limits.shardsMax) throw new DecodeError(`invalid shard ${shard}`);
@@ -220,30 +200,11 @@ function decodeMessage(
     walked: scanCursor.read(reader),
     acked: streamSequence.read(reader),
     time: shardTime(reader.varint()),
-    records: decodeRecords(reader, plain, shardId(shard), onDropped),
+    records: decodeRecords(reader, plain),
   };
 }
 
-function decodeRare(reader: Reader, onDropped: OnDropped): ReplicationMessage {
-  const message = rareMessage.read(reader);
-  if ((message.kind === "chunk" || message.kind === "changes") && message.items.dropped > 0) {
-    onDropped(message.shard, message.items.dropped);
-  }
-  if (message.kind !== "rewind-answer") return message;
-  const answers = message.answers.map((item) => {
-    if (item === undefined || !hasInvalidTags(item)) return item;
-    onDropped(message.shard, 1);
-    return undefined;
-  });
-  return { ...message, answers };
-}
-
-function decodeRecords(
-  reader: Reader,
-  plain: PlainReader,
-  shard: ShardId,
-  onDropped: OnDropped,
-): StreamRecord[] {
+function decodeRecords(reader: Reader, plain: PlainReader): StreamRecord[] {
   const count = reader.varint();
   if (count > reader.remaining) throw new DecodeError(`frame is too short for ${count} records`);
   // Preallocate: a growing array reserves sixteen elements, and most appends have two or three.
@@ -255,9 +216,7 @@ function decodeRecords(
       records[at] = item;
       continue;
     }
-    const entry = decodeBorrowedRecord(reader);
-    if (entry.dropped !== undefined) onDropped(shard, entry.dropped);
-    records[at] = entry;
+    records[at] = decodeBorrowedRecord(reader);
   }
   return records;
 }

@@ -2,7 +2,7 @@
 // appends each frame's acknowledgement covers (PROTOCOL §5). Hot path: `npm run bench -- sdk`.
 
 import type { Instant } from "../../base/time.js";
-import { decodeFrame, type OnDropped } from "../../core/replication/codec.js";
+import { decodeFrame } from "../../core/replication/codec.js";
 import type { ReplicationMessage } from "../../core/replication/message.js";
 import type { PlainItem } from "../../model/fast-path-item.js";
 import type { Incarnation, NodeId, ShardId } from "../../model/ids.js";
@@ -21,7 +21,6 @@ export type IncomingFramesDeps = {
   /** Performs a replica's effects immediately, or at the end of the turn. */
   readonly drain: (driver: ShardDriver) => void;
   readonly drainSoon: (driver: ShardDriver) => void;
-  readonly onDropped: OnDropped;
 };
 
 export class IncomingFrames {
@@ -49,8 +48,8 @@ export class IncomingFrames {
 
   /** @throws {DecodeError} when the payload is malformed */
   receive(node: NodeId, payload: Uint8Array, now: Instant): void {
-    const { self, frames, onDropped } = this.#deps;
-    const frame = decodeFrame(payload, this.#plainItems, onDropped);
+    const { self, frames } = this.#deps;
+    const frame = decodeFrame(payload, this.#plainItems);
     // The message is for an earlier process of this node (I15).
     if (frame.to !== self) return;
     const from: Member = { node, incarnation: frame.from };

@@ -68,8 +68,8 @@ export class Handshake {
   }
 
   /**
-   * Whether the peer may be serving a cluster at a version that this release only migrates from. A
-   * low version alone proves nothing: the previous release reports one until it has applied its log.
+   * Whether the peer may be serving a cluster at a version that this release only migrates from.
+   * A low version alone proves nothing: the previous release reports one while it starts.
    */
   isOutdated({ version, cluster }: HelloInfo): boolean {
     const hasCluster = cluster !== "" || this.cluster !== "";

@@ -1,9 +1,10 @@
 // `npm run bench -- latency`: read latency on three nodes with five million items, at rest and
-// during background work, beside Redis Cluster and release 0.5.0. Needs 8 GB.
+// during background work, beside Redis Cluster and the latest release. Needs 8 GB.
 
 import { writeFileSync } from "node:fs";
 import { table } from "../../../cli/output/table.js";
 import { UsageError } from "../../../src/server/config/flags.js";
+import { latestRelease } from "../../compat/releases.js";
 import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion, repoRoot } from "../../support/machine.js";
@@ -16,7 +17,6 @@ import { plot, type Row } from "./plot.js";
 import type { PathName, Phases } from "./reader.js";
 import { fillRedis, measureRedis } from "./redis-phases.js";
 
-const baselineCommit = "5f0366cd5446ecdbd58d0651254652ca7a3e625d";
 const pathNames: Readonly<Record<PathName, string>> = {
   empty: "No request",
   near: "Near cache hit",
@@ -39,8 +39,8 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   const plan = { basePort, items, phaseMs: quick ? 4000 : 15_000, redisPort };
   let [baseline, current, redis]: [Phases, Phases, Phases] = [{}, {}, {}];
   if (isChosen("baseline")) {
-    log("release 0.5.0");
-    baseline = await measureHoldfast(shippedBuildOf(baselineCommit), plan);
+    log("the latest release");
+    baseline = await measureHoldfast(shippedBuildOf(latestRelease.commit), plan);
   }
   if (isChosen("current")) {
     log("this checkout");
@@ -56,7 +56,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
     text: [
       `${items} items, latency in ms`,
       latencyTable(rowsOf(isChosen("current") ? current : baseline, redis)),
-      table([{ head: "RATIO" }, { head: "0.5.0" }, { head: "THIS CHECKOUT" }], ratios),
+      table([{ head: "RATIO" }, { head: "LATEST RELEASE" }, { head: "THIS CHECKOUT" }], ratios),
     ].join("\n\n"),
     record: { items, ...now, phases: current, redis, baseline: { ...before, phases: baseline } },
   };

@@ -184,7 +184,7 @@ describe("pages", () => {
     // Only the replica has these deletes: a failover has lost them.
     for (const key of keys.slice(2, 6)) replica.send(deleteRequest(key));
     for (const key of keys.slice(4)) run(shard, `note more ${key}`);
-    expect(replica.store.setAside()).toBe(true);
+    replica.store.setAside();
     replica.store.importTables(shard.store.exportTables());
     replica.last = shard.last;
     const versions = new Map(

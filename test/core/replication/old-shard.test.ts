@@ -1,11 +1,11 @@
 // Replication of a shard with large tables, or with ten years of epochs.
 import { expect, it } from "vitest";
-import { allParts } from "./sealed-parts.js";
 import { encodeFrame } from "../../../jepsen-like/world/encode-frame.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { CheckpointReader } from "../../../src/core/replication/checkpoint-reader.js";
 import { isLost, type Lineage } from "../../../src/core/replication/lineage.js";
 import { clientId, sequence, shardTime } from "../../../src/model/ids.js";
+import { allParts } from "./sealed-parts.js";
 import { noFaults, testShard, World } from "./world.js";
 
 const chunkBytes = 1000;

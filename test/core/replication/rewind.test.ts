@@ -1,7 +1,6 @@
 // Rewind by key: how a replica rolls back records that the new primary does not have.
 
 import { describe, expect, it } from "vitest";
-import { allParts } from "./sealed-parts.js";
 import { digestOf } from "../../../jepsen-like/invariants/store-checks.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
@@ -10,6 +9,7 @@ import type { ReplicationMessage } from "../../../src/core/replication/message.j
 import type { ReplicaEvent } from "../../../src/core/replication/ready.js";
 import { shardTime } from "../../../src/model/ids.js";
 import { type ReplicaNode, setRequest, testNamespace } from "./replica-node.js";
+import { allParts } from "./sealed-parts.js";
 import { World } from "./world.js";
 
 /** The primary n1 runs `diverge` without replicating it. Then n2 takes over, unnoticed by n1. */

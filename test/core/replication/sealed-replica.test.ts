@@ -1,6 +1,5 @@
 // Replica checkpoints, written at shutdown and read at the next start.
 import { expect, it } from "vitest";
-import { allParts } from "./sealed-parts.js";
 import { instant } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { CheckpointReader } from "../../../src/core/replication/checkpoint-reader.js";
@@ -13,6 +12,7 @@ import type { Member } from "../../../src/model/shard-map.js";
 import type { ShardStore } from "../../../src/model/shard-store.js";
 import { primary } from "../../driver/shard/single-primary.js";
 import { identityOf, invalidateRequest, setRequest } from "../cache/requests.js";
+import { allParts } from "./sealed-parts.js";
 
 it("includes items whose invalidation may still be rolled back", () => {
   const { driver, send } = primary();

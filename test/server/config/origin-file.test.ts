@@ -65,9 +65,7 @@ it.each(["", "\ufeff"])(
       "postgres://u:Gr\u00fcn@db/app",
     );
     writeFileSync(path, Buffer.from(`${mark}${valid}`, "utf16le"));
-    expect(() => readWorkerFile(path, {}, originSettings)).toThrow(
-      "not in UTF-8",
-    );
+    expect(() => readWorkerFile(path, {}, originSettings)).toThrow("not in UTF-8");
     writeFileSync(path, Buffer.from(text, "latin1"));
     expect(() => readWorkerFile(path, {}, originSettings)).toThrow(
       "it is not in UTF-8, or has NUL bytes; save it in UTF-8",
