@@ -133,7 +133,7 @@ export class LeaderDriver {
 
   /** Handles a newly applied state. */
   onApplied(state: ControlState, before: ControlState, now: Instant): void {
-    if (this.#isCoordinating) logDecisions(state, before, this.#options.logger);
+    if (this.#isCoordinating()) logDecisions(state, before, this.#options.logger);
     this.#coordinator.onApplied(state, now);
     // The coordinator's timeouts begin only now, since no node could register earlier.
     if (this.#term !== undefined && awaitsMigration(before) && !awaitsMigration(state)) {
@@ -141,7 +141,7 @@ export class LeaderDriver {
     }
   }
 
-  get #isCoordinating(): boolean {
+  #isCoordinating(): boolean {
     // ⚑ coordinator-awaits-migration
     return this.#isLeader && !awaitsMigration(this.#options.machine.state);
   }
@@ -174,7 +174,7 @@ export class LeaderDriver {
 
   /** Handles deadlines. */
   tick(now: Instant): void {
-    if (!this.#isCoordinating) return;
+    if (!this.#isCoordinating()) return;
     this.#held.release();
     this.#coordinator.tick(now, this.#voters());
     this.settle(now);
@@ -203,7 +203,7 @@ export class LeaderDriver {
 
   /** Carries out the coordinator's effects. Returns whether there were any. */
   settle(now: Instant): boolean {
-    if (!this.#isCoordinating) return false;
+    if (!this.#isCoordinating()) return false;
     const ready = this.#coordinator.ready();
     if (ready === undefined) return false;
     const { readIndex, proposals, messages, successor, divergences, ...rest } = ready;

@@ -9,12 +9,10 @@ import type { ControlState } from "../core/control/state/control-state.js";
 import { isCurrent } from "../core/control/state/registry.js";
 import { shardMapOf } from "../core/control/state/shard-map-view.js";
 import type { LogEntry } from "../core/raft/log-entry.js";
-import { allMembers } from "../core/raft/membership.js";
 import { Raft } from "../core/raft/raft.js";
 import type { RoleState } from "../core/raft/ready.js";
 import type { Snapshot } from "../core/raft/snapshot.js";
 import type { RaftStatus } from "../core/raft/status.js";
-import { outdatedClusterAdvice, supportedVersions } from "../model/cluster-version.js";
 import type { LogIndex, NodeId, Sequence, ShardId } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
@@ -29,6 +27,7 @@ import { LeaderDriver } from "./leader-driver.js";
 import { MessageRouter } from "./message-router.js";
 import type { NodeOptions } from "./node-options.js";
 import { NodeWarnings } from "./node-warnings.js";
+import { outdatedRegistration, stopBesideOldMembers } from "./outdated-cluster.js";
 import { Pacing, type TickListener } from "./pacing.js";
 import { PeerCalls } from "./peer-calls.js";
 import { PeerDirectory } from "./peer-directory.js";
@@ -37,6 +36,7 @@ import { ClusterUpgrade } from "./raft/cluster-upgrade.js";
 import { applyFailure, ControlMachine } from "./raft/control-machine.js";
 import { LostVotes } from "./raft/lost-votes.js";
 import { RaftDriver } from "./raft/raft-driver.js";
+import { writeStart } from "./raft/start-writes.js";
 import { type SubmitResult, Submitter } from "./raft/submitter.js";
 import { VoterChanges } from "./raft/voter-changes.js";
 import { openProcess, type RegisteredProcess } from "./registered-process.js";
@@ -102,7 +102,7 @@ export class NodeDriver {
     const { clock, timers, transport, logger } = options.ports;
     this.#restart = this.#newRestart();
     const { stored } = options.start;
-    this.#writeStart();
+    writeStart(options);
     const random = new Random(options.seed);
     const now = clock.now();
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
@@ -165,15 +165,6 @@ export class NodeDriver {
     this.#pacing.retime(state);
     this.#leaderDriver.onApplied(state, state, now);
     this.#listen();
-  }
-
-  #writeStart(): void {
-    const { start, ports, onFatal } = this.options;
-    for (const batch of start.writes) {
-      ports.logStore.write(batch, (error) => {
-        if (error !== undefined) onFatal(error.message);
-      });
-    }
   }
 
   #newRaftDriver(): RaftDriver {
@@ -263,27 +254,13 @@ export class NodeDriver {
     this.calls.serve("end-load", (call) => this.#process?.loadEnds.onLoadEnded(call));
     this.calls.serve("present", ({ reply }) => this.#process?.probe.identify(reply));
     this.machine.listen((state, before) => this.#onApplied(state, before));
-    this.options.ports.transport.onOutdatedPeer?.((peer) => this.#stopBeside(peer));
+    stopBesideOldMembers(this.options, this.#raft, (reason) => this.#fail(reason));
     this.options.ports.transport.onMessage((from, message, process) => {
       // Before bootstrap, a node accepts messages only from peers that it has dialed (R10).
       const isKnown =
         !this.#bootstrap.isBootstrappingWith(from) || this.#duplicates.hasDialed(from, process);
       if (isKnown) this.#router.receive(from, message);
     });
-  }
-
-  /** Ends a rolling upgrade from an unsupported version while the old release can still resume. */
-  #stopBeside(peer: NodeId): void {
-    const isMember = allMembers(this.#raft.membership()).some(({ id }) => id === peer);
-    // A new directory has nothing to migrate, and the peer may only be starting.
-    if (this.options.start.kind === "new" || this.#stopped) return;
-    // ⚑ old-member-stops-migration
-    if (isMember) this.#failOutdated(`${peer} still runs`);
-  }
-
-  #failOutdated(subject: string): void {
-    const problem = `${subject} below cluster version ${supportedVersions.oldest}`;
-    this.#fail(`${problem}, and this data directory was not migrated: ${outdatedClusterAdvice}`);
   }
 
   /** Stops serving until the next start. The replicas stay, for a shutdown checkpoint. */
@@ -660,9 +637,9 @@ export class NodeDriver {
     this.#process?.shards.stop();
     this.#process = undefined;
     if (incarnation === undefined) return;
-    // A leader of the previous release may have accepted the registration.
-    if (state.clusterVersion < supportedVersions.oldest) {
-      this.#failOutdated("the cluster runs");
+    const problem = outdatedRegistration(state);
+    if (problem !== undefined) {
+      this.#fail(problem);
       return;
     }
     const member: Member = { node: this.self, incarnation };

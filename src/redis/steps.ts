@@ -126,17 +126,17 @@ export class PreparedCall {
 
   #format(): typeof basicCall {
     if (this.step.isNoTouch === true) return noTouchCall;
-    return this.#hasScripts ? orderedCall : basicCall;
+    return this.#hasScripts() ? orderedCall : basicCall;
   }
 
   /** Encodes the result in the format that the sender of the call expects. */
   encodeResult(value: StepResult): Uint8Array {
     const normal = this.step.isAnnounced === true ? eventsResult : result;
-    const format = this.#hasScripts ? orderedResult : normal;
+    const format = this.#hasScripts() ? orderedResult : normal;
     return format.encodePooled(value, argsBytes(value.replies) + fixedBytes);
   }
 
-  get #hasScripts(): boolean {
+  #hasScripts(): boolean {
     const { kind } = this.step.work;
     return kind === "mixed" || kind === "script";
   }

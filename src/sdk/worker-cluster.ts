@@ -17,7 +17,8 @@ export async function requireSupportedCluster(
   if (version >= supportedVersions.oldest) return;
   throw new CacheError(
     "CONFLICT",
-    `${which} has cluster version ${version}, but this release needs ${supportedVersions.oldest}; ` +
+    `${which} has cluster version ${version}, ` +
+      `but this release needs ${supportedVersions.oldest}; ` +
       "upgrade its nodes to 1.0.0-rc.3 first, and run: cachectl cluster upgrade",
   );
 }

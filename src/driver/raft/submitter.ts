@@ -87,7 +87,7 @@ export class Submitter {
     options.calls.serve("submit", ({ from, payload, reply }) => {
       const logged = decodeLoggedCommand(payload);
       const settle: AttemptCallback = (code, result) =>
-        reply(encodeResponse({ code, result }, this.#version));
+        reply(encodeResponse({ code, result }, this.#version()));
       const leader = options.leader();
       // A registering node may know only the initial voters, none of which may be the leader now.
       const isRegistering = logged.command.kind === "register" && logged.command.node === from;
@@ -126,7 +126,7 @@ export class Submitter {
       this.#inFlightCount--;
     };
     if (to === self) this.#proposeLocally(logged, this.#withDeadline(deadline, settle));
-    else this.#forward(to, encodeLoggedCommand(logged, this.#version), deadline, settle);
+    else this.#forward(to, encodeLoggedCommand(logged, this.#version()), deadline, settle);
   }
 
   #attempt(
@@ -167,11 +167,11 @@ export class Submitter {
     }
     const timeout = leaderless ? searchMs : attemptMs;
     const deadline = earlier(submission.deadline, after(now, timeout));
-    this.#forward(target, encodeLoggedCommand(logged, this.#version), deadline, settle);
+    this.#forward(target, encodeLoggedCommand(logged, this.#version()), deadline, settle);
   }
 
   /** The version of requests and responses. A starting node has not applied the current one yet. */
-  get #version(): ClusterVersion {
+  #version(): ClusterVersion {
     return Math.max(this.#options.machine.version, supportedVersions.oldest);
   }
 

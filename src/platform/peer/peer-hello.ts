@@ -40,7 +40,7 @@ export class Handshake {
   }
 
   /** The version to advertise. */
-  get #version(): ClusterVersion {
+  #version(): ClusterVersion {
     return Math.max(this.#known, this.#info.versions.oldest);
   }
 
@@ -48,7 +48,7 @@ export class Handshake {
   helloFor(peer: NodeId): cache.v1.PeerHello.$Properties {
     const { versions, holdsVersion } = this.#info;
     return {
-      protocol: this.#version,
+      protocol: this.#version(),
       from: this.#self,
       to: peer,
       oldestVersion: versions.oldest,
@@ -89,7 +89,7 @@ export class Handshake {
       const problem = `${peer} runs below cluster version ${this.#info.versions.oldest}`;
       return `${problem}: ${outdatedClusterAdvice}`;
     }
-    const version = Math.max(this.#version, remote.version);
+    const version = Math.max(this.#version(), remote.version);
     const tooOld = [
       { node: this.#self, versions: this.#info.versions },
       { node: peer, versions: remote.versions },

@@ -74,7 +74,7 @@ type Stage = {
   readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>;
 };
 
-/** Starts a cluster of the release, with clients of both versions, and takes it through all steps. */
+/** Takes a cluster of the release, with clients of both versions, through all steps. */
 async function run(report: Report, hasWorkers: boolean): Promise<void> {
   const name = latestRelease.commit.slice(0, 7);
   const loads: VerifyingLoad[] = [];

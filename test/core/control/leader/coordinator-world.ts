@@ -40,7 +40,7 @@ import { FakeNode } from "./coordinator-fake-node.js";
 const stepMs = 25;
 
 export type WorldOptions = {
-  /** Whether it has the defaults of a new cluster, such as `auto_balance`, or is an upgraded one. */
+  /** Whether it has the defaults of a new cluster, such as `auto_balance`. */
   readonly isNew?: boolean;
   readonly nodes?: number;
   readonly shards?: number;

@@ -43,12 +43,10 @@ describe("the history", () => {
     expect(history[0]?.index).toBe(11);
   });
 
-  it("records the leader and voters once, since cluster version 2", () => {
+  it("records the leader and voters once", () => {
     const machine = new Machine().bootstrap();
     const voters = ["n3", "n1", "n2"].map(nodeId);
     const leadership = { leader: nodeId("n1"), term: 4 as Term, voters };
-    expect(missingHistoryRow(machine.state, leadership)).toBeUndefined();
-
     machine.must({ kind: "raise-version", to: 2, reason: "test" });
     for (let note = missingHistoryRow(machine.state, leadership); note !== undefined; ) {
       machine.must(note);
