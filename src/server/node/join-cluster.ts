@@ -10,6 +10,7 @@ import type { NodeDriver } from "../../driver/node.js";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
+import { outdatedClusterAdvice, supportedVersions } from "../../model/cluster-version.js";
 import { isNodeId, storeId } from "../../model/ids.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { credentialsFor } from "../../platform/peer/peer-credentials.js";
@@ -38,7 +39,7 @@ const reportAfterMs = 700;
 
 /**
  * The result of a search. `silent`: no node responds. `leaderless`: a node responds, but has no
- * leader.
+ * leader that could admit this one.
  */
 type SearchResult = {
   readonly clusterId: string;
@@ -229,6 +230,12 @@ async function queryCluster(
       ? `its cluster has no Raft leader; it needs a majority of its voters ${names}`
       : "its cluster is not bootstrapped yet";
     const reason = `${answeredBy} at ${address} answers, but ${problem}`;
+    return { kind: "leaderless", reason, ...found };
+  }
+  // This is no reason to give up at once, since the leader may be about to migrate the cluster.
+  if (status.clusterVersion < supportedVersions.oldest) {
+    const problem = `runs below cluster version ${supportedVersions.oldest}`;
+    const reason = `${answeredBy} at ${address} ${problem}: ${outdatedClusterAdvice}`;
     return { kind: "leaderless", reason, ...found };
   }
   // A node that began with these voters could reach no peer.

@@ -64,6 +64,19 @@ describe("--join", () => {
     expect(restarted.voters).toMatchObject([{ id: "n1", address: first.address }]);
   });
 
+  it("refuses a cluster below the supported versions, with the upgrade step", async () => {
+    const config = await configOf("late", first.address);
+    const { node } = first.running;
+    const old = vi.spyOn(node, "state", "get");
+    old.mockImplementation(() => ({ ...node.machine.state, clusterVersion: 9 }));
+    onTestFinished(() => old.mockRestore());
+    const timeoutMs = { silent: Number.POSITIVE_INFINITY, leaderless: 0 };
+    await expect(withClusterVoters(config, undefined, timeoutMs)).rejects.toThrow(
+      /^n1 at \S+ runs below cluster version 10: stop all nodes/,
+    );
+    expect(existsSync(join(config.data, "cluster.json"))).toBe(false);
+  });
+
   it("logs what it waits for, and leaves a directory in use unchanged", async () => {
     const config = await configOf("n3", `127.0.0.1:${await freePort()}`);
     const output: string[] = [];
