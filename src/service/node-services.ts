@@ -107,7 +107,7 @@ export function createNodeServices<Worker extends WorkerView>(
     shards,
     incomingLinks,
     linkHealth,
-    origins: { ...origins, jobs },
+    origins: { ...origins, jobs, warnings: node.warnings },
     backend: { ...backend, policies },
     meter,
     data: { cache, imports: gate, invalidations, keys: importedKeys(keys, imported) },

@@ -1,5 +1,5 @@
 // Workers and exports of releases before 1.0.0-rc.3 are refused instead of served wrongly.
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import type { cache } from "../../src/gen/messages.js";
 import { originServiceDefinition } from "../../src/gen/services.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
@@ -38,8 +38,7 @@ async function open(method: "work" | "import", first: object) {
 type Worker = cache.v1.OriginWorker.$Properties;
 const name = "default";
 
-it("refuses a worker that offers tasks but reports no jobs, and logs that once", async () => {
-  using warn = vi.spyOn(node.running.node.options.ports.logger, "warn");
+it("refuses a worker that offers tasks but reports no jobs, and raises one warning", async () => {
   const offers: Worker[] = [
     { loadsFor: [name] },
     { writesFor: [name] },
@@ -50,8 +49,9 @@ it("refuses a worker that offers tasks but reports no jobs, and logs that once",
     using link = await open("work", { worker: { name: "w", ...offer } });
     expect(link.verdict).toContain("older than 1.0.0-rc.3; upgrade it");
   }
-  const logged = warn.mock.calls.filter(([text]) => text.startsWith("refused a worker"));
-  expect(logged).toMatchObject([[expect.any(String), { worker: "w" }]]);
+  expect(node.running.node.warnings.list()).toMatchObject([
+    { kind: "worker_failing", text: expect.stringContaining("worker w is older than 1.0.0-rc.3") },
+  ]);
 });
 
 it.each<[string, Worker]>([

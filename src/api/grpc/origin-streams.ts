@@ -4,7 +4,7 @@
 import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
 import { oneLine } from "../../base/one-line.js";
 import type { Random } from "../../base/random.js";
-import { distantPast, type Instant } from "../../base/time.js";
+import type { NodeWarnings } from "../../driver/node-warnings.js";
 import type { cache } from "../../gen/messages.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import type { FlushPart, FlushRow } from "../../model/flush.js";
@@ -34,11 +34,11 @@ export type OriginBackend = {
   readonly cache: Pick<CacheService, "execute">;
   readonly map: () => ShardMap;
   readonly random: Random;
+  readonly warnings: Pick<NodeWarnings, "raise">;
   readonly namespaces: ReclaimParts["namespaces"];
 };
 
 const path = "/cache.v1.OriginService/Work";
-const warningEveryMs = 60_000;
 const noRoleText = "a worker needs the role reader on a namespace";
 
 export class OriginStreams {
@@ -47,7 +47,6 @@ export class OriginStreams {
   /** Each stream, with a function that ends it if its caller has lost a permission. */
   readonly #calls = new Map<Call, () => void>();
   #closeReason: string | undefined;
-  #warnedAt: Instant = distantPast;
 
   constructor(context: CallContext, backend: OriginBackend) {
     this.#context = context;
@@ -146,13 +145,11 @@ export class OriginStreams {
 
   /** Such a worker reconnects several times a second, and does not log the reason. */
   #refuseOutdated({ name }: cache.v1.OriginWorker): CacheError {
-    const { clock, logger } = this.#context;
-    const hint = "upgrade it to the release of the nodes";
-    if (clock.now() - this.#warnedAt >= warningEveryMs) {
-      this.#warnedAt = clock.now();
-      logger.warn("refused a worker older than 1.0.0-rc.3", { worker: oneLine(name), hint });
-    }
-    return invalid(`this worker is older than 1.0.0-rc.3; ${hint}`);
+    const problem = "is older than 1.0.0-rc.3; upgrade it to the release of the nodes";
+    const text = `worker ${oneLine(name)} ${problem}, and stop it, or no other can take over`;
+    const warning = { kind: "worker_failing", subject: "outdated", text } as const;
+    this.#backend.warnings.raise(warning, this.#context.clock.now());
+    return invalid(`this worker ${problem}`);
   }
 
   /** Without a namespace, whether the caller has the permission on any. */
