@@ -1,6 +1,7 @@
 // `cachectl import --follow` between a real Redis and a real node, while clients use both.
 import { Cluster, type Redis } from "ioredis";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { originServiceDefinition } from "../../../src/gen/services.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
 import { clusterAsRedis } from "../../../src/workers/importer/cluster-side.js";
 import { clusterOf, Importer, listImports } from "../../../src/workers/importer/index.js";
@@ -382,6 +383,17 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     const { index: configVersion } = await cache.admin.setNamespace("default", {
       import: "following",
     });
+    // The node serves only an importer that it has accepted as a worker.
+    const { path, requestSerialize, responseDeserialize } = originServiceDefinition.work;
+    const client = cache.dial(node.endpoint);
+    const work = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+    work.on("error", () => undefined);
+    onTestFinished(() => {
+      work.cancel();
+      client.close();
+    });
+    const jobs = [{ kind: "import", name: "default" }];
+    work.write({ worker: { name: "importer", relaysFor: { default: 2 }, jobs } });
     const [earlier, later] = [1, 2].map((term) =>
       clusterAsRedis(cluster(), { namespace: "default", configVersion, term }),
     );
