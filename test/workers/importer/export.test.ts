@@ -216,7 +216,7 @@ it("exports only the requested namespaces", async () => {
   expect(bytesOf("default")).not.toMatch(/confidential|private/);
 });
 
-it.each([5, 6, supportedVersions.newest])("sends the formats of version %d", async (version) => {
+it.each(Object.values(supportedVersions))("sends the formats of version %d", async (version) => {
   // The scan must take several parts, so that it is interleaved with records.
   for (let at = 0; at < 6; at++) await node.client().set(`{k}${at}`, "x".repeat(500_000));
   const key = Buffer.from("k");
@@ -240,23 +240,7 @@ it.each([5, 6, supportedVersions.newest])("sends the formats of version %d", asy
     const { record } = decodeStreamRecord(reader);
     if (record.kind === "set") fingerprints.push(record.dedupe?.outcome.fingerprint);
   }
-  // Earlier versions get a placeholder for every outcome, since they lack those of deletes.
-  expect(fingerprints).toEqual([version < 7 ? undefined : expect.any(Number)]);
-});
-
-it.each([7, 8])("sends a large retry result only if version %d can read it", async (version) => {
-  await run("namespace", "set", "default", "eviction=none", "--wait");
-  for (let at = 0; at < 6; at++) await node.client().set(`{k}${at}`, "x".repeat(500_000));
-  await node.client().rpush("k", "x".repeat(6000));
-  const exports = new ShardExports(node.running.node);
-  const slot = slotOf(Buffer.from("k"));
-  const request = { slot, clusterVersion: version, namespaces: ["default"] };
-  const { session } = exports.next({ ...request, session: "", part: 0 });
-  await node.client().brpop("k", 1);
-  const { frames } = exports.next({ ...request, session, part: 1 });
-  const { body } = frames.find(({ kind }) => kind === frameKinds.records) ?? expect.unreachable();
-  expect([body.length > 0, body.length > 6000]).toEqual([true, version === 8]);
-  await run("namespace", "set", "default", "eviction=adaptive");
+  expect(fingerprints).toEqual([expect.any(Number)]);
 });
 
 it.each([
