@@ -113,12 +113,13 @@ export class TopologyWatcher {
   /**
    * Like {@link fetch}, but keeps trying until `timeoutMs` is over, since the cluster may start
    * later than its clients.
-   * @throws {CacheError} the last error
+   * @throws {CacheError} the last error, preferring any other to a timeout
    */
   async fetchWithRetry(timeoutMs: number): Promise<void> {
     const { now, sleep, backoff } = this.#deps;
     const deadline = now() + timeoutMs;
     const attemptsMax = Number.POSITIVE_INFINITY;
+    let cause: unknown;
     for (let attempt = 1; ; attempt++) {
       try {
         await this.fetch(Math.max(1, deadline - now()));
@@ -126,7 +127,10 @@ export class TopologyWatcher {
       } catch (error) {
         const mayRetry = error instanceof CacheError && error.retryable && !this.#closed;
         const delay = nextDelay({ attempt, attemptsMax, now: now(), deadline }, backoff);
-        if (!mayRetry || delay === undefined) throw error;
+        // The last attempt may have had only a moment, so its timeout says less than a refusal did.
+        const isTimeout = error instanceof CacheError && error.code === "DEADLINE_EXCEEDED";
+        if (!isTimeout) cause = error;
+        if (!mayRetry || delay === undefined) throw cause ?? error;
         await sleep(delay);
       }
     }
