@@ -146,7 +146,8 @@ export class OriginStreams {
   /** Such a worker reconnects several times a second, and does not log the reason. */
   #refuseOutdated({ name }: cache.v1.OriginWorker): CacheError {
     const problem = "is older than 1.0.0-rc.3; upgrade it to the release of the nodes";
-    const text = `worker ${oneLine(name)} ${problem}, and stop it, or no other can take over`;
+    const effect = "until it is stopped, it can keep its replacement waiting";
+    const text = `worker ${oneLine(name)} ${problem}; ${effect}`;
     const warning = { kind: "worker_failing", subject: "outdated", text } as const;
     this.#backend.warnings.raise(warning, this.#context.clock.now());
     return invalid(`this worker ${problem}`);
