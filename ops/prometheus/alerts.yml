@@ -104,10 +104,10 @@ groups:
           summary: "Clock skew on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook: Synchronize the host's clock with NTP. Certificate validity and token expiry depend on it.
       - alert: HoldfastWritesLost
-        expr: max by (holdfast_cluster) (increase(holdfast_cluster_events_total{kind=~"loss|cold-start"}[10m])) > 0
+        expr: time() - max by (holdfast_cluster) (holdfast_last_loss_time_seconds) < 600
         labels: { severity: warning }
         annotations:
-          summary: Writes were lost in a failover, or a shard restarted empty
+          summary: Writes or items were lost in a failover, a promotion or a recovery
           runbook: Run `cachectl losses` to see the affected shards. Set write_concern=insync on namespaces that cannot tolerate lost writes.
       - alert: HoldfastInvalidItemsDropped
         expr: increase(holdfast_invalid_items_dropped_total[10m]) > 0

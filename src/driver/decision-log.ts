@@ -6,12 +6,10 @@ import { type HistoryKind, reportedKind } from "../core/control/state/history.js
 import { idRanges } from "../model/id-ranges.js";
 import type { Logger } from "../ports/logger.js";
 
-/** Decisions that need attention. All others were requested, or are part of a recovery. */
+/** Decisions that need attention even if they record no loss. */
 const warningKinds: ReadonlySet<string> = new Set<HistoryKind>([
   "fence",
   "failover",
-  "cold-start",
-  "promotion",
   "loss",
   "hand-over-aborted",
   "move-aborted",
@@ -23,12 +21,13 @@ const warningKinds: ReadonlySet<string> = new Set<HistoryKind>([
 
 /** Logs each decision in `after` that is not in `before`. */
 export function logDecisions(after: ControlState, before: ControlState, logger: Logger): void {
-  const { history } = after;
+  const { history, losses } = after;
   if (history === before.history) return;
   const lastLogged = history.findLastIndex(({ index }) => index <= before.appliedIndex);
   for (const row of history.slice(lastLogged + 1)) {
     const kind = reportedKind(row);
-    const level = warningKinds.has(kind) ? "warn" : "info";
+    const isWarning = warningKinds.has(kind) || losses.some(({ toEpoch }) => toEpoch === row.index);
+    const level = isWarning ? "warn" : "info";
     logger[level](kind, fieldsOf(row));
   }
 }

@@ -5789,7 +5789,7 @@ export namespace cache {
              */
             keptThrough: number;
 
-            /** The leader's Unix time of the failover in milliseconds; absent if no longer in the history. */
+            /** The Unix time of the loss in milliseconds. Old records from before cluster version 11 lack it. */
             time?: (number|null)|undefined;
 
             /** Set if no failover happened, but an outage made lost_count items of these namespaces stale. */
@@ -5869,7 +5869,7 @@ export namespace cache {
                  */
                 keptThrough?: (number|null)|undefined;
 
-                /** The leader's Unix time of the failover in milliseconds; absent if no longer in the history. */
+                /** The Unix time of the loss in milliseconds. Old records from before cluster version 11 lack it. */
                 time?: (number|null)|undefined;
 
                 /** Set if no failover happened, but an outage made lost_count items of these namespaces stale. */

@@ -69,4 +69,8 @@ export const introducedIn = {
   standbys: 10,
   /** An importing namespace records the slots in which it has lost data. */
   importLosses: 10,
+
+  // The next release
+  /** Loss records have a time. */
+  lossTimes: 11,
 } as const;

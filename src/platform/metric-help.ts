@@ -27,6 +27,8 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_lease_held: "1 while this node may serve as primary.",
   holdfast_link_delivered_total:
     "Invalidated keys, tags and namespaces confirmed by the remote cluster.",
+  holdfast_last_loss_time_seconds:
+    "Unix time of the latest recorded data loss, or 0; the same on every node.",
   holdfast_link_gaps_total:
     "Times that invalidations were missed, forcing a flush in the remote cluster.",
   holdfast_link_incoming_lag_seconds:

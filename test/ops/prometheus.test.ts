@@ -115,16 +115,17 @@ it.skipIf(isPrometheusMissing)("alerts on lasting errors, and not after a short 
   testRules([{ input_series: series, promql_expr_test: [firing] }]);
 });
 
-it.skipIf(isPrometheusMissing)("alerts on a shard that restarted empty, but not on a move", () => {
-  const series = ["loss", "cold-start", "move"].map((kind) => ({
-    series: `holdfast_cluster_events_total{holdfast_cluster="${kind}",kind="${kind}"}`,
-    values: "0 0 1+0x8",
+it.skipIf(isPrometheusMissing)("alerts on a recent loss, even if only new nodes report it", () => {
+  const histories = { never: "0x20", old: "60x20", seen: "0x14 900x5", restarted: "_x18 900x2" };
+  const series = Object.entries(histories).map(([name, values]) => ({
+    series: `holdfast_last_loss_time_seconds{holdfast_cluster="${name}"}`,
+    values,
   }));
   const firing = {
     expr: 'count by (holdfast_cluster) (ALERTS{alertname="HoldfastWritesLost"})',
-    eval_time: "5m",
-    exp_samples: ["loss", "cold-start"].map((kind) => ({
-      labels: `{holdfast_cluster="${kind}"}`,
+    eval_time: "20m",
+    exp_samples: ["seen", "restarted"].map((name) => ({
+      labels: `{holdfast_cluster="${name}"}`,
       value: 1,
     })),
   };

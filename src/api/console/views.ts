@@ -15,6 +15,7 @@ import type { StatusReport } from "../../service/admin/admin-service.js";
 import type { WatchedState } from "../../service/admin/cluster-watch.js";
 import { healthFacts } from "../../service/admin/health-facts.js";
 import type { HotKeyReport } from "../../service/admin/hot-key-reports.js";
+import { timedLosses } from "../../service/health/recorded-losses.js";
 import type { TrafficPoint } from "../../service/traffic/cluster-traffic.js";
 import { slotMs } from "../../service/traffic/traffic-history.js";
 import { operationMessages } from "../grpc/admin/operation-messages.js";
@@ -170,13 +171,9 @@ export function eventViews(history: readonly HistoryRow[]): EventView[] {
   });
 }
 
-export function lossViews(
-  { losses, history }: ControlState,
-  canSee: (namespace: string) => boolean,
-): LossView[] {
-  const times = new Map<number, number>(history.map(({ index, time }) => [index, time]));
+export function lossViews(state: ControlState, canSee: (namespace: string) => boolean): LossView[] {
   const groups = new Map<string, LossRecord[]>();
-  for (const record of losses) {
+  for (const record of timedLosses(state)) {
     const staleIn = record.staleIn?.filter((name) => canSee(name));
     if (staleIn?.length === 0) continue;
     const loss = staleIn === undefined ? record : { ...record, staleIn };
@@ -189,7 +186,7 @@ export function lossViews(
     if (first === undefined) return [];
     return {
       shards: shardsText(group.map(({ shard }) => shard)),
-      time: times.get(first.toEpoch) ?? null,
+      time: first.time ?? null,
       lost: first.lostCount === "unknown" ? null : first.lostCount,
       text: lossText(first),
     };
@@ -209,6 +206,9 @@ function lossText(loss: LossRecord): string {
   if (durable !== undefined) return durableTexts[durable];
   if (staleIn !== undefined) {
     return `A long outage left ${lostCount} items stale in namespaces: ${staleIn.join(", ")}.`;
+  }
+  if (loss.standby !== undefined) {
+    return "A standby took over. It dropped recent changes, and unevictable locks and queues.";
   }
   const owner = from === undefined ? "the former primary" : `former primary ${from.node}`;
   if (clean) return "No writes were lost: the new primary was fully in sync.";

@@ -222,7 +222,7 @@ export type LossView = {
   readonly durable?: "closed" | "exact" | "lossy" | "lost";
   /** Set if an `exact` journal could not be checked against those of all in-sync replicas. */
   readonly unconfirmed?: true;
-  /** The leader's Unix time of the failover in milliseconds; null if no longer in the history. */
+  /** The Unix time in milliseconds; null for old records from before cluster version 11. */
   readonly time: number | null;
 };
 

@@ -8,6 +8,7 @@ import { counterOf, ordinalOf } from "../../model/sequence.js";
 import { replicasOf } from "../../model/shard-map.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
+import { lastLossTime } from "../../service/health/recorded-losses.js";
 import { localHealthFacts } from "./readiness.js";
 
 /** The history events that are exported as counters. */
@@ -47,6 +48,7 @@ export class ClusterGauges {
     }
     metrics.gauge("holdfast_lost_writes", lost);
     metrics.gauge("holdfast_losses_unknown", unknown);
+    metrics.gauge("holdfast_last_loss_time_seconds", lastLossTime(this.#node.state) / 1000);
     const events = [...this.#events].map(([kind, value]) => ({ labels: { kind }, value }));
     metrics.setRows({ name: "holdfast_cluster_events_total", kind: "counter" }, events);
     metrics.setRows({ name: "holdfast_replication_lag_records", kind: "gauge" }, this.#lags());

@@ -12,7 +12,8 @@ import type { Flushes } from "../origin/flushes.js";
 import { JobWatch } from "./job-watch.js";
 import { OperationWatch } from "./operation-watch.js";
 import { type OriginFacts, OriginWatch } from "./origin-watch.js";
-import { lostData, starvedNodes } from "./state-warnings.js";
+import { lostData } from "./recorded-losses.js";
+import { starvedNodes } from "./starved-nodes.js";
 
 type Deps = {
   readonly node: NodeDriver;

@@ -1,19 +1,17 @@
-// Which states of operations, flushes, circuit breakers, nodes and lost shards raise a warning.
+// Which states of operations, flushes, circuit breakers and nodes raise a warning.
 
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";
-import type { Command } from "../../../src/core/control/commands/command.js";
 import { CircuitBreaker } from "../../../src/core/control/origin/breaker.js";
 import { FlushQueue } from "../../../src/core/control/origin/flush-queue.js";
 import type { KeyAddress } from "../../../src/core/control/origin/key-address.js";
 import type { Warning } from "../../../src/driver/node-warnings.js";
 import { sequence } from "../../../src/model/ids.js";
-import { newNamespaceConfigAt } from "../../../src/model/namespace-config.js";
 import { OperationWatch } from "../../../src/service/health/operation-watch.js";
 import { OriginWatch } from "../../../src/service/health/origin-watch.js";
-import { lostData, starvedNodes } from "../../../src/service/health/state-warnings.js";
+import { starvedNodes } from "../../../src/service/health/starved-nodes.js";
 import { threeNodes } from "../../core/control/machine.js";
 
 /** Checks for two minutes. A warning must come after 10 s, be there by 42 s, and stay. */
@@ -106,26 +104,4 @@ it.each([true, false])("says why a node drains, if the leader decided it: %s", (
   expect(starvedNodes(machine.state)).toMatchObject(resting ? [{ text }] : []);
   machine.must({ ...change, state: "ACTIVE", resting: false });
   expect(starvedNodes(machine.state)).toEqual([]);
-});
-
-describe.each([
-  [{}, false],
-  [{ eviction: "none" }, true],
-  [{ origin: "read_through", writePolicy: "write_behind" }, true],
-])("a shard that restarts empty, with a namespace %j", (settings, isValuable) => {
-  it.each([true, false])("that existed before: %s", (existed) => {
-    const machine = threeNodes(1);
-    machine.must({ kind: "raise-version", to: 10, reason: "" });
-    machine.serve(0, "n1", "n2");
-    const config = { ...newNamespaceConfigAt(10), maxBytes: 2 ** 20, maxBytesPct: 0, ...settings };
-    const create = { kind: "create-namespace", name: "jobs", config } as Command;
-    if (existed) machine.must(create);
-    for (const node of ["n1", "n2"]) machine.register(node);
-    machine.must(machine.failover([machine.item(0, machine.member("n1"), { cold: true })]));
-    const lostAt = machine.state.history.at(-1)?.time ?? 0;
-    if (!existed) machine.must(create);
-    const text = expect.stringMatching(/^shard 0 lost all replicas .* namespace jobs: /);
-    expect(lostData(machine.state, lostAt)).toMatchObject(existed && isValuable ? [{ text }] : []);
-    expect(lostData(machine.state, lostAt + 3_700_000)).toEqual([]);
-  });
 });

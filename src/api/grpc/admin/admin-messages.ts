@@ -32,6 +32,7 @@ import {
   mayHaveUnflushed,
   removalWarnings,
 } from "../../../service/admin/removal-loss.js";
+import { timedLosses } from "../../../service/health/recorded-losses.js";
 import { nodeStateNumber, shardRecordMessage } from "../topology-messages.js";
 
 const { RaftRole } = cache.v1.NodeStatus;
@@ -174,17 +175,12 @@ export function historyMessage(row: HistoryRow): cache.v1.HistoryRow.$Properties
   return { index, time, kind: reportedKind(row), shards: [...shards], from, to, reason, by };
 }
 
-/** All losses, each with the time of its failover if the history still has it. */
-export function lossMessages({
-  losses,
-  history,
-  namespaces,
-}: ControlState): cache.v1.Loss.$Properties[] {
-  const times = new Map<number, number>(history.map(({ index, time }) => [index, time]));
-  const writeBehind = [...namespaces.values()].filter(mayHaveUnflushed).map(({ name }) => name);
-  return losses.map((loss) => ({
+export function lossMessages(state: ControlState): cache.v1.Loss.$Properties[] {
+  const namespaces = [...state.namespaces.values()];
+  const writeBehind = namespaces.filter(mayHaveUnflushed).map(({ name }) => name);
+  return timedLosses(state).map((loss) => ({
     ...lossMessage(loss),
-    time: times.get(loss.toEpoch) ?? null,
+    time: loss.time ?? null,
     unflushedNamespaces: isColdStart(loss) ? writeBehind : [],
   }));
 }

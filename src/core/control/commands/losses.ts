@@ -52,7 +52,8 @@ export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResul
   if (loss.lostCount !== "unknown") {
     return refused(draft, "CONFLICT", `the loss is known already: ${loss.lostCount}`);
   }
-  draft.replaceLoss(index, { ...loss, lostCount });
+  const isTimed = lostCount > 0 && draft.clusterVersion >= introducedIn.lossTimes;
+  draft.replaceLoss(index, { ...loss, lostCount, ...(isTimed && { countedAt: draft.time }) });
   // Each shard reports separately. If nothing was lost, the loss record is enough: a thousand such
   // rows would push the failover itself out of the history.
   if (lostCount === 0 && draft.clusterVersion >= introducedIn.emptyLossesIgnored)

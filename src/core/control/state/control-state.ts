@@ -173,6 +173,10 @@ const loss = struct({
     since(10, optional(struct({ items: optional(promotedItems) })), undefined),
     undefined,
   ),
+  /** The Unix time of the entry that recorded it, in milliseconds. */
+  time: omittable(since(11, optional(double()), undefined), undefined),
+  /** When the former primary reported lost writes, which may be much later. */
+  countedAt: omittable(since(11, optional(double()), undefined), undefined),
 });
 export type LossRecord = ValueOf<typeof loss>;
 

@@ -215,7 +215,8 @@ export class Draft {
   }
 
   addLoss(loss: LossRecord): void {
-    this.#losses.push(loss);
+    const isTimed = this.clusterVersion >= introducedIn.lossTimes;
+    this.#losses.push(isTimed ? { ...loss, time: this.time } : loss);
   }
 
   replaceLoss(index: number, loss: LossRecord): void {
