@@ -1,4 +1,5 @@
-// Lists the keys with a given prefix in batches. Frameworks use prefixes to share a namespace.
+// Lists the keys with a given prefix in batches, and says what removing them would destroy.
+// Frameworks use prefixes to share a namespace.
 
 import type { Key, NamespaceClient } from "../sdk/index.js";
 
@@ -18,4 +19,14 @@ export async function* keyBatches<Value>(
     batch = [];
   }
   if (batch.length > 0) yield batch;
+}
+
+/** Whether a delete also removes a row from the database. */
+export function deletesRows<Value>({ rules }: NamespaceClient<Value>): boolean {
+  return (rules?.origin?.writePolicy ?? "cache") !== "cache";
+}
+
+/** Whether invalidating the namespace's keys may destroy items that exist nowhere else. */
+export function mayHaveOnlyCopies<Value>(items: NamespaceClient<Value>): boolean {
+  return items.rules === undefined || (items.rules.eviction !== undefined && !deletesRows(items));
 }

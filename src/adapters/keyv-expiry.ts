@@ -3,54 +3,44 @@
 // remembers the live ones that it returns. Removing their expiry instead would break `getRaw`, on
 // which cache-manager relies.
 
-/** How long a decoder that waits for I/O is assumed to take at most. */
-const decodeMsMax = 5000;
-const generationKeysMax = 100_000;
+import { CacheError } from "../sdk/index.js";
 
-/** The expiry of the entries that Keyv may be decoding, by key. */
-export class ReturnedEntries {
-  /** Keyv's own decoder ends within the turn of the event loop, however long it takes. */
-  readonly #inThisTurn = new Map<string, number>();
-  /** The entries returned shortly before their expiry, in two generations that need no timers. */
-  #expiring = new Map<string, number>();
-  #expiringBefore = new Map<string, number>();
-  #rotatesAt = 0;
-
-  add(key: string, expires: number): void {
-    if (this.#inThisTurn.size === 0) setImmediate(() => this.#inThisTurn.clear());
-    this.#inThisTurn.set(key, Math.min(expires, this.#inThisTurn.get(key) ?? expires));
-    const now = Date.now();
-    if (now > this.#rotatesAt || this.#expiring.size >= generationKeysMax) {
-      this.#expiringBefore = this.#expiring;
-      this.#expiring = new Map();
-      this.#rotatesAt = now + 2 * decodeMsMax;
-    }
-    if (expires - now <= decodeMsMax) this.#expiring.set(key, expires);
-  }
-
-  /** Whether an asynchronous decoder may just have found the entry expired. */
-  hasExpiredRecently(key: string): boolean {
-    const expires = this.#expiring.get(key) ?? this.#expiringBefore.get(key);
-    const now = Date.now();
-    return expires !== undefined && expires <= now && now <= expires + decodeMsMax;
-  }
-
-  hasExpiredInThisTurn(key: string): boolean {
-    return (this.#inThisTurn.get(key) ?? Number.POSITIVE_INFINITY) < Date.now();
-  }
-}
-
-/** The frames must be adjacent, since an application's hook may delete during a read. */
-const deleteInRead =
-  / Keyv\.delete(?:Many)? .*\n.* Keyv\.(?:get|getMany|getRaw|getManyRaw|iterator|function_) /;
+/** How many seconds a decoder that waits for I/O is assumed to take at most. */
+export const decodeSecondsMax = 5;
 
 /**
- * Whether one of Keyv's reads made the call. This is the last guard, for an unreadable expiry, a
- * very slow decoder or a concurrent rewrite. An unknown stack counts as the application's.
+ * The expiry of the entries that Keyv may be decoding. A timer measures their age, since a process
+ * that is blocked or suspended makes no progress with decoding either.
  */
-export function isCalledByRead(call: Error): boolean {
-  const stack = String(call.stack);
-  return deleteInRead.test(stack) || stack.includes(".decodeWithExpire ");
+export class ReturnedEntries {
+  /** The earliest expiry by key, for each second, newest first. */
+  #seconds: Map<string, number>[] = [];
+
+  add(key: string, expires: number): void {
+    const [newest = this.#beginSecond()] = this.#seconds;
+    newest.set(key, Math.min(expires, newest.get(key) ?? expires));
+  }
+
+  /** Whether Keyv may just have found the entry expired. */
+  hasExpired(key: string): boolean {
+    const now = Date.now();
+    return this.#seconds.some((entries) => (entries.get(key) ?? Number.POSITIVE_INFINITY) <= now);
+  }
+
+  /** The application has replaced the entry. Only a read just before that may still be running. */
+  onWritten(key: string): void {
+    for (const entries of this.#seconds.slice(2)) entries.delete(key);
+  }
+
+  #beginSecond(): Map<string, number> {
+    const newest = new Map<string, number>();
+    this.#seconds = [newest, ...this.#seconds.slice(0, decodeSecondsMax)];
+    setTimeout(() => {
+      if (this.#seconds.some(({ size }) => size > 0)) this.#beginSecond();
+      else this.#seconds = [];
+    }, 1000).unref();
+    return newest;
+  }
 }
 
 /** Keyv checks the expiry a moment after the store has. */
@@ -73,11 +63,21 @@ export function expiryOf(stored: unknown): unknown {
     // JSON omits an undefined value.
     if (!/^{(?:"value":|(?:"expires":[\w.]+)?}$)/.test(stored)) return unreadable;
     const match = /"expires": ?([\d.]+)}$/.exec(stored.slice(-40));
-    return match ? Number(match[1]) : undefined;
+    if (match) return Number(match[1]);
+    // A custom serializer may add fields or white space.
+    return stored.includes('"expires"') ? parsedExpiryOf(stored) : undefined;
   }
   if (typeof stored !== "object" || stored === null || !("value" in stored)) return unreadable;
   if (!("expires" in stored)) return undefined;
   return Object.keys(stored).length === 2 ? stored.expires : unreadable;
+}
+
+function parsedExpiryOf(stored: string): unknown {
+  try {
+    return JSON.parse(stored).expires;
+  } catch {
+    return unreadable;
+  }
 }
 
 export async function customExpiryOf(
@@ -86,9 +86,21 @@ export async function customExpiryOf(
 ): Promise<unknown> {
   if (stored === undefined) return undefined;
   try {
-    return ((await deserialize(stored as string)) as { expires?: unknown } | undefined)?.expires;
+    const entry = await deserialize(stored as string);
+    if (typeof entry !== "object" || entry === null) return unreadable;
+    if ("expires" in entry) return entry.expires;
+    return "value" in entry || Object.keys(entry).length === 0 ? undefined : unreadable;
   } catch {
     // Keyv reports an unreadable entry itself.
     return expiryOf(stored);
   }
+}
+
+export function unreadableError(namespace: string): CacheError {
+  return new CacheError(
+    "INVALID_ARGUMENT",
+    `cannot read the expiry of a Keyv entry in namespace ${namespace}, where Keyv would delete ` +
+      "the database row of an expired one; give KeyvHoldfast the option `deserialize`, which " +
+      "must undo Keyv's serializer, compression and encryption, and return { value, expires }",
+  );
 }

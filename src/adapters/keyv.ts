@@ -7,21 +7,25 @@ import { CacheError, type Key, type NamespaceClient } from "../sdk/index.js";
 import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
-import { batchSizeMax, keyBatches } from "./key-range.js";
+import { batchSizeMax, deletesRows, keyBatches } from "./key-range.js";
 import {
   bridgeEntry,
   clearedKey,
-  isCalledByClear,
-  outageTagsOf,
+  clearTagsOf,
+  clearUnprefixed,
+  isOutage,
+  outageEntry,
   queueClear,
+  unlistedNamespace,
 } from "./keyv-clear.js";
 import {
   customExpiryOf,
+  decodeSecondsMax,
   expiryOf,
-  isCalledByRead,
   ReturnedEntries,
   unlessExpired,
   unreadable,
+  unreadableError,
 } from "./keyv-expiry.js";
 
 export type { CacheSource } from "./item-source.js";
@@ -38,12 +42,14 @@ export type KeyvHoldfastOptions = {
   /**
    * The counterpart of Keyv's custom serializer, which returns `{ value, expires }` or a promise of
    * it. The store needs it to hide expired entries, whose rows Keyv would delete from a
-   * write-through or write-behind table. Default: only Keyv's own format is recognized.
+   * write-through or write-behind table, and rejects entries there that it cannot read. Default:
+   * only Keyv's own format is recognized.
    */
   readonly deserialize?: ((stored: string) => unknown) | undefined;
   /**
    * Makes Keyv 6 use the keys of Keyv 5, such as `users:42` instead of `users::42`, so that both
-   * versions share their entries. Default: false.
+   * versions share their entries. Keyv 6 requires this option in a namespace with a write policy or
+   * unevictable items, where other keys would hide existing data. Default elsewhere: false.
    */
   readonly keyv5Keys?: boolean | undefined;
 };
@@ -58,13 +64,6 @@ export type KeyvItem = {
 
 /** The result of `setMany`, typed to satisfy both Keyv 5 (void) and Keyv 6 (booleans). */
 export type SetManyResult = Promise<void> & Promise<boolean[]>;
-
-type Deletion = {
-  readonly name: string;
-  readonly hasExpiredInThisTurn: boolean;
-  readonly hasExpiredRecently: boolean;
-  readonly call: Error;
-};
 
 /**
  * A Keyv storage adapter: `new Keyv({ store: new KeyvHoldfast(cache) })`. Each Keyv instance needs
@@ -81,18 +80,20 @@ export class KeyvHoldfast extends EventEmitter {
   /** Keyv hides the errors of its store unless the application listens for them. */
   readonly #warnIfDenied: (error: unknown) => void;
   readonly #returned = new ReturnedEntries();
-  readonly #wantsKeyv5Keys: boolean;
+  readonly #wantsKeyv5Keys: boolean | undefined;
   #keyv6Instances = 0;
-  #hasWarnedOfExpiry = false;
+  /** Why the latest iteration for a bridge has failed. */
+  #outage: unknown;
+  readonly #warnings = new Set<string>();
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option has the wrong type */
   constructor(cache: CacheSource, options: KeyvHoldfastOptions = {}) {
     super();
-    const { namespace = "default", deserialize, keyv5Keys = false } = options;
+    const { namespace = "default", deserialize, keyv5Keys } = options;
     if (deserialize !== undefined && typeof deserialize !== "function") {
       throw new CacheError("INVALID_ARGUMENT", "deserialize must be a function");
     }
-    if (typeof keyv5Keys !== "boolean") {
+    if (keyv5Keys !== undefined && typeof keyv5Keys !== "boolean") {
       throw new CacheError("INVALID_ARGUMENT", "keyv5Keys must be true or false");
     }
     this.#wantsKeyv5Keys = keyv5Keys;
@@ -157,9 +158,16 @@ export class KeyvHoldfast extends EventEmitter {
         orDelete: true,
         [invalidatesOnFailure]: true,
       };
-      await this.#run((items) => {
-        const tags = this.namespace ? [tagOf(this.namespace)] : outageTagsOf(key, items);
-        return items.set(this.#prefixKey(key), value, { tags, ...options });
+      await this.#run(async (items) => {
+        // The tags and the checks depend on the rules. In an outage the set fails, and is queued.
+        if (items.rules === undefined) await items.connected?.catch(() => undefined);
+        if (deletesRows(items) && (await this.#expiriesOf([value])).includes(unreadable)) {
+          throw this.#warnOnce(unreadableError(items.name));
+        }
+        this.#requireKeyFormat(items);
+        const tags = this.namespace ? [tagOf(this.namespace)] : clearTagsOf(key, items);
+        await items.set(this.#prefixKey(key), value, { tags, ...options });
+        this.#returned.onWritten(this.#prefixKey(key));
       });
     }
     return true;
@@ -180,8 +188,13 @@ export class KeyvHoldfast extends EventEmitter {
 
   /** Deletes an item. Returns whether it existed. */
   async delete(key: string): Promise<boolean> {
+    const unlisted = unlistedNamespace(key);
+    if (unlisted !== undefined) {
+      await this.#run((items) => queueClear(items, unlisted));
+      throw this.#outage;
+    }
     const cleared = clearedKey(key);
-    if (cleared === undefined) return this.#delete(this.#deletionOf(key, new Error("delete")));
+    if (cleared === undefined) return this.#delete(key, this.#mayBeCleanup(key));
     await this.#run((items) => items.invalidateKeys([cleared]));
     return true;
   }
@@ -189,9 +202,9 @@ export class KeyvHoldfast extends EventEmitter {
   /** Deletes many items. Returns whether any of them existed; Keyv 6 gets one result per key. */
   deleteMany(keys: string[]): Promise<boolean>;
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
-    const call = new Error("deleteMany");
-    const deletions = keys.map((key) => this.#deletionOf(key, call));
-    const existed = await this.#inBatches(deletions, (one) => this.#delete(one));
+    // The later batches may begin after the store has forgotten the read.
+    const deletions = keys.map((key) => [key, this.#mayBeCleanup(key)] as const);
+    const existed = await this.#inBatches(deletions, (one) => this.#delete(...one));
     return this.#keyv6Instances > 0 ? existed : existed.some(Boolean);
   }
 
@@ -205,11 +218,17 @@ export class KeyvHoldfast extends EventEmitter {
     return (await this.getMany(keys)).map((value) => value !== undefined);
   }
 
-  /** Invalidates the Keyv namespace or, without one, the whole Holdfast namespace. */
+  /**
+   * Invalidates the entries of the Keyv namespace, or all entries of a Keyv without one.
+   * @throws {CacheError} INVALID_ARGUMENT if they cannot be told from other unevictable items
+   */
   async clear(): Promise<void> {
     const { namespace } = this;
     if (!namespace) {
-      await this.#run((items) => items.invalidateAll().catch(queueClear(items, "")));
+      await this.#run(clearUnprefixed).catch((error: unknown) => {
+        const isRefusal = error instanceof CacheError && error.code === "INVALID_ARGUMENT";
+        throw isRefusal ? this.#warnOnce(error) : error;
+      });
       return;
     }
     await this.#run(async (items) => {
@@ -236,61 +255,63 @@ export class KeyvHoldfast extends EventEmitter {
   async *iterator<Value>(
     namespace = this.namespace,
   ): AsyncGenerator<[string, Value], void, undefined> {
-    const isClear = isCalledByClear(new Error("iterator"));
     const items: NamespaceClient<unknown> = await this.#source.items();
+    // An application's bridge does not read `capabilities`, but every bridge listens for errors.
+    const isBridged = !Object.hasOwn(this, "namespace") && this.listenerCount("error") > 0;
     try {
-      yield* this.#entries<Value>(items, namespace);
+      yield* this.#entries<Value>(items, prefixOf(namespace), isBridged && Boolean(namespace));
     } catch (error) {
-      if (!isClear) throw error;
-      await queueClear(items, namespace ?? "")(error);
+      if (!isBridged || !namespace || !isOutage(error)) throw error;
+      this.#outage = error;
+      yield outageEntry<Value>(namespace, error);
     }
   }
 
   async *#entries<Value>(
     items: NamespaceClient<unknown>,
-    namespace: string | undefined,
+    prefix: string,
+    isBridged: boolean,
   ): AsyncGenerator<[string, Value], void, undefined> {
-    const prefix = prefixOf(namespace);
-    const hasNamespace = Object.hasOwn(this, "namespace");
-    // An application's bridge does not read `capabilities`, but every bridge listens for errors.
-    const isBridged = !hasNamespace && prefix !== "" && this.listenerCount("error") > 0;
+    this.#requireKeyFormat(items);
     // Keyv removes the prefix if it has added it.
-    const keyStart = hasNamespace && this.#keyv6Instances > 0 ? prefix.length : 0;
+    const hasPrefixed = Object.hasOwn(this, "namespace") && this.#keyv6Instances > 0;
     for await (const keys of keyBatches(items, prefix)) {
       const names = keys.filter((key) => typeof key === "string");
       const values = await items.getMany(names);
+      const expiries = await this.#expiriesOf(values);
       for (const [index, name] of names.entries()) {
-        const [value] = await this.#withoutExpired<Value>(items, [name], [values[index]]);
-        if (value === undefined) continue;
-        const isMarked = isBridged && deletesRows(items);
-        yield isMarked ? bridgeEntry<Value>(name, value) : [name.slice(keyStart), value];
+        if (unlessExpired(values[index], expiries[index]) === undefined) continue;
+        const read = (): Value => {
+          this.#onReturn(items, name, expiries[index]);
+          return values[index] as Value;
+        };
+        if (isBridged && deletesRows(items)) yield bridgeEntry(name, read);
+        else yield [hasPrefixed ? name.slice(prefix.length) : name, read()];
       }
     }
   }
 
-  /** Must be called in the same turn of the event loop as `delete` or `deleteMany`. */
-  #deletionOf(key: string, call: Error): Deletion {
+  /** Whether the delete may come from a read that has found the entry expired. */
+  #mayBeCleanup(key: string): boolean {
     const name = this.#prefixKey(key);
     // Keyv 5's `getManyRaw` prefixes the keys that it deletes twice.
     const once = name.slice(prefixOf(this.namespace).length);
-    return {
-      name,
-      call,
-      hasExpiredInThisTurn: [name, once].some((one) => this.#returned.hasExpiredInThisTurn(one)),
-      hasExpiredRecently: [name, once].some((one) => this.#returned.hasExpiredRecently(one)),
-    };
+    return this.#returned.hasExpired(name) || this.#returned.hasExpired(once);
   }
 
-  #delete({ name, hasExpiredInThisTurn, hasExpiredRecently, call }: Deletion): Promise<boolean> {
+  #delete(key: string, mayBeCleanup: boolean): Promise<boolean> {
+    const name = this.#prefixKey(key);
     return this.#run(async (items) => {
-      if (!deletesRows(items)) return items.delete(name);
-      if (hasExpiredInThisTurn || isCalledByRead(call)) return false;
-      if (hasExpiredRecently) {
-        // The application may have written the key again, and must be able to delete that entry.
-        const current = await items.getMany([name], { readMode: "linearizable" });
-        if ((await this.#withoutExpired(items, [name], current))[0] === undefined) return false;
-      }
-      return items.delete(name);
+      this.#requireKeyFormat(items);
+      if (!mayBeCleanup) return items.delete(name);
+      const current = await items.getMany([name], { readMode: "linearizable" });
+      const [expires] = await this.#expiriesOf(current);
+      if (unlessExpired(current[0], expires) === undefined) return false;
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        "the entry was not deleted: it has just expired and been written again, so this delete " +
+          `may come from a read of the old one; repeat it after ${decodeSecondsMax + 1} s`,
+      );
     });
   }
 
@@ -298,38 +319,44 @@ export class KeyvHoldfast extends EventEmitter {
     items: NamespaceClient<unknown>,
     names: readonly string[],
   ): Promise<(Value | undefined)[]> {
-    return this.#withoutExpired(items, names, await items.getMany(names));
-  }
-
-  async #withoutExpired<Value>(
-    items: NamespaceClient<unknown>,
-    names: readonly string[],
-    entries: readonly unknown[],
-  ): Promise<(Value | undefined)[]> {
-    const deserialize = this.#deserialize;
-    const expiries =
-      deserialize === undefined
-        ? entries.map(expiryOf)
-        : await Promise.all(entries.map((stored) => customExpiryOf(stored, deserialize)));
-    if (deletesRows(items) && expiries.includes(unreadable)) this.#warnOfExpiry(items.name);
+    const entries = await items.getMany(names);
+    this.#requireKeyFormat(items);
+    const expiries = await this.#expiriesOf(entries);
     return names.map((name, index) => {
-      const expires = expiries[index];
-      const value = unlessExpired<Value>(entries[index], expires);
-      if (deletesRows(items) && value !== undefined && typeof expires === "number") {
-        this.#returned.add(name, expires);
-      }
+      const value = unlessExpired<Value>(entries[index], expiries[index]);
+      if (value !== undefined) this.#onReturn(items, name, expiries[index]);
       return value;
     });
   }
 
-  #warnOfExpiry(namespace: string): void {
-    if (this.#hasWarnedOfExpiry) return;
-    this.#hasWarnedOfExpiry = true;
-    process.emitWarning(
-      `cannot read the expiry of a Keyv entry in namespace ${namespace}, so reading an expired ` +
-        "one may delete its database row; pass a matching `deserialize` to KeyvHoldfast",
-      "HoldfastWarning",
-    );
+  #expiriesOf(entries: readonly unknown[]): unknown[] | Promise<unknown[]> {
+    const deserialize = this.#deserialize;
+    if (deserialize === undefined) return entries.map(expiryOf);
+    return Promise.all(entries.map((stored) => customExpiryOf(stored, deserialize)));
+  }
+
+  /** Call this before Keyv gets an entry. @throws if Keyv might then delete its row unnoticed */
+  #onReturn(items: NamespaceClient<unknown>, name: string, expires: unknown): void {
+    if (!deletesRows(items)) return;
+    if (expires === unreadable) throw this.#warnOnce(unreadableError(items.name));
+    if (typeof expires === "number") this.#returned.add(name, expires);
+  }
+
+  /** An upgrade to Keyv 6 changes the keys, which would hide rows and unevictable entries. */
+  #requireKeyFormat(items: NamespaceClient<unknown>): void {
+    if (this.#keyv6Instances === 0 || this.#wantsKeyv5Keys !== undefined) return;
+    if (!deletesRows(items) && items.rules?.eviction === undefined) return;
+    const text =
+      `Keyv 6 uses other keys than Keyv 5, which could hide the data in namespace ${items.name}; ` +
+      "give KeyvHoldfast `keyv5Keys: true` if Keyv 5 has written to it, or else `keyv5Keys: false`";
+    throw this.#warnOnce(new CacheError("INVALID_ARGUMENT", text));
+  }
+
+  /** Keyv 5 hides the errors of its store unless the application listens for them. */
+  #warnOnce(error: CacheError): CacheError {
+    if (!this.#warnings.has(error.message)) process.emitWarning(error.message, "HoldfastWarning");
+    this.#warnings.add(error.message);
+    return error;
   }
 
   /** Keyv 5 adds the prefix itself, unless configured not to. */
@@ -365,10 +392,6 @@ export class KeyvHoldfast extends EventEmitter {
     // Without a listener, the event itself would throw.
     if (this.listenerCount("error") > 0) this.emit("error", error);
   }
-}
-
-function deletesRows({ rules }: NamespaceClient<unknown>): boolean {
-  return (rules?.origin?.writePolicy ?? "cache") !== "cache";
 }
 
 function prefixOf(namespace: string | undefined): string {

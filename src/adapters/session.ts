@@ -5,7 +5,7 @@ import { CacheError, json, type Lookup, type NamespaceClient, type Ttl } from ".
 import type { OriginRules } from "../sdk/map/namespace-rules.js";
 import { nextTick } from "../sdk/next-tick.js";
 import { type CacheSource, ItemSource, isUnavailable } from "./item-source.js";
-import { keyBatches } from "./key-range.js";
+import { keyBatches, mayHaveOnlyCopies } from "./key-range.js";
 import {
   cachedSession,
   lifetimeOf,
@@ -201,6 +201,13 @@ class Sessions {
         "INVALID_ARGUMENT",
         `clear() cannot list the sessions in the origin of namespace ${items.name}; ` +
           `delete the rows there, then run: cachectl namespace flush ${items.name}`,
+      );
+    }
+    if (this.#prefix === "" && mayHaveOnlyCopies(items)) {
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        `clear() cannot tell sessions from other unevictable items in namespace ${items.name}; ` +
+          `set a \`prefix\`, or remove all items with: cachectl namespace flush ${items.name}`,
       );
     }
     for await (const keys of keyBatches(items, this.#prefix)) await items.invalidateKeys(keys);

@@ -81,7 +81,7 @@ describe.each(["::", ":"])("Keyv 6 with the separator %s", (separator) => {
     const deletes = vitest.vi.spyOn(NamespaceClient.prototype, "delete");
     useWriteThrough();
     const cache = new FakeCache();
-    const store = new KeyvHoldfast(cache);
+    const store = new KeyvHoldfast(cache, { keyv5Keys: false });
     const open = async (namespace: string) => {
       await new KeyvHoldfast(cache).set(`${namespace}${separator}1`, `{"value":"${namespace}"}`);
       const keyv = new Keyv6({
@@ -99,6 +99,29 @@ describe.each(["::", ":"])("Keyv 6 with the separator %s", (separator) => {
     for await (const [key] of posts.iterator?.("posts") ?? []) await posts.delete(key);
     expect(deletes.mock.calls.map(([key]) => key)).toEqual([`posts${separator}1`]);
   });
+});
+
+it("needs keyv5Keys with Keyv 6 where other keys would hide rows", async () => {
+  useWriteThrough();
+  vitest.vi.spyOn(process, "emitWarning").mockReturnValue();
+  const { cache, five } = bothVersions(true);
+  await five.set("1", "Ada");
+  const six = new Keyv6({ store: new KeyvHoldfast(cache), namespace: "users" });
+  for (const call of [() => six.set("1", "Bob"), () => six.delete("1"), () => six.clear()]) {
+    await expect(call()).rejects.toThrow("keyv5Keys: true");
+  }
+  expect(await five.get("1")).toBe("Ada");
+});
+
+it("invalidates nothing when an outage interrupts a listing of Keyv 6", async () => {
+  const { cache, six } = bothVersions(false);
+  const invalidations = vitest.vi.spyOn(NamespaceClient.prototype, "invalidateTags");
+  vitest.onTestFinished(() => invalidations.mockRestore());
+  cache.refuse("NO_PRIMARY");
+  await expect(six.iterator?.("users").next()).rejects.toMatchObject({ code: "NO_PRIMARY" });
+  expect(invalidations).not.toHaveBeenCalled();
+  await expect(six.clear()).rejects.toMatchObject({ code: "NO_PRIMARY" });
+  expect(invalidations.mock.calls.map(([tags]) => tags)).toEqual([["keyv::users"]]);
 });
 
 it("does not mix the namespaces of two Keyv 6 instances on one store with keyv5Keys", () => {

@@ -137,6 +137,38 @@ it("gives Keyv 5 one result of deleteMany, and Keyv 6 one per key", async () => 
   expect(await keyv.deleteMany(["a", "b"])).toEqual(isKeyv6 ? [true, false] : true);
 });
 
+describe("clear() without a Keyv namespace", () => {
+  const origin = { readThrough: true, writePolicy: "cache" };
+  const volatile = { droppable: true, eviction: "volatile-lru" };
+
+  it.each<[string, object, string[]]>([
+    ["default", { droppable: true }, ["theirs"]],
+    ["web", { droppable: true }, []],
+    ["web", volatile, ["theirs"]],
+    ["web", { ...volatile, origin }, ["mine", "theirs"]],
+    ["web", { eviction: "none" }, ["mine", "theirs"]],
+    ["default", { eviction: "none" }, ["mine", "theirs"]],
+    ["web", { eviction: "none", origin: { ...origin, writePolicy: "write_through" } }, []],
+  ])("in %s with %j leaves %j", async (namespace, rules, left) => {
+    vi.spyOn(NamespaceClient.prototype, "rules", "get").mockReturnValue(rules as never);
+    vi.spyOn(process, "emitWarning").mockReturnValue();
+    onTestFinished(() => void vi.restoreAllMocks());
+    const cache = new FakeCache();
+    const items = cache.namespace(namespace, { codec: text });
+    const store = new KeyvHoldfast(cache, { namespace, keyv5Keys: false });
+    const keyv = new Keyv({ store, namespace: "" });
+    const errors: string[] = [];
+    keyv.on("error", (error) => errors.push(String(error)));
+    await keyv.set("mine", 1);
+    await items.set("theirs", "a session");
+    await keyv.clear();
+    const values = await items.getMany(["mine", "theirs"]);
+    expect(["mine", "theirs"].filter((_, at) => values[at] !== undefined)).toEqual(left);
+    const refusal = expect.stringContaining(`cachectl namespace flush ${namespace}`);
+    expect(errors).toEqual(left.includes("mine") ? [refusal] : []);
+  });
+});
+
 describe("with write-through", () => {
   function start(mayYield = false) {
     const origin = { readThrough: true, writePolicy: "write_through" };
@@ -144,15 +176,17 @@ describe("with write-through", () => {
     const deletes = vi.spyOn(NamespaceClient.prototype, "delete");
     const clock = { now: Date.now(), decodingMs: 0 };
     vi.spyOn(Date, "now").mockImplementation(() => clock.now);
-    onTestFinished(() => void vi.restoreAllMocks());
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
     const parse = async (stored: string) => {
       if (mayYield) await new Promise(setImmediate);
       clock.now += clock.decodingMs;
       return JSON.parse(stored);
     };
     const cache = new FakeCache();
-    const store = new KeyvHoldfast(cache);
+    const store = new KeyvHoldfast(cache, { keyv5Keys: false });
     const keyv = new Keyv({ store, namespace: "n", ...serializer(JSON.stringify, parse) });
+    keyv.on("error", () => undefined);
     return { keyv, store, clock, deletes, items: cache.namespace("default", { codec: text }) };
   }
 
@@ -168,29 +202,69 @@ describe("with write-through", () => {
   it.each([
     ["is still live", 900, false, true],
     ["has just expired", 1100, false, false],
-    ["has just expired, and was rewritten", 1100, true, true],
+    ["has just expired, and was rewritten", 2100, true, true],
     ["expired long ago", 6100, false, true],
-  ])("needs no call stack for an entry that %s", async (_state, ms, isRewritten, isDeleted) => {
+  ])("decides the delete of an entry that %s", async (_state, ms, isRewritten, isDeleted) => {
     const { keyv, store, clock, deletes } = start();
     await keyv.set("a", 1, 1000);
     await keyv.get("a");
-    await new Promise(setImmediate);
     clock.now += ms;
+    vi.advanceTimersByTime(ms);
     if (isRewritten) await keyv.set("a", 2);
     expect(await store.delete(keyIn("n", "a"))).toBe(isDeleted);
     expect(deletes).toHaveBeenCalledTimes(Number(isDeleted));
   });
 
-  it("warns once if it cannot read an expiry", async () => {
-    const { keyv, store } = start();
+  it("fails a delete that a read may have made of an entry's successor", async () => {
+    const { keyv, store, clock, items } = start();
+    await keyv.set("a", 1, 1000);
+    await keyv.get("a");
+    clock.now += 1100;
+    await items.set(keyIn("n", "a"), '{"value":2}');
+    await expect(store.delete(keyIn("n", "a"))).rejects.toThrow("repeat it after 6 s");
+    vi.advanceTimersByTime(6000);
+    expect(await store.delete(keyIn("n", "a"))).toBe(true);
+  });
+
+  it.each([
+    ["no deserialize", undefined],
+    ["a deserialize that only decompresses", atob],
+  ])("rejects the entries whose expiry it cannot read, with %s", async (_name, deserialize) => {
+    const { deletes } = start();
     const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    await keyv.set("a", 1);
-    await keyv.set("b", undefined, 10_000);
-    await keyv.getMany(["a", "b", "absent"]);
-    expect(warn).not.toHaveBeenCalled();
-    await store.set("c", "compressed");
-    await Promise.all([store.get("c"), store.get("c")]);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining("deserialize"), "HoldfastWarning"]]);
+    const serialize = (entry: object): string => btoa(JSON.stringify(entry));
+    const cache = new FakeCache();
+    const items = cache.namespace("default", { codec: text });
+    const store = new KeyvHoldfast(cache, { deserialize, keyv5Keys: false });
+    const format = serializer(serialize, (stored) => JSON.parse(atob(stored)));
+    const keyv = new (class extends Keyv {})({ store, namespace: "n", ...format });
+    const errors: unknown[] = [];
+    keyv.on("error", (error) => errors.push(String(error)));
+    const expired = serialize({ value: 1, expires: 1 });
+    await items.set(keyIn("n", "a"), expired);
+    expect([await keyv.get("a"), await keyv.getMany(["a"])]).toEqual([undefined, [undefined]]);
+    expect(await keyv.set("a", 2)).toBe(false);
+    // Keyv 5 throws the errors of an iterator.
+    await keyv
+      .iterator?.("n")
+      .next()
+      .catch((error) => errors.push(String(error)));
+    const message = expect.stringContaining("the option `deserialize`");
+    expect(errors).toEqual([message, message, message, message]);
+    expect(warn.mock.calls).toEqual([[message, "HoldfastWarning"]]);
+    expect(await items.get(keyIn("n", "a"))).toBe(expired);
+    await keyv.clear();
+    expect(await items.get(keyIn("n", "a"))).toBeUndefined();
+    expect(deletes).not.toHaveBeenCalled();
+  });
+
+  it("finds an expiry that is not the envelope's last field", async () => {
+    const { keyv, deletes, items } = start();
+    await items.set(keyIn("n", "a"), '{"value":1,"expires":1,"format":2}');
+    await keyv.set("b", { expires: 1 });
+    await keyv.set("c", undefined, 10_000);
+    expect(await keyv.getMany(["a", "b", "c"])).toEqual([undefined, { expires: 1 }, undefined]);
+    expect(deletes).not.toHaveBeenCalled();
   });
 
   describe.each([false, true])("and a decoder that yields: %s", (mayYield) => {
@@ -223,8 +297,8 @@ describe("with write-through", () => {
       const { keyv, clock } = start(mayYield);
       await keyv.set("a", 1, 10_000);
       await keyv.get("a");
-      await new Promise(setImmediate);
       clock.now += 20_000;
+      vi.advanceTimersByTime(20_000);
       const tokens = { get: async () => await keyv.delete("a") };
       expect(await tokens.get()).toBe(true);
     });
@@ -234,8 +308,8 @@ describe("with write-through", () => {
       await keyv.set("a", 1, 10_000);
       expect(await keyv.getRaw("a")).toEqual({ value: 1, expires: clock.now + 10_000 });
       expect(await keyv.delete("a")).toBe(true);
-      await new Promise(setImmediate);
       clock.now += 20_000;
+      vi.advanceTimersByTime(20_000);
       await items.set(keyIn("n", "a"), '{"value":"from another process"}');
       expect(await keyv.delete("a")).toBe(true);
     });

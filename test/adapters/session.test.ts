@@ -4,9 +4,10 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { promisify } from "node:util";
 import session, { type SessionData } from "express-session";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { sessionStore } from "../../src/adapters/session.js";
 import { json } from "../../src/sdk/index.js";
+import { NamespaceClient } from "../../src/sdk/namespace-client.js";
 import { FakeCache } from "../../src/sdk/testing.js";
 import { eventually } from "../eventually.js";
 
@@ -69,6 +70,22 @@ it("keeps the sessions of express-session until they are destroyed", async () =>
   expect(await server.visit()).toBe("1");
   await promisify(store.clear?.bind(store) ?? missingMethod)();
   expect(await server.visit("/look")).toBe("0");
+});
+
+it("refuses to clear unevictable items if sessions have no prefix", async () => {
+  const rules = vi.spyOn(NamespaceClient.prototype, "rules", "get");
+  rules.mockReturnValue({ droppable: false, eviction: "none", negativeMs: 0 });
+  onTestFinished(() => rules.mockRestore());
+  const cache = new FakeCache();
+  const items = cache.namespace("default", { codec: json() });
+  await items.set("job", 1);
+  const clear = (prefix: string) => {
+    const store = sessionStore(session, cache, { prefix });
+    return promisify(store.clear?.bind(store) ?? missingMethod)();
+  };
+  await expect(clear("")).rejects.toThrow("set a `prefix`");
+  await clear("sess:");
+  expect(await items.get("job")).toBe(1);
 });
 
 it("expires a session with its cookie, counted from the last visit", async () => {

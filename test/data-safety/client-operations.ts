@@ -121,7 +121,7 @@ const sdk = [
 ];
 
 const storeOf = ({ cache, namespace }: Clients) =>
-  new KeyvHoldfast(cache, { namespace, throwOnErrors: true });
+  new KeyvHoldfast(cache, { namespace, throwOnErrors: true, keyv5Keys: false });
 const keyvOf = (clients: Clients) => new Keyv({ store: storeOf(clients), namespace: "" });
 
 const keyv = [
@@ -134,8 +134,8 @@ const keyv = [
   }),
   ...operations("invalidate", { "keyv set: expired": (c, key) => storeOf(c).set(key, "5", -1) }),
   ...operations("change", {
-    "keyv set": (c, key) => storeOf(c).set(key, "5"),
-    "keyv setMany": (c, key) => storeOf(c).setMany([{ key, value: "5" }]),
+    "keyv set": (c, key) => storeOf(c).set(key, '{"value":5}'),
+    "keyv setMany": (c, key) => storeOf(c).setMany([{ key, value: '{"value":5}' }]),
     "keyv delete": (c, key) => storeOf(c).delete(key),
     "keyv deleteMany": (c, key) => storeOf(c).deleteMany([key]),
   }),
