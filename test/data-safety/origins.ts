@@ -106,7 +106,8 @@ export async function postgresOrigin(endpoint: string, tables: readonly string[]
         FOR EACH ROW EXECUTE FUNCTION audited();
       ALTER PUBLICATION holdfast ADD TABLE ${table}`);
   }
-  const mappings = tables.map((namespace) => [namespace, { namespace, key: "{id}", value: "v" }]);
+  const mapping = { key: "{id}", value: "v", on_delete: "row" };
+  const mappings = tables.map((namespace) => [namespace, { namespace, ...mapping }]);
   const options = { cache: endpoint, postgres: postgres.url, tables: Object.fromEntries(mappings) };
   const worker = await OriginWorker.start(options);
   const select = (text: string) => postgres.sql<{ id: string; v: string }>(text);

@@ -2,8 +2,10 @@
 // fixes it.
 
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
+import type { AllRules } from "../../sdk/map/namespace-rules.js";
 import { Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
+import { FlushGuard } from "./cdc/flush-guard.js";
 import { type OriginFinding, quoteTable, requirement, withoutRepeats } from "./check/finding.js";
 import { generatedFindings, generatedVersionMin } from "./check/generated-findings.js";
 import { fenceFindings, replicationFindings, rowFindings } from "./check/origin-trial.js";
@@ -55,13 +57,12 @@ export async function checkOrigin(
     if (isServerReady) findings.push(...(await replicationFindings(parts)));
     findings.push(...(await schemaFindings(database, settings, server.version)));
   }
-  // Without CDC, even a read-only check needs the write policies.
-  const policies =
-    isReadOnly && hasCdc ? undefined : await writtenNamespaces(settings, cacheTimeoutMs);
-  if (!hasCdc) findings.push(...(policies?.writeThrough ?? []).map(neverWritesFinding));
+  const policies = await writtenNamespaces(settings, cacheTimeoutMs);
+  findings.push(...(policies.flushRefusals ?? []).map(flushFinding));
+  if (!hasCdc) findings.push(...(policies.writeThrough ?? []).map(neverWritesFinding));
   const written = isReadOnly ? undefined : policies;
   findings.push(...(await rowFindings(parts, settings, written?.all)));
-  findings.push(...(await sourceFindings(database, settings)));
+  findings.push(...(await sourceFindings(database, settings, policies.rules)));
   if (written?.hasWriteBehind) findings.push(...(await fenceFindings(parts)));
   const notice = written?.cacheError && skippedCheckText(settings, written.cacheError);
   for (const text of [notice, written?.linkNotice]) if (text) onNotice?.(text);
@@ -81,6 +82,10 @@ async function schemaFindings(
   const ofTables =
     tables.length > 0 ? await tableFindings(database, { ...settings, tables }, version) : [];
   return withoutRepeats([...findings, ...ofTables.filter(({ problem }) => !problems.has(problem))]);
+}
+
+function flushFinding(refusal: string): OriginFinding {
+  return requirement(refusal, "-- change the mapping; until then, the worker does not follow it");
 }
 
 function neverWritesFinding(namespace: string): OriginFinding {
@@ -105,6 +110,9 @@ type WrittenNamespaces = {
   readonly hasWriteBehind: boolean;
   /** The mapped namespaces that are known to use write-through. */
   readonly writeThrough?: readonly string[];
+  readonly rules?: AllRules;
+  /** Why CDC refuses namespaces. */
+  readonly flushRefusals?: readonly string[];
   readonly linkNotice?: string | undefined;
   /** Why the cache did not respond. */
   readonly cacheError?: string;
@@ -130,6 +138,8 @@ async function writtenNamespaces(
       all: new Set(written.map(({ name }) => name)),
       hasWriteBehind: mappedWith("write_behind").length > 0,
       writeThrough: mappedWith("write_through"),
+      rules: cache.map.rules,
+      flushRefusals: [...new FlushGuard(cache, settings).refusals().values()],
       linkNotice: linkNotice(settings, cache.map),
     };
   } catch (error) {

@@ -15,6 +15,8 @@ export type CdcFacts = {
   /** What the worker waits for. */
   readonly wait: string | undefined;
   readonly lag: Lag;
+  /** By namespace, why its mapping is refused. */
+  readonly refusals: ReadonlyMap<string, string>;
 };
 
 const lateMs = 10_000;
@@ -23,7 +25,10 @@ export function cdcJobs(settings: OriginSettings, facts: CdcFacts): JobReport[] 
   const names = new Set(followedNamespaces(settings));
   if (settings.queries !== undefined) names.add(queriesNamespace);
   const report = { active: facts.isFollowing, problem: cdcProblem(facts) ?? "" };
-  return Array.from(names, (name) => ({ kind: "cdc", name, ...report }));
+  return Array.from(names, (name) => {
+    const problem = facts.refusals.get(name);
+    return { kind: "cdc", name, ...(problem === undefined ? report : { active: false, problem }) };
+  });
 }
 
 function cdcProblem({ isFollowing, error, wait, lag }: CdcFacts): string | undefined {

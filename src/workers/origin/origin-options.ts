@@ -19,6 +19,7 @@ import {
   workerFields,
 } from "../../sdk/worker-options.js";
 import { type ImportOptions, sourceAddressOf } from "../importer/index.js";
+import { mappingTextsOf } from "./mapping-texts.js";
 import type { ServiceSettings } from "./sources/service-source.js";
 
 /** The mapping of a table's rows to items. */
@@ -32,12 +33,12 @@ export type TableOptions = {
   readonly value?: string | undefined;
   /**
    * With `value`: whether deleting an item deletes its `row`, or only sets the column to NULL
-   * (`clear`). Default: row
+   * (`clear`). Required for writes to a table that has columns besides the key and the value.
    */
   readonly on_delete?: "row" | "clear" | undefined;
   /**
    * Whether items are loaded from this table and written to it, if several tables of the namespace
-   * match a key. With `false`, the table only invalidates. Default: the first such table is used
+   * match a key. With `false`, the table only invalidates. Loads and writes then require it.
    */
   readonly source?: boolean | undefined;
   /**
@@ -45,6 +46,12 @@ export type TableOptions = {
    * changes, since each flush would otherwise invalidate the items that it wrote. Default: true
    */
   readonly follow?: boolean | undefined;
+  /**
+   * Declares that every item of the namespace can be loaded again, so that the worker may flush it.
+   * Required with `eviction=none` or a volatile policy, unless the namespace has a write policy.
+   * Default: false
+   */
+  readonly only_copies?: boolean | undefined;
 };
 
 /** An HTTP service that items are loaded from. */
@@ -97,9 +104,10 @@ export type SourceMapping = TableMapping & {
   /** The column that holds the item's value; undefined means the whole row as JSON. */
   readonly value: string | undefined;
   readonly follows: boolean;
-  /** Both are undefined unless the configuration sets them. */
+  /** These are undefined unless the configuration sets them. */
   readonly onDelete?: "row" | "clear" | undefined;
   readonly isSource?: boolean | undefined;
+  readonly hasOnlyCopies?: boolean | undefined;
 };
 
 export type OriginSettings = {
@@ -118,8 +126,8 @@ export type OriginSettings = {
   readonly replicas: readonly string[];
   readonly slot: string;
   readonly name: string;
-  /** The mapping as text. A different mapping needs a different slot. */
-  readonly mapping: string;
+  /** The mapping as text, in all equivalent forms. A different mapping needs a different slot. */
+  readonly mappingTexts: readonly string[];
 };
 
 const connectionsMax = 1000;
@@ -165,6 +173,7 @@ const mappingSchema = z
     on_delete: z.enum(["row", "clear"], "must be row or clear").optional(),
     source: booleanField.optional(),
     follow: booleanField.default(true),
+    only_copies: booleanField.optional(),
   })
   .refine(({ key, tags }) => key !== undefined || tags.length > 0, "requires a key or tags")
   .refine(({ key, source }) => key !== undefined || !source, "requires a key to be the source")
@@ -173,8 +182,9 @@ const mappingSchema = z
       on_delete !== "clear" || (value !== undefined && !key?.columns.includes(value)),
     "requires a value column outside its key for on_delete: clear",
   )
-  .transform(({ namespace, key, tags, value, follow, on_delete, source }): SourceMapping => {
-    return { namespace, key, tags, value, follows: follow, onDelete: on_delete, isSource: source };
+  .transform(({ namespace, key, tags, value, follow, ...declared }): SourceMapping => {
+    const { on_delete: onDelete, source: isSource, only_copies: hasOnlyCopies } = declared;
+    return { namespace, key, tags, value, follows: follow, onDelete, isSource, hasOnlyCopies };
   });
 
 const tablesSchema = z
@@ -308,11 +318,7 @@ export function originSettings(options: OriginOptions): OriginSettings {
     replicas: fields.replicas ?? [],
     slot,
     name,
-    // This text identifies the slots of existing workers, so it uses the tables verbatim.
-    mapping: JSON.stringify(
-      [publication, options.tables, ...(queries ? [queries] : [])],
-      (field, value: unknown) => (field === "follow" ? coerceBoolean(value) : value),
-    ),
+    mappingTexts: mappingTextsOf(publication, options.tables, queries),
   };
 }
 

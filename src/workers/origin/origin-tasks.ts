@@ -11,8 +11,14 @@ import type { CacheClient } from "../../sdk/cache-client.js";
 import { reloadableClient } from "../../sdk/reloadable-client.js";
 import { deadlineSignal } from "../postgres/pooled-cancel.js";
 import { inspect, type OriginInspection } from "./inspector.js";
-import { type Access, isRequestError, SourceHealth } from "./source-health.js";
-import { ConditionNotMet, type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
+import { accessesOf, isRequestError, SourceHealth } from "./source-health.js";
+import {
+  type Access,
+  ConditionNotMet,
+  type Source,
+  type SourceItem,
+  UnknownOutcome,
+} from "./sources/source.js";
 import { decodeText } from "./sources/table-rows.js";
 
 export type TaskCounts = {
@@ -27,6 +33,8 @@ export type TaskOwner = {
   /** Aborted when the worker closes. */
   readonly signal: AbortSignal;
   readonly invalidateCopies: (namespace: string) => Promise<void>;
+  /** Why no item may be loaded into a namespace, if that is so. */
+  readonly loadRefusalOf?: (namespace: string) => string | undefined;
   /** Receives the failures that are not the fault of a request. */
   readonly onError: (error: unknown) => void;
 };
@@ -57,7 +65,10 @@ export class OriginTasks {
 
   /** Why the origin of a namespace cannot be used; undefined if it can. */
   problemOf(namespace: string): string | undefined {
-    return this.#health.get(namespace)?.problem(performance.now());
+    const source = this.#sources.get(namespace);
+    const accesses = accessesOf(this.#cache.map.rules.get(namespace));
+    const [refusal] = accesses.flatMap((access) => source?.refusal?.(access) ?? []);
+    return refusal ?? this.#health.get(namespace)?.problem(performance.now());
   }
 
   get loadsFor(): readonly string[] {
@@ -95,6 +106,8 @@ export class OriginTasks {
   async perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
     const { namespace, load, write, flush } = task;
     const access = load ? "read" : write || flush ? "write" : undefined;
+    const refusal = load ? this.#owner.loadRefusalOf?.(namespace) : undefined;
+    if (refusal !== undefined) return { failure: { message: refusal } };
     try {
       const result = await this.#execute(task, deadlineSignal(task.deadlineMs));
       if (access) this.#health.get(namespace)?.recordSuccess(access);

@@ -9,7 +9,6 @@ import { Backoff } from "../../base/backoff.js";
 import { redactSecrets } from "../../base/redaction.js";
 import type { ChangeFeed } from "../../core/changes/change-feed.js";
 import { Targets } from "../../core/changes/targets.js";
-import { isUnevictable } from "../../model/namespace-config.js";
 import type { JobReport } from "../../model/worker-jobs.js";
 import type { Logger } from "../../ports/logger.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
@@ -20,6 +19,7 @@ import { checkHint, Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { probeWhileUsed } from "../postgres/primary-probe.js";
 import { ServerRole } from "../postgres/server-role.js";
+import { FlushGuard, FlushRefused, withoutNamespaces } from "./cdc/flush-guard.js";
 import { Invalidations } from "./cdc/invalidations.js";
 import { type Lag, LagMeter } from "./cdc/lag-meter.js";
 import { followLog } from "./cdc/log-stream.js";
@@ -101,6 +101,12 @@ type Databases = {
   readonly replicas: readonly Database[];
 };
 
+type Stream = {
+  readonly settings: OriginSettings;
+  readonly signal: AbortSignal;
+  readonly onFollowing: () => void;
+};
+
 /** Connections for replication queries, so that loads never delay an invalidation. */
 const followerConnections = 3;
 /** Retry delays. A standby worker polls quickly, since the active one may stop at any time. */
@@ -125,6 +131,7 @@ export class OriginWorker implements AsyncDisposable {
   readonly #reports: OriginReports;
   readonly #abort = new AbortController();
   readonly #cache: CacheClient;
+  readonly #guard: FlushGuard;
   readonly #invalidations: Invalidations;
   readonly #databases: Databases | undefined;
   readonly #tasks: OriginTasks;
@@ -147,6 +154,8 @@ export class OriginWorker implements AsyncDisposable {
   #hasWarnedOfStandbys = false;
   /** The changes missing from the WAL while it is being streamed. */
   #gap: Gap | undefined;
+  /** The namespaces that the stream leaves out, each with the reason. */
+  #refused: ReadonlyMap<string, string> = new Map();
   /** The last log position that the previous stream received. */
   #resumePosition = 0n;
   readonly #running: Promise<unknown>;
@@ -166,12 +175,14 @@ export class OriginWorker implements AsyncDisposable {
     this.#settings = { ...settings, name: settings.name || `${hostname()}.${process.pid}` };
     this.#reports = reports;
     this.#cache = parts.cache;
-    this.#invalidations = new Invalidations(parts.cache);
+    this.#guard = new FlushGuard(parts.cache, settings);
+    this.#invalidations = new Invalidations(parts.cache, this.#guard);
     this.#databases = parts.databases;
     this.#secrets = secretsOf(settings);
     this.#tasks = new OriginTasks(parts.cache, parts.sources, {
       signal: this.#abort.signal,
       invalidateCopies: (name) => this.#invalidateCopies(name),
+      loadRefusalOf: (name) => this.#refused.get(name),
       onError: (error) => this.#onTaskError(error),
     });
     this.#closeDatabases = parts.close;
@@ -243,6 +254,7 @@ export class OriginWorker implements AsyncDisposable {
       // The links ask for the first status while they are constructed.
       this.#links?.denial,
       this.#cdcError,
+      ...this.#refusals().values(),
       ...this.#tasks.loadsFor.map((name) => this.#tasks.problemOf(name)),
       // Beside CDC, the option may be left over from a finished migration.
       this.#state === "serving" ? this.#importError : undefined,
@@ -301,6 +313,7 @@ export class OriginWorker implements AsyncDisposable {
     // could miss a write's outcome. A starting worker invalidates earlier commits.
     const isFollowed = this.#feed !== undefined || this.#hasSlot || this.#state === "waiting";
     const { writesFor } = this.#tasks;
+    const isStreamed = (name: string): boolean => !this.#refused.has(name);
     const followed = writesFor.filter((name) => !this.#gap?.namespaces.includes(name));
     return {
       ...status,
@@ -312,9 +325,9 @@ export class OriginWorker implements AsyncDisposable {
         problem: job.problem && this.#redact(job.problem),
       })),
       loadsFor: [...this.#tasks.loadsFor],
-      writesFor: isFollowed ? followed : [],
+      writesFor: isFollowed ? followed.filter(isStreamed) : [],
       flushesFor: [...this.#tasks.flushesFor],
-      followsFor: followedNamespaces(this.#settings),
+      followsFor: followedNamespaces(this.#settings).filter(isStreamed),
       mappings: this.#tasks.mappings,
       canReclaim: true,
     };
@@ -326,8 +339,17 @@ export class OriginWorker implements AsyncDisposable {
     });
     const [wait] = this.#waitReasons.values();
     const isFollowing = this.#state === "following";
-    const facts = { isFollowing, error: this.#cdcError, wait, lag: this.#lag() };
+    const refusals = this.#refusals();
+    const facts = { isFollowing, error: this.#cdcError, wait, lag: this.#lag(), refusals };
     return [...served, ...cdcJobs(this.#settings, facts)];
+  }
+
+  /**
+   * A namespace that becomes unevictable is reported at once. The current stream still invalidates
+   * its keys and tags, and ends when it needs a flush.
+   */
+  #refusals(): ReadonlyMap<string, string> {
+    return new Map([...this.#refused, ...this.#guard.refusals()]);
   }
 
   #lag(): Lag {
@@ -348,9 +370,7 @@ export class OriginWorker implements AsyncDisposable {
   async #run(): Promise<void> {
     const { signal } = this.#abort;
     const databases = this.#databases;
-    const tables = followedTables(this.#settings);
-    const isIdle = tables.length === 0 && this.#settings.queries === undefined;
-    if (databases === undefined || isIdle) {
+    if (databases === undefined || !hasCdc(this.#settings)) {
       this.#setState("serving");
       const { postgres } = this.#settings;
       const uses = (): number => this.#tasks.counts.loads + this.#tasks.counts.writes;
@@ -361,7 +381,7 @@ export class OriginWorker implements AsyncDisposable {
     const backoff = new Backoff(retryMs);
     while (!signal.aborted) {
       try {
-        await this.#follow(databases, () => {
+        await this.#followAllowed(databases, () => {
           backoff.reset();
         });
       } catch (error) {
@@ -401,10 +421,38 @@ export class OriginWorker implements AsyncDisposable {
     await this.#importer.close();
   }
 
-  async #follow({ primary, replicas, role }: Databases, onFollowing: () => void): Promise<void> {
+  /** Follows the namespaces that may be flushed. Returns when another one may be, too. */
+  async #followAllowed(databases: Databases, onFollowing: () => void): Promise<void> {
+    const refused = this.#guard.refusals();
+    for (const [name, reason] of refused) {
+      if (!this.#refused.has(name)) this.#reports.logger?.error("mapping refused", { reason });
+    }
+    this.#refused = refused;
+    const names = [...refused.keys()];
+    const settings = withoutNamespaces(this.#settings, names);
+    const ended = new AbortController();
+    const signal = AbortSignal.any([this.#abort.signal, ended.signal]);
+    setMaxListeners(0, signal);
+    const allowed = this.#guard.untilAnyAllowed(names, signal).then(() => ended.abort());
+    try {
+      if (hasCdc(settings)) await this.#follow(databases, { settings, signal, onFollowing });
+      else {
+        this.#setState("failing");
+        await allowed;
+      }
+    } finally {
+      ended.abort();
+    }
+    if (!this.#abort.signal.aborted) this.#setState("starting");
+  }
+
+  async #follow(
+    { primary, replicas, role }: Databases,
+    { settings, signal, onFollowing }: Stream,
+  ): Promise<void> {
     try {
       await followLog({
-        settings: { ...this.#settings, tables: followedTables(this.#settings) },
+        settings: { ...settings, tables: followedTables(settings) },
         url: this.#settings.postgres ?? "",
         database: primary,
         role,
@@ -412,10 +460,10 @@ export class OriginWorker implements AsyncDisposable {
         cacheId: this.#cache.map.clusterId,
         client: this.#cache,
         resumePosition: this.#resumePosition,
-        signal: this.#abort.signal,
-        invalidate: (targets, signal) => this.#invalidate(targets, signal),
+        signal,
+        invalidate: (targets, until) => this.#invalidate(targets, until),
         countItems: (namespace) => this.#countItems(namespace),
-        clear: (suspect, signal) => this.#invalidateMissed(suspect, signal),
+        clear: (suspect, until) => this.#invalidateMissed(suspect, until),
         onInvalidated: (tags) => {
           this.#counts.invalidated += tags;
         },
@@ -483,27 +531,13 @@ export class OriginWorker implements AsyncDisposable {
 
   /** Invalidates a namespace whose items are loaded from rows. Retries until the worker closes. */
   async #invalidateCopies(namespace: string): Promise<void> {
-    const isFollowed = followedNamespaces(this.#settings).includes(namespace);
-    if (!isFollowed && (await this.#mayHaveIrreplaceableItems(namespace))) return;
     const loaded = new Targets();
     loaded.addNamespace(namespace);
-    await this.#invalidateMissed(loaded, this.#abort.signal);
-  }
-
-  /** Whether a namespace keeps unevictable items that are never written to the database. */
-  async #mayHaveIrreplaceableItems(namespace: string): Promise<boolean> {
-    const { signal } = this.#abort;
-    for (;;) {
-      try {
-        const all = await this.#cache.admin.namespaces({ signal });
-        const config = all.find(({ name }) => name === namespace)?.config;
-        return config?.writePolicy === "cache" && isUnevictable(config);
-      } catch (error) {
-        signal.throwIfAborted();
-        this.#counts.failures++;
-        this.#reports.logger?.warn("origin worker failed", { reason: this.#keepError(error) });
-        await delay(retryMs.max, undefined, { signal });
-      }
+    try {
+      await this.#invalidateMissed(loaded, this.#abort.signal);
+    } catch (error) {
+      if (!(error instanceof FlushRefused)) throw error;
+      this.#reports.logger?.warn("namespace may have old rows", { reason: this.#keepError(error) });
     }
   }
 
@@ -515,6 +549,7 @@ export class OriginWorker implements AsyncDisposable {
       await delay(inspectionEveryMs, undefined, { signal }).catch(() => undefined);
       if (this.#state !== "following") continue;
       for (const namespace of this.#tasks.writesFor) {
+        if (this.#refused.has(namespace)) continue;
         // Inspection fails during a database or cache outage, which is reported elsewhere.
         const inspection = await this.inspect(namespace, inspectionSample).catch(() => undefined);
         if (inspection === undefined || inspection.wrong === 0) continue;
@@ -584,4 +619,8 @@ export class OriginWorker implements AsyncDisposable {
     if (isNew)
       this.#reports.logger?.info(`origin worker is ${state}`, { name: this.#settings.name });
   }
+}
+
+function hasCdc(settings: OriginSettings): boolean {
+  return followedTables(settings).length > 0 || settings.queries !== undefined;
 }

@@ -3,13 +3,11 @@
 // It is not probed otherwise, since a serverless one may suspend when idle.
 
 import { setTimeout as delay } from "node:timers/promises";
+import type { NamespaceRules } from "../../sdk/map/namespace-rules.js";
 import { describeDbError } from "../postgres/database.js";
 import { deadlineSignal } from "../postgres/pooled-cancel.js";
 import { isValueError } from "../postgres/server-errors.js";
-import type { Source } from "./sources/source.js";
-
-/** Loads may succeed while all writes fail, so they are judged separately. */
-export type Access = "read" | "write";
+import type { Access, Source } from "./sources/source.js";
 
 /** Failures without a success between them, however far apart: a cache may load very rarely. */
 type Streak = {
@@ -89,6 +87,13 @@ function isLasting({ since, lastAt, longestGapMs, count }: Streak, now: number):
   if (count < streakMin.count || lastAt - since < streakMin.ms) return false;
   // Without further requests nothing shows a recovery, so it is assumed once a failure is overdue.
   return now - lastAt < Math.max(overdueMsMin, 2 * longestGapMs);
+}
+
+/** How the cluster uses the origin of a namespace. */
+export function accessesOf({ origin }: Pick<NamespaceRules, "origin"> = {}): readonly Access[] {
+  if (origin === undefined) return [];
+  if (origin.writePolicy !== "cache") return ["read", "write"];
+  return origin.readThrough ? ["read"] : [];
 }
 
 /** Whether the request's key or value is at fault. Such an error may also quote them. */

@@ -79,7 +79,7 @@ it("takes numbers and flags from the environment, too", () => {
   const environment = { DATABASE_URL: "postgres://db/app", MOST: "20", INSPECT: "false" };
   const { options } = read(text, { ...environment, FOLLOW: "true" });
   expect(originSettings(options)).toMatchObject({ connections: 20, inspects: false });
-  expect(originSettings(options).mapping).toContain('"follow":true');
+  expect(originSettings(options).mappingTexts[0]).toContain('"follow":true');
   const wrong = { ...environment, FOLLOW: "true", MOST: "many" };
   expect(() => read(text, wrong)).toThrow("connections must be an integer");
 });

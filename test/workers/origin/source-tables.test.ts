@@ -21,6 +21,25 @@ it.each([
   expect(() => originSettings(options)).toThrow(message);
 });
 
+it("recognizes the slots of a mapping that had fewer optional lines", () => {
+  const textsOf = (users: object, profiles: object = {}) => {
+    const mapping = { namespace: "users", key: "{id}", value: "name" };
+    const tables = { users: { ...mapping, ...users }, profiles: [{ ...profiles, ...mapping }] };
+    const options = { cache: "127.0.0.1:1", postgres: "postgres://127.0.0.1/app", tables };
+    // Release 1.0.0-rc.3 names its slots after the verbatim tables.
+    const verbatim = JSON.stringify(["holdfast", tables]);
+    return { verbatim, all: originSettings(options).mappingTexts };
+  };
+  const { all } = textsOf({ source: true, on_delete: "row", only_copies: true }, { source: false });
+  for (const users of [{}, { source: true }, { on_delete: "row" }]) {
+    for (const earlier of [textsOf(users), textsOf(users, { source: false })])
+      expect(all).toEqual(expect.arrayContaining([earlier.verbatim, ...earlier.all]));
+  }
+  expect(textsOf({ only_copies: true }).all).toEqual([textsOf({}).verbatim]);
+  expect(all).not.toContain(textsOf({}, { source: true }).all[0]);
+  expect(all).not.toContain(textsOf({ key: "user:{id}" }).all[0]);
+});
+
 describe.skipIf(postgresBinDir() === undefined)("the tables of a namespace", () => {
   let postgres: TestPostgres;
   let nodes: TwoNodes;
@@ -100,6 +119,69 @@ describe.skipIf(postgresBinDir() === undefined)("the tables of a namespace", () 
     });
   });
 
+  it("get no loads or writes while the source is ambiguous, but invalidations", async () => {
+    const namespace = "ambiguous";
+    const optionsOf = await create(namespace, "write_through");
+    const [profiles, users] = [
+      { namespace, key: "{id}" },
+      { namespace, key: "{id}" },
+    ];
+    const items = nodes.cache.namespace(namespace, { codec: text });
+    const cached = async () => (await nodes.run(`keys -n ${namespace}`)).match(/^\d/gm);
+    {
+      await using worker = await start(optionsOf({ profiles, users }));
+      const advice = expect.stringContaining("add `source: true`");
+      expect(worker.status()).toMatchObject({ isReady: false, trouble: advice });
+      for (const call of [
+        () => items.get("1"),
+        () => items.set("2", "{}"),
+        () => items.delete("3"),
+      ])
+        await expect(call()).rejects.toMatchObject({ code: "ORIGIN_FAILED", message: advice });
+      await expectRows("profiles", "(1,profile) (2,profile) (3,profile)");
+      for (const key of ["1", "2"]) await items.getOrLoad(key, () => "copy");
+      await postgres.sql("UPDATE users SET city = 'Oslo' WHERE id = 1");
+      await eventually(async () => expect(await cached()).toEqual(["2"]));
+    }
+    await using worker = await start(optionsOf({ profiles, users: { ...users, source: true } }));
+    expect(worker.status().isReady).toBe(true);
+    await eventually(async () => expect(await items.get("1")).toContain("Oslo"));
+    expect(await items.get("2")).toBe("copy");
+  });
+
+  it("keep unflushed changes until on_delete says what a delete does", async () => {
+    const namespace = "undecided";
+    const optionsOf = await create(namespace, "write_behind");
+    const articles = { namespace, key: "{id}", value: "views" };
+    const items = nodes.cache.namespace(namespace, { codec: text });
+    {
+      await using worker = await start(optionsOf({ articles }));
+      expect(worker.status().trouble).toContain("add `on_delete: clear`");
+      expect(await items.get("3")).toBe("5");
+      await items.delete("1");
+      await eventually(() => expect(worker.status().failures).toBeGreaterThan(0));
+      await expectRows("articles", "(1,title,5) (2,title,5) (3,title,5)");
+    }
+    await using worker = await start(optionsOf({ articles: { ...articles, on_delete: "clear" } }));
+    await expectRows("articles", "(1,title,) (2,title,5) (3,title,5)");
+    expect(await items.get("3")).toBe("5");
+    expect(worker.status().loads).toBe(0);
+  });
+
+  it("reject only deletes once they have gained a column besides the value", async () => {
+    const namespace = "widened";
+    const optionsOf = await create(namespace, "write_through");
+    await using _worker = await start(
+      optionsOf({ profiles: { namespace, key: "{id}", value: "name" } }),
+    );
+    const items = nodes.cache.namespace(namespace, { codec: text });
+    await items.delete("1");
+    await postgres.sql("ALTER TABLE profiles ADD bio text DEFAULT 'bio'");
+    await expect(items.delete("2")).rejects.toThrow("including bio; add `on_delete: clear`");
+    await items.set("3", "Ada");
+    await expectRows("profiles", "(2,profile,bio) (3,Ada,bio)");
+  });
+
   it("leave the keys that they share to the declared source", async () => {
     const namespace = "declared";
     const options = (await create(namespace, "write_through"))({
@@ -127,7 +209,7 @@ describe.skipIf(postgresBinDir() === undefined)("the tables of a namespace", () 
       const findings = await checkOrigin(optionsOf(Object.fromEntries(mappings)));
       return findings.map(({ problem, isRequired }) => `${isRequired ? "needed" : ""} ${problem}`);
     };
-    const ambiguous = [expect.stringMatching(/^ .*ambiguous.*"profiles".*"users"/)];
+    const ambiguous = [expect.stringMatching(/^needed .*ambiguous.*"profiles".*"users"/)];
     expect(await check({ profiles: {}, users: {} })).toEqual(ambiguous);
     expect(await check({ profiles: {}, users: { key: "user:{id}" } })).toEqual(ambiguous);
     const declared = { source: true };
@@ -136,12 +218,17 @@ describe.skipIf(postgresBinDir() === undefined)("the tables of a namespace", () 
     expect(await check({ profiles: { source: false }, users: {} })).toEqual([]);
 
     expect(await check({ articles: { value: "views" } })).toEqual([
-      expect.stringMatching(/^ .*whole row of "checked"."articles", including title$/),
+      expect.stringMatching(/^needed .*whole row of "checked"."articles", including title; add /),
     ]);
     expect(await check({ profiles: { value: "name" } })).toEqual([]);
     expect(await check({ articles: { value: "views", on_delete: "clear" } })).toEqual([]);
     expect(await check({ articles: { value: "title", on_delete: "clear" } })).toEqual([
       expect.stringMatching(/^needed .*cannot set column title/),
     ]);
+
+    await nodes.run(`namespace set ${namespace} origin=none write_policy=cache --wait`);
+    expect(await check({ articles: { value: "views" }, users: {} })).toEqual(
+      Array.from({ length: 2 }, () => expect.stringMatching(/^ /)),
+    );
   });
 });

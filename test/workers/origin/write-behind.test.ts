@@ -102,7 +102,8 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     const fence = new Fence(database, () => "first cache");
     const key = new Template("{id}");
     const alteredOf = async (items: readonly string[], value?: string) => {
-      const source = new RegisteredSource({ database, fence, pg, mapped, key, value });
+      const table = { mapped, key, value, onDelete: "row" } as const;
+      const source = new RegisteredSource({ database, fence, pg, ...table });
       const parts = [part(1, ...items.map((item, id) => put(`${id}`, item)))];
       const { altered } = await source.flush(`l${value}`, parts, new AbortController().signal);
       return items.filter((_item, at) => altered?.some(({ row }) => row === at));

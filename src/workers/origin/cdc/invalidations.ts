@@ -12,6 +12,7 @@ import { slotOfText } from "../../../model/slot.js";
 import type { Cache, CacheClient } from "../../../sdk/cache-client.js";
 import { queriesNamespace } from "../../../sdk/query-contract.js";
 import { reloadableClient } from "../../../sdk/reloadable-client.js";
+import { type FlushGuard, FlushRefused } from "./flush-guard.js";
 
 /** Milliseconds before a failed invalidation is retried. */
 const pauseMs = { first: 50, max: 500 };
@@ -79,6 +80,7 @@ export type InvalidationsCache = Pick<Cache, "namespace"> & {
 
 export class Invalidations {
   readonly #cache: InvalidationsCache;
+  readonly #guard: Pick<FlushGuard, "requireFlushable">;
   /** By kind, namespace and node. */
   readonly #lanes = new Map<string, Lane>();
   /**
@@ -87,12 +89,14 @@ export class Invalidations {
    */
   readonly #missingNamespaces = new Set<string>([queriesNamespace]);
 
-  constructor(cache: InvalidationsCache) {
+  constructor(cache: InvalidationsCache, guard: Pick<FlushGuard, "requireFlushable">) {
     this.#cache = cache;
+    this.#guard = guard;
   }
 
   /**
    * Resolves with the receipts of all in-sync replicas for all targets.
+   * @throws {FlushRefused} when a whole namespace would have to be invalidated, but must not be
    * @throws the signal's reason when it is aborted
    */
   send(targets: Targets, options: SendOptions): Promise<void> {
@@ -160,6 +164,10 @@ export class Invalidations {
       for (const part of parts) finishPart(part.job);
       return;
     } catch (error) {
+      if (error instanceof FlushRefused) {
+        for (const part of parts) part.job.reject(error);
+        return;
+      }
       isRefused = error instanceof CacheError && !error.retryable;
       const isAbsent = error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE";
       if (!signal.aborted && !(isAbsent && this.#missingNamespaces.has(namespace)))
@@ -191,7 +199,10 @@ export class Invalidations {
     const namespace = reloadableClient(this.#cache.namespace(name));
     if (kind === "keys") await namespace.invalidateKeys(names, options);
     else if (kind === "tags") await namespace.invalidateTags(names, options);
-    else await namespace.invalidateAll(options);
+    else {
+      await this.#guard.requireFlushable(name, callOptions);
+      await namespace.invalidateAll(options);
+    }
   }
 }
 

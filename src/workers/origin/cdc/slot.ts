@@ -7,6 +7,7 @@ import { type LogPosition, parseLsn } from "../../../core/changes/log-position.j
 import {
   clusterPrefix,
   historyPrefix,
+  type LogHistory,
   nextSlotStep,
   slotName,
 } from "../../../core/changes/slot-start.js";
@@ -18,7 +19,7 @@ export type SlotDeps = {
   /** The connection that will stream. A temporary slot belongs to it. */
   readonly client: Client;
   readonly database: Database;
-  readonly settings: Pick<OriginSettings, "slot" | "mapping"> & CatalogueQuery;
+  readonly settings: Pick<OriginSettings, "slot" | "mappingTexts"> & CatalogueQuery;
   /** The cache cluster's id. */
   readonly cacheId: string;
   /** The WAL position that this worker reached on earlier connections. */
@@ -85,7 +86,7 @@ export async function openSlot(deps: SlotDeps): Promise<OpenSlot> {
   const run = await database.standbyRun();
   const system = run === undefined ? systemid : `${systemid} ${run}`;
   const publication = await database.publication(settings.publication);
-  const history = { system, timeline, cache: cacheId, mapping: settings.mapping, publication };
+  const history = await findHistory(deps, { system, timeline, cache: cacheId, publication });
   const tables = await fingerprintOf(database, settings);
   const name = slotName(settings.slot, history, tables);
   const prefix = historyPrefix(settings.slot, history);
@@ -125,6 +126,25 @@ export async function openSlot(deps: SlotDeps): Promise<OpenSlot> {
       }
     }
   }
+}
+
+/** Keeps the text of an existing slot, so that workers with and without an added line share it. */
+async function findHistory(
+  { database, settings: { slot, mappingTexts } }: SlotDeps,
+  known: Omit<LogHistory, "mapping">,
+): Promise<LogHistory> {
+  const histories = mappingTexts.map((mapping) => ({ ...known, mapping }));
+  const [first] = histories as [LogHistory];
+  if (histories.length === 1) return first;
+  const prefixes = histories.map((history) => historyPrefix(slot, history));
+  const [found] = await database.rows<{ at: number }>(
+    `SELECT at::int - 1 AS at
+     FROM unnest($1::text[]) WITH ORDINALITY AS p (prefix, at)
+       JOIN pg_replication_slots ON starts_with(slot_name, prefix)
+     ORDER BY active DESC, wal_status = 'lost', confirmed_flush_lsn DESC, at LIMIT 1`,
+    [prefixes],
+  );
+  return histories[found?.at ?? 0] ?? first;
 }
 
 /** All workers use the same name, so that only one can start at a time. */

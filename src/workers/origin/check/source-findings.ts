@@ -2,70 +2,63 @@
 // or delete reach other data than the user meant.
 
 import { qualifiedName } from "../../../core/changes/schema-snapshot.js";
+import type { AllRules } from "../../../sdk/map/namespace-rules.js";
 import type { Database } from "../../postgres/database.js";
 import type { OriginSettings } from "../origin-options.js";
-import { candidateTables, reachableTables, type SourceTable } from "../sources/source-tables.js";
+import { accessesOf } from "../source-health.js";
+import type { Access } from "../sources/source.js";
+import {
+  ambiguitiesOf,
+  candidateTables,
+  deleteAmbiguityOf,
+  reachableTables,
+  type SourceTable,
+} from "../sources/source-tables.js";
 import { columnsOf } from "../sources/table-columns.js";
-import { type OriginFinding, quoted, quoteTable, recommendation, requirement } from "./finding.js";
+import { type OriginFinding, quoted, quoteTable, requirement } from "./finding.js";
 
+/**
+ * An ambiguity is harmless only in a namespace that is known not to use its origin.
+ * @param rules undefined if the cache did not respond
+ */
 export async function sourceFindings(
   database: Database,
   settings: OriginSettings,
+  rules: AllRules | undefined,
 ): Promise<OriginFinding[]> {
   const findings: OriginFinding[] = [];
-  for (const candidates of candidateTables(settings).values()) {
-    findings.push(...ambiguityFindings(candidates));
+  for (const [namespace, candidates] of candidateTables(settings)) {
+    const known = rules?.get(namespace);
+    const accesses: readonly Access[] = known ? accessesOf(known) : ["read", "write"];
+    for (const problem of ambiguitiesOf(candidates)) {
+      const cure = `-- change the mapping; until then, ${namespace} gets no loads or writes`;
+      findings.push({ problem, cure, isRequired: accesses.length > 0 });
+    }
     for (const table of reachableTables(candidates)) {
-      findings.push(...(await deleteFindings(database, table)));
+      findings.push(...(await deleteFindings(database, table, accesses.includes("write"))));
     }
   }
   return findings;
 }
 
-function ambiguityFindings(candidates: readonly SourceTable[]): OriginFinding[] {
-  const reachable = reachableTables(candidates);
-  return candidates.flatMap((loser, at) => {
-    const earlier = candidates.slice(0, at).filter((one) => reachable.includes(one));
-    const winner = earlier.find(({ key, isSource }) => {
-      const isDecided = isSource === true && loser.isSource !== true;
-      return !isDecided && key.overlaps(loser.key);
-    });
-    const isReplaced = earlier.some(({ key, isSource }) => isSource && key.covers(loser.key));
-    if (winner === undefined || (isReplaced && loser.isSource !== true)) return [];
-    return recommendation(
-      `the source of namespace ${loser.namespace} is ambiguous: reads, sets and deletes of keys ` +
-        `that match both ${describe(winner)} and ${describe(loser)} go to the former`,
-      "-- set source: true in only one of the two mappings, or source: false in the other",
-    );
-  });
-}
-
-function describe({ mapped, key }: SourceTable): string {
-  return `${qualifiedName(mapped)} (${key.text})`;
-}
-
-async function deleteFindings(database: Database, table: SourceTable): Promise<OriginFinding[]> {
-  const { mapped, namespace, key, value, onDelete } = table;
+async function deleteFindings(
+  database: Database,
+  table: SourceTable,
+  isWritten: boolean,
+): Promise<OriginFinding[]> {
+  const { mapped, namespace, value, onDelete } = table;
   if (value === undefined || onDelete === "row") return [];
   const columns = await columnsOf(database, mapped);
-  const name = qualifiedName(mapped);
   if (onDelete === "clear") {
     if (columns.get(value)?.isRequired !== true) return [];
-    const problem = `on_delete: clear cannot set column ${value} of ${name} to NULL`;
     return [
       requirement(
-        problem,
+        `on_delete: clear cannot set column ${value} of ${qualifiedName(mapped)} to NULL`,
         `ALTER TABLE ${quoteTable(mapped)} ALTER ${quoted(value)} DROP NOT NULL;`,
       ),
     ];
   }
-  const others = [...columns.keys()].filter((one) => one !== value && !key.columns.includes(one));
-  if (others.length === 0) return [];
-  return [
-    recommendation(
-      `with write-through or write-behind, deleting an item of ${namespace} deletes its whole ` +
-        `row of ${name}, including ${others.join(", ")}`,
-      `-- set on_delete: clear in the mapping to clear only ${value}, or on_delete: row`,
-    ),
-  ];
+  const problem = deleteAmbiguityOf(table, [...columns.keys()]);
+  const cure = `-- change the mapping; until then, nothing of ${namespace} is written to the table`;
+  return problem === undefined ? [] : [{ problem, cure, isRequired: isWritten }];
 }

@@ -14,7 +14,12 @@ export type SourceItem = {
 /** The result of a set has the item as stored. That of a delete says whether there was one. */
 export type Written = { readonly item?: SourceItem | undefined; readonly existed?: boolean };
 
+/** Loads may succeed while all writes fail, so they are judged separately. */
+export type Access = "read" | "write";
+
 export type Source = {
+  /** Why the mapping is too ambiguous for such tasks, which then fail; undefined if it is not. */
+  readonly refusal?: (access: Access) => string | undefined;
   readonly mapping?: TableMapping;
   /** Reads the columns of `mapping`. Writes do this themselves. */
   readonly prepare?: () => Promise<void>;

@@ -7,7 +7,7 @@ import type { OriginSettings } from "../origin-options.js";
 import type { Fence } from "./fence.js";
 import { ServiceSource } from "./service-source.js";
 import type { Source } from "./source.js";
-import { candidateTables, reachableTables } from "./source-tables.js";
+import { ambiguitiesOf, candidateTables, reachableTables } from "./source-tables.js";
 import { TableSource } from "./table-source.js";
 
 /** Returns sources by namespace. */
@@ -21,7 +21,15 @@ export function sourcesOf(
   if (parts === undefined) return sources;
   for (const [namespace, candidates] of candidateTables(settings)) {
     const [first, ...others] = reachableTables(candidates).map((one) => ({ ...parts, ...one }));
-    if (first !== undefined) sources.set(namespace, new TableSource(first, others));
+    const [ambiguity] = ambiguitiesOf(candidates);
+    if (ambiguity !== undefined) sources.set(namespace, refusingSource(ambiguity));
+    else if (first !== undefined) sources.set(namespace, new TableSource(first, others));
   }
   return sources;
+}
+
+/** It takes tasks, so that their callers learn the reason. Unflushed changes wait. */
+function refusingSource(reason: string): Source {
+  const refuse = (): Promise<never> => Promise.reject(new Error(reason));
+  return { refusal: () => reason, load: refuse, write: refuse, flush: refuse };
 }

@@ -12,6 +12,7 @@ import type { Template } from "../../../model/template.js";
 import type { Database } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
 import type { MappedTable } from "../origin-options.js";
+import { deleteAmbiguityOf, lacksDeleteRule } from "./source-tables.js";
 import { isStoredAsGiven } from "./stored-values.js";
 import { type Column, columnsOf } from "./table-columns.js";
 
@@ -36,7 +37,7 @@ export type RowsOptions = {
   readonly key: Template;
   /** The column that holds the item's value; undefined means the whole row as JSON. */
   readonly value: string | undefined;
-  /** What deleting an item does. Default: row */
+  /** What deleting an item does. Without it, only a row that has no other columns is deleted. */
   readonly onDelete?: "row" | "clear" | undefined;
 };
 
@@ -46,10 +47,13 @@ export type SelfReference = { readonly from: readonly string[]; readonly to: rea
 /** How long writes use cached column metadata. */
 const columnsValidMs = 1000;
 
-/** A DELETE left its row unchanged. */
+const protectedRowMessage =
+  "the row was not deleted and no error was raised; a trigger or policy may protect it";
+
+/** A DELETE left its row unchanged, or must be rolled back. */
 export class RowNotDeletedError extends RangeError {
-  constructor() {
-    super("the row was not deleted and no error was raised; a trigger or policy may protect it");
+  constructor(message = protectedRowMessage) {
+    super(message);
   }
 }
 
@@ -59,6 +63,7 @@ export class TableRows {
   readonly #table: string;
   #columns: ReadonlyMap<string, Column> = new Map();
   #columnsReadAt = Number.NEGATIVE_INFINITY;
+  #refusal: string | undefined;
 
   constructor(database: Database, options: RowsOptions) {
     this.#database = database;
@@ -73,6 +78,14 @@ export class TableRows {
 
   get mapped(): MappedTable {
     return this.#options.mapped;
+  }
+
+  /**
+   * Why nothing may be written. A column that is added while the worker runs stops only deletes, so
+   * that a migration causes no outage.
+   */
+  get refusal(): string | undefined {
+    return this.#refusal;
   }
 
   /** The column that a delete sets to NULL; undefined if it deletes the row. */
@@ -249,10 +262,16 @@ export class TableRows {
   async delete(client: PoolClient, keys: readonly KeyValues[]): Promise<readonly LoadedRow[]> {
     const cleared = this.#clearedColumn();
     if (cleared !== undefined) return this.#clear(client, keys, cleared);
+    // The known columns may be outdated, but those of a deleted row are not.
+    const names = lacksDeleteRule(this.#options) ? "json_object_keys(row_to_json(t.*))" : undefined;
     const text = `
       DELETE FROM ${this.#table} AS t USING ${this.#inputRowsSql()}
-      WHERE ${this.#isSame("given")} RETURNING ${this.#selectList()}`;
-    const { rows } = await client.query<LoadedRow>(text, [this.#keysJson(keys)]);
+      WHERE ${this.#isSame("given")}
+      RETURNING ${this.#selectList()}${names ? `, ARRAY(SELECT ${names}) AS names` : ""}`;
+    type Deleted = LoadedRow & { readonly names?: readonly string[] };
+    const { rows } = await client.query<Deleted>(text, [this.#keysJson(keys)]);
+    const ambiguity = deleteAmbiguityOf(this.#options, rows[0]?.names ?? []);
+    if (ambiguity !== undefined) throw new RowNotDeletedError(ambiguity);
     const [column] = this.#columns.values();
     if (rows.length >= keys.length || column?.isStored !== true) return rows;
     // A trigger may mark a row as deleted instead: then this transaction has written it.
@@ -434,6 +453,9 @@ export class TableRows {
     const columns = await columnsOf(this.#database, this.#options.mapped);
     // A migration may rename the table for a while. That is no fault of the row being written.
     if (columns.size === 0) throw new Error(`table ${this.#table} does not exist`);
+    if (this.#columns.size === 0 || this.#refusal !== undefined) {
+      this.#refusal = deleteAmbiguityOf(this.#options, [...columns.keys()]);
+    }
     this.#columns = columns;
     this.#columnsReadAt = requestedAt;
   }

@@ -12,6 +12,7 @@ import { parseKeyValues, pendingRowsOf } from "./pending-rows.js";
 import { skippedRowMessage } from "./row-attempts.js";
 import { RowBatch } from "./row-batch.js";
 import {
+  type Access,
   ConditionNotMet,
   commitError,
   type Source,
@@ -50,6 +51,10 @@ export class TableSource implements Source {
     if (second === undefined) return mapping;
     const byKey = this.#tables.map((table) => ({ key: table.key.text, ...table.mapping }));
     return { isRow: mapping.isRow, columns: [], byKey };
+  }
+
+  refusal(access: Access): string | undefined {
+    return access === "read" ? undefined : this.#tables.find((one) => one.refusal)?.refusal;
   }
 
   async prepare(): Promise<void> {
@@ -110,6 +115,7 @@ export class TableSource implements Source {
     const table = this.#tableOf(key);
     const values = parseKeyValues(key, table.key);
     await table.prepare();
+    requireUnambiguous(table);
     const fields = value && (await table.fieldsOf(value, values));
     const written = await this.#database.transaction(
       async (client) => {
@@ -162,7 +168,9 @@ export class TableSource implements Source {
   flush(namespace: string, parts: readonly FlushPart[], signal: AbortSignal): Promise<Flushed> {
     return this.#fence.commit(namespace, parts, signal, async () => {
       await this.prepare();
-      const { rows, refused } = await pendingRowsOf(parts, (key) => this.#tableOf(key));
+      const { rows, refused } = await pendingRowsOf(parts, (key) =>
+        requireUnambiguous(this.#tableOf(key)),
+      );
       return async (client) => {
         const flushed = await new RowBatch(client, rows, signal).write();
         return { ...flushed, refused: [...refused, ...flushed.refused] };
@@ -173,6 +181,12 @@ export class TableSource implements Source {
   reclaim(namespace: string, signal: AbortSignal): Promise<number> {
     return this.#fence.reclaim(namespace, signal);
   }
+}
+
+/** @throws {Error} which is no fault of a row, so unflushed changes wait for a better mapping */
+function requireUnambiguous(table: TableRows): TableRows {
+  if (table.refusal !== undefined) throw new Error(table.refusal);
+  return table;
 }
 
 function itemOf(table: TableRows, row: LoadedRow | undefined, key: string): SourceItem | undefined {

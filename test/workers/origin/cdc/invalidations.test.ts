@@ -33,7 +33,9 @@ function cacheWith(invalidate: (node: string, names: readonly string[]) => Promi
       invalidateAll: () => send("whole", []),
     }),
   };
-  return { requests, invalidations: new Invalidations(cache as unknown as InvalidationsCache) };
+  const guard = { requireFlushable: () => Promise.resolve() };
+  const invalidations = new Invalidations(cache as unknown as InvalidationsCache, guard);
+  return { requests, invalidations };
 }
 
 const nodeOf = (key: string) => (slotOfText(key) % 2 === 0 ? "a" : "b");

@@ -10,7 +10,7 @@ it("drops an unused slot, but not while its worker is restarting", async () => {
     unusedSlots: async () => unused,
     dropSlot: async (name: string) => void dropped.push(name),
   } as unknown as Database;
-  const settings = { slot: "holdfast", mapping: "", publication: "holdfast", tables: [] };
+  const settings = { slot: "holdfast", mappingTexts: [""], publication: "holdfast", tables: [] };
   const sweep = (before: ReadonlySet<string>) =>
     sweepSlots({ database, settings, cacheId: "c" }, "present", before);
   const first = await sweep(new Set());
