@@ -16,6 +16,7 @@ type Options = {
   readonly data: string;
   readonly id: string;
   readonly skipJournal?: boolean;
+  readonly useJournal?: boolean;
 };
 
 /** The output of `holdfast --recover-from`. */
@@ -28,11 +29,6 @@ type RecoveryResult = {
   readonly journalFiles: number;
 };
 
-const journalWarning =
-  "warning: this node's durable items may be outdated, and an import does not correct them. " +
-  "If other data directories survive, recover with --skip-journal instead, and import " +
-  "one `cachectl export rdb` that has a --from-data for each directory";
-
 export function addRecover(raft: Command, register: RegisterVerb): void {
   const recover = raft
     .command("recover")
@@ -43,11 +39,11 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
     .option(
       "--skip-journal",
       "start without that voter's durable items, to import an export instead",
-    );
+    )
+    .option("--use-journal", "start with that voter's durable items, which may be outdated");
   register<Options>(recover, async (context, { options }) => {
     const { id, data } = options;
     const recovered = run(options);
-    if (recovered.journalFiles > 0 && recovered.nodes.length > 1) context.note(journalWarning);
     return context.emit(recovered, () => {
       const others = recovered.nodes.filter((node) => node !== id).join(", ") || "none";
       const contents =
@@ -69,11 +65,12 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
   });
 }
 
-function run({ fromSnapshot, data, id, skipJournal }: Options): RecoveryResult {
+function run({ fromSnapshot, data, id, skipJournal, useJournal }: Options): RecoveryResult {
   const root = createRequire(import.meta.url).resolve("holdfast/package.json");
   const program = resolve(root, "../dist/src/server/main.js");
   const args = ["--recover-from", resolve(fromSnapshot), "--data", resolve(data), "--id", id];
   if (skipJournal) args.push("--skip-journal");
+  if (useJournal) args.push("--use-journal");
   const { status, signal, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
     encoding: "utf8",
     // The backup may be /dev/stdin.

@@ -75,9 +75,11 @@ async function run(args: readonly string[]): Promise<void> {
     return;
   }
   const configured = readNodeConfig(flags, process.cwd());
-  const skipsJournal = flags.has("skip-journal");
-  if (skipsJournal && !flags.has("recover-from")) {
-    throw new UsageError("--skip-journal requires --recover-from");
+  const [journal, other] = (["use", "skip"] as const).filter((one) => flags.has(`${one}-journal`));
+  if (other !== undefined)
+    throw new UsageError("pass only one of --use-journal and --skip-journal");
+  if (journal !== undefined && !flags.has("recover-from")) {
+    throw new UsageError(`--${journal}-journal requires --recover-from`);
   }
   if (flags.has("format")) {
     process.stdout.write(`${await formatStore(configured.data)}\n`);
@@ -86,7 +88,7 @@ async function run(args: readonly string[]): Promise<void> {
   const recoverFrom = flags.get("recover-from");
   if (recoverFrom !== undefined) {
     const recovered = await recoverStore(resolve(recoverFrom), configured.data, configured.id, {
-      skipsJournal,
+      journal,
     });
     process.stdout.write(`${JSON.stringify(recovered)}\n`);
     return;

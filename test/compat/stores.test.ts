@@ -123,6 +123,7 @@ describe("the manual's restore from volumes works", () => {
           join(data, "n1"),
           "--recover-from",
           join(folder, "n1"),
+          "--skip-journal",
         ];
         execFileSync(process.execPath, [mainModuleOf(repoRoot), ...flags], { stdio: "pipe" });
       };

@@ -95,8 +95,8 @@ it.each(["SIGTERM", "SIGKILL"] as const)(
     }
     await cluster.stop(signal, "n2", "n3");
     expect(await cluster.run("export rdb one.rdb --from-data n1")).toContain("may be outdated");
-    const adopted = await cluster.run("raft recover --from-snapshot n1 --data other --id n1");
-    expect(adopted).toContain("--skip-journal");
+    const recover = "raft recover --from-snapshot n1 --data other --id n1";
+    await expect(cluster.run(recover)).rejects.toThrow(/--skip-journal.*--use-journal/);
 
     const printed = await cluster.follow(["backup-and-recovery", "Volume snapshots"]);
     expect(printed).not.toContain("outdated");
@@ -167,7 +167,7 @@ it("saves the items of a survivor whose cluster a recovery has replaced", async 
   await cluster.untilHealthy();
   await cluster.write("new", ["sessions"]);
   await cluster.stop("SIGKILL", "n1", "n2");
-  await cluster.run("raft recover --from-snapshot n1 --data again --id n1");
+  await cluster.run("raft recover --from-snapshot n1 --data again --id n1 --use-journal");
   cluster.start("--id n1 --data again");
   expect(await exitStatusOf(survivor)).toBe(1);
   await cluster.untilHealthy();

@@ -101,6 +101,7 @@ export const nodeFlags: FlagSpecs = {
     help: "create a new cluster in --data from a backup or an old data directory, and exit",
   },
   "skip-journal": { help: "with --recover-from: start without the durable items of DIR" },
+  "use-journal": { help: "with --recover-from: start with those items, which may be outdated" },
   version: { help: "print the version and exit" },
   help: helpFlag,
 };

@@ -8,6 +8,7 @@ import { decodeBackup } from "../../driver/raft/cluster-backup.js";
 import { recoverCluster, replayStoredLog } from "../../driver/raft/recover-cluster.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { NodeId } from "../../model/ids.js";
+import { JournalDirectory } from "../../platform/journal-directory.js";
 import { openUnfinishedStore, requireUnlocked } from "../../platform/level-log-store.js";
 import { randomIdentity } from "../../platform/random-identity.js";
 import { readLogStore } from "../../platform/read-log-store.js";
@@ -36,13 +37,13 @@ export type RecoveredStore = {
  * backup
  * @param to the data directory of the new cluster's first voter; must be empty, missing, or left by
  * an unfinished recovery
- * @throws {UsageError} when there is nothing to recover, or `to` is not empty
+ * @throws {UsageError} when there is nothing to recover, `to` is not empty, or `journal` is needed
  */
 export async function recoverStore(
   from: string,
   to: string,
   id: NodeId,
-  { skipsJournal = false }: { readonly skipsJournal?: boolean } = {},
+  { journal }: { readonly journal?: "use" | "skip" | undefined } = {},
 ): Promise<RecoveredStore> {
   if (!existsSync(from)) throw new UsageError(`there is no data directory or backup at ${from}`);
   if (namesIn(to).length > 0 && !isUnfinished(to)) {
@@ -54,8 +55,17 @@ export async function recoverStore(
     ? { stored: decodeBackup(new Uint8Array(readFileSync(from))), storeId: undefined }
     : await readLogStore(from, existsSync(to) ? to : dirname(to));
   // An unusable source must leave no mark.
-  if (replayStoredLog(lost.stored).state.clusterId === undefined) {
+  const { clusterId, nodes } = replayStoredLog(lost.stored).state;
+  if (clusterId === undefined) {
     throw new CacheError("CORRUPT", `${from} contains no bootstrapped cluster`);
+  }
+  const hasJournal = !isBackup && new JournalDirectory(from).list().length > 0;
+  if (hasJournal && nodes.size > 1 && journal === undefined) {
+    throw new UsageError(
+      `the journal in ${from} may be outdated, and an import would not correct it. If other data ` +
+        "directories survive, pass --skip-journal, and import one `cachectl export rdb` that has " +
+        "a --from-data for each. Otherwise pass --use-journal",
+    );
   }
   // Another recovery may still be running.
   await requireUnlocked(to);
@@ -67,7 +77,7 @@ export async function recoverStore(
     const next = { self: { id, storeId }, unique: randomIdentity.unique(), at: Date.now() };
     const { batch, state } = recoverCluster(lost.stored, next);
     const journalFiles =
-      lost.storeId === undefined || skipsJournal
+      lost.storeId === undefined || journal === "skip"
         ? 0
         : await adoptJournal({ data: from, storeId: lost.storeId }, { data: to, storeId });
     await new Promise<void>((resolve, reject) => {

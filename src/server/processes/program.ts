@@ -13,7 +13,7 @@ import { ProcessGroup, supervisedVariable } from "./group.js";
 import { joiningFirstNode, parseProcessCount, planProcesses, possibleNodes } from "./plan.js";
 
 /** Flags that make `holdfast` do one thing and exit. */
-const oneShotFlags = ["help", "version", "format", "recover-from", "skip-journal"];
+const oneShotFlags = ["help", "version", "format", "recover-from", "skip-journal", "use-journal"];
 
 const print = (line: string): void => void process.stderr.write(`holdfast: ${line}\n`);
 

@@ -166,6 +166,12 @@ it.each(["flags", "a file"])("a node accepts every setting from %s", async (form
       "recover-from": join(data, "n1"),
       "skip-journal": true,
     },
+    {
+      id: "n1",
+      data: join(data, "adopted"),
+      "recover-from": join(data, "n1"),
+      "use-journal": true,
+    },
   ];
   await Promise.all(once.map((flags) => outputOf(start(...argsOf(flags)))));
   await expectAllFlags([], voter, joiner, asConfigFile(voter), ...once);
