@@ -25,6 +25,13 @@ function staleText(namespaces: readonly string[]): string {
   return `outage: the downtime exceeded trusted_outage, so items of ${names} became stale.`;
 }
 
+function deletionText(losses: readonly LossView[]): string | false {
+  const deletions = losses.filter(({ deletedOn }) => deletedOn);
+  const nodes = [...new Set(deletions.map(({ deletedOn }) => deletedOn))].join(", ");
+  const names = namespacesOf(deletions).join(", ");
+  return nodes !== "" && `${nodes} deleted old checkpoints with items of ${names} for disk space`;
+}
+
 const promotionText =
   "promotion: a read replica may have missed deletes, so its items were dropped. " +
   "Namespaces with durable=true on_loss=restore keep theirs.";
@@ -58,7 +65,9 @@ function isUncounted({ lostCount, isEmptied, standby }: LossView): boolean {
   return lostCount === "unknown" && !isEmptied && !standby;
 }
 
-function takeoverText({ promotion, staleNamespaces, standby, clean }: LossView): string {
+function takeoverText(loss: LossView): string {
+  const { promotion, staleNamespaces, standby, clean, deletedOn } = loss;
+  if (deletedOn) return "checkpoint";
   if (standby) return "standby";
   if (staleNamespaces) return promotion ? "promotion" : "outage";
   return clean ? "clean" : "unclean";
@@ -95,6 +104,7 @@ function summaryText(losses: readonly LossView[]): string {
         `${countText(sumOf("droppedItems"), "item")} and kept ${sumOf("keptItems")}`,
     emptied > 0 && `${countText(emptied, "shard")} lost all items in memory`,
     unknown > 0 && `${countText(unknown, "shard")} may have lost recent writes`,
+    deletionText(losses),
   ];
   return parts.filter(Boolean).join("; ") || "no writes were lost in these events";
 }
@@ -106,7 +116,9 @@ export function addLosses(program: Command, register: RegisterVerb): void {
   register(losses, async (context) => {
     const losses = await context.query("losses", (admin, options) => admin.losses(options));
     const { green, red, yellow } = context.colours;
-    const lostText = ({ isEmptied, durable, standby, lostCount }: LossView): string => {
+    const lostText = (loss: LossView): string => {
+      const { isEmptied, durable, standby, lostCount, deletedOn } = loss;
+      if (deletedOn) return red("saved items");
       if (isEmptied) return red(durable ? "other items" : "all items");
       if (standby) return yellow(standbyLossText(standby));
       if (lostCount === "unknown") return yellow(lostCount);
@@ -142,7 +154,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
       );
       const notes = losses.some(isUncounted) ? [unknownText] : [];
       if (unflushedIn(losses) !== "") notes.push(unflushedText);
-      const stale = namespacesOf(losses.filter(({ promotion }) => !promotion));
+      const stale = namespacesOf(losses.filter((one) => !one.promotion && !one.deletedOn));
       if (stale.length > 0) notes.push(staleText(stale));
       if (losses.some(({ promotion }) => promotion)) notes.push(promotionText);
       if (losses.some(({ standby }) => standby)) notes.push(standbyText);

@@ -31,7 +31,6 @@ import { argument, type RegisterVerb } from "../verb.js";
 import { warnOfFewItems } from "./few-items-warning.js";
 import { addNamespaceRecover } from "./namespace-recover.js";
 import { addNamespaceStats } from "./namespace-stats.js";
-import { warnOfInheritedOutage } from "./outage-warning.js";
 import { queueSettings, withQueueSettings } from "./queue-preset.js";
 
 type WaitOption = { wait?: boolean };
@@ -90,7 +89,6 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     const work = admin.createNamespace(name, parseFields(assignments), { dryRun });
     const change = await context.change(`creating ${name}`, work);
     await warnOfFewItems(context, name, config);
-    warnOfInheritedOutage(context, name, parseFields(assignments)["trusted_outage"]);
     if (dryRun) return showPlan(context, name, config);
     return showCommitted(context, { name, change, wait: call.options.wait ?? false });
   });
@@ -118,7 +116,6 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     const work = admin.setNamespace(name, parseFields(assignments), { dryRun });
     const change = await context.change(`changing ${name}`, work);
     await warnOfFewItems(context, name, config);
-    warnOfInheritedOutage(context, name, parseFields(assignments)["trusted_outage"]);
     if (dryRun) return showPlan(context, name, config, before.config);
     return showCommitted(context, {
       name,

@@ -10,7 +10,6 @@ import { readText } from "../saved-file.js";
 import type { Call, RegisterVerb } from "../verb.js";
 import { addExportRdb } from "./export-rdb.js";
 import { warnOfChangedItemLimit } from "./few-items-warning.js";
-import { warnOfInheritedOutage } from "./outage-warning.js";
 
 type FileFlags = { readonly file: string; readonly prune?: boolean; readonly force?: boolean };
 type ApplyFlags = FileFlags & { readonly dryRun?: boolean; readonly wait?: boolean };
@@ -72,9 +71,6 @@ async function diffPolicy(context: Context, { options }: Call<FileFlags>): Promi
 async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Promise<ExitCode> {
   const { policy, changes } = await preview(context, options);
   const { colours, client } = context;
-  for (const { name, fields } of changes) {
-    warnOfInheritedOutage(context, name, fields.find((one) => one.name === "trusted_outage")?.to);
-  }
   for (const change of changes) await warnOfChangedItemLimit(context, change);
   if (options.dryRun) {
     return context.emit({ dryRun: true, changes }, () => dryRunText(colours, changes));

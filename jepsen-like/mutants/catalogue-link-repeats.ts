@@ -131,7 +131,7 @@ const rows: Readonly<Record<string, Row>> = {
   ],
   "link-repeat-spares-load": [
     "link-marks-loads",
-    dropped,
+    valued("false"),
     "link-own-writes",
     "the repeat of a write drops loaded values, with or without tags",
   ],

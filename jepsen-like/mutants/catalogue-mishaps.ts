@@ -166,7 +166,7 @@ export const mishapMutants: readonly Mutant[] = [
   {
     name: "outage-empties-volatile-namespaces",
     rule: "§12 a long stop keeps the keys that a volatile policy cannot evict",
-    at: "outage-spares-permanent-keys",
+    at: "outage-spares-originals",
     change: valued('"all"'),
     scenarios: ["restarts"],
     seedsMax: 150,

@@ -106,7 +106,9 @@ class Sessions {
     const { stored } = await items.set(key, value, { ttl, ifPresent: true });
     // An item may merely have expired or been evicted, but a missing row was deleted.
     if (stored || (origin !== undefined && origin.writePolicy !== "cache")) return;
-    await items.set(key, value, { ttl, loadStamp: known.version });
+    const restored = await items.set(key, value, { ttl, loadStamp: known.version });
+    // A stamp marks the value as a loaded copy, which an outage would discard.
+    if (restored.stored) await items.set(key, value, { ttl, ifVersion: restored.version });
   }
 
   async touch(id: string, data: StoredSession): Promise<void> {

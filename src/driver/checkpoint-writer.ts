@@ -8,7 +8,7 @@ import type { ClusterId } from "../model/ids.js";
 import { hasMember } from "../model/shard-map.js";
 import type { CheckpointContents } from "../ports/checkpoints.js";
 import type { Clock } from "../ports/clock.js";
-import { checkpointFormats, checkpointSummary } from "./restart.js";
+import { encodeSummary } from "./restart.js";
 import type { SealedShard, ShardTable } from "./shard/shard-table.js";
 
 type CheckpointWriterOptions = {
@@ -17,6 +17,8 @@ type CheckpointWriterOptions = {
   readonly state: ControlState;
   readonly clusterId: ClusterId;
   readonly clock: Clock;
+  /** The time from which the next process measures its downtime. */
+  readonly wall: number;
   /** When the writing must begin, and when it must end. */
   readonly startBy: Instant;
   readonly deadline: Instant;
@@ -31,7 +33,6 @@ export class CheckpointWriter implements CheckpointContents {
   shortage: string | undefined;
   readonly #options: CheckpointWriterOptions;
   readonly #sealed: readonly SealedShard[];
-  readonly #wall: number;
   /** For each replica, the number of parts after which it is usable, and complete. */
   readonly #usableAfter: number[] = [];
   readonly #completeAfter: number[] = [];
@@ -39,9 +40,8 @@ export class CheckpointWriter implements CheckpointContents {
   #bytes = 0;
 
   constructor(options: CheckpointWriterOptions) {
-    const { sealed, state, shards, clock } = options;
+    const { sealed, state, shards } = options;
     this.#options = options;
-    this.#wall = clock.wall();
     // A shard's last replica comes first, and replicas that are not in sync come last.
     const rankOf = ({ summary }: SealedShard): number => {
       const inSync = state.shards[summary.shard]?.inSync ?? [];
@@ -79,10 +79,9 @@ export class CheckpointWriter implements CheckpointContents {
     this.saved = this.#sealed.slice(0, savedCount);
     this.completeCount = countWritten(this.#completeAfter);
     if (partCount < this.#partCount) this.shortage = "the disk accepted no more data";
-    return checkpointSummary.encode({
-      format: checkpointFormats.unevictableFirst,
+    return encodeSummary({
       clusterId,
-      wall: this.#wall,
+      wall: this.#options.wall,
       copies: {
         incarnation: shards.self.incarnation,
         copies: this.saved.map(({ summary }) => summary),

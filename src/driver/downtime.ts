@@ -23,8 +23,17 @@ const unknownDowntime: Downtime = {
 /**
  * The downtime between two readings of the wall clock. It is unknown, and a warning is logged, if
  * the clock moved backwards or was off by ten years or more, as after a reset to 1970.
+ * @param startedAt undefined if the voters dispute this node's clock
  */
-export function measureDowntime(stoppedAt: number, startedAt: number, logger: Logger): Downtime {
+export function measureDowntime(
+  stoppedAt: number,
+  startedAt: number | undefined,
+  logger: Logger,
+): Downtime {
+  if (startedAt === undefined) {
+    logger.warn("the clock differs from the voters' by over a minute; items may expire late");
+    return unknownDowntime;
+  }
   const downtimeMs = Math.floor(startedAt - stoppedAt);
   const isPlausible = downtimeMs >= 0 && downtimeMs < limits.ttlMsMax;
   if (isPlausible) return { ageMs: downtimeMs, outageMs: downtimeMs };

@@ -29,6 +29,8 @@ export class ForeignClusters {
   /** The last node of another cluster that dialed this one by its name. */
   #caller: Contact | undefined;
   #successor: Contact | undefined;
+  /** A node of the cluster to which this one belonged before it founded its own. */
+  #owner: Contact | undefined;
   #hadQuorum = false;
 
   constructor(options: ForeignClustersOptions) {
@@ -37,18 +39,22 @@ export class ForeignClusters {
     transport.onForeignPeer((peer) => {
       const contact = { at: clock.now(), ...peer };
       if (peer.address === undefined) this.#onInbound(contact);
-      if (!this.isSuperseded && this.#provesReplacement(peer)) this.#supersede(contact);
+      if (this.isSuperseded) return;
+      if (this.#provesReplacement(peer)) this.#successor = contact;
+      // ⚑ accidental-cluster-stops
+      if (this.#provesAccident(peer)) this.#owner = contact;
+      if (this.isSuperseded) this.#supersede();
     });
   }
 
-  /** Whether a recovery has replaced this node's cluster. */
+  /** Whether clients belong to another cluster, such as a recovery of this node's. */
   get isSuperseded(): boolean {
-    return this.#successor !== undefined;
+    return this.#successor !== undefined || this.#owner !== undefined;
   }
 
   /** Why clients must not use this node's cluster, if another one has its name. */
   get problem(): string | undefined {
-    const { self, start } = this.#options.node;
+    const { self } = this.#options.node;
     if (this.#successor !== undefined) {
       const { cluster, address } = this.#successor;
       return (
@@ -57,15 +63,13 @@ export class ForeignClusters {
         `and start it with a new one and --join ${address}`
       );
     }
-    const caller = this.#currentCaller();
-    const { nodes, clusterId = "" } = this.#options.state();
-    const mayBeAccidental = start.isStandalone && nodes.size <= 1 && !isRecovered(clusterId);
-    // A successor is younger than this cluster, so this one is not the accident.
-    if (!mayBeAccidental || !caller || isSuccessor(caller.cluster, clusterId)) return undefined;
+    if (this.#owner === undefined) return undefined;
+    const { node, cluster } = this.#owner;
     return (
-      `${self.id} founded a cluster of its own, but ${caller.node} of cluster ${caller.cluster} ` +
-      "expects it as a member; if it lost its disk, keep this data directory, and start it with " +
-      "a new one and --join; if it never belonged to that cluster, remove it there"
+      `${self.id} does not serve: it founded a cluster of its own, but ${node} of cluster ` +
+      `${cluster} expects it as a member; if it lost its disk, keep this data directory, and ` +
+      "start it with a new one and --join; if it never belonged to that cluster, " +
+      "remove it there and restart it"
     );
   }
 
@@ -100,10 +104,18 @@ export class ForeignClusters {
     return isSuccessor(cluster, clusterId);
   }
 
-  #supersede(successor: Contact): void {
-    this.#successor = successor;
-    const reason = this.problem ?? "";
-    this.#options.node.ports.logger.error("the cluster was replaced; not serving", { reason });
+  /** A member that starts without its disk and without flags founds a cluster of one node. */
+  #provesAccident({ cluster, address }: ForeignPeer): boolean {
+    const { nodes, clusterId = "" } = this.#options.state();
+    const isLone = this.#options.node.start.isStandalone && nodes.size <= 1;
+    // A successor is younger than this cluster, so this one is not the accident.
+    const isYounger = !isRecovered(clusterId) && !isSuccessor(cluster, clusterId);
+    return address === undefined && isLone && isYounger;
+  }
+
+  #supersede(): void {
+    const cause = this.#successor ? "the cluster was replaced" : "another cluster owns this node";
+    this.#options.node.ports.logger.error(`${cause}; not serving`, { reason: this.problem ?? "" });
     this.#options.onSuperseded();
   }
 

@@ -35,6 +35,7 @@ import { BootstrapDriver } from "./raft/bootstrap-driver.js";
 import { ClusterUpgrade } from "./raft/cluster-upgrade.js";
 import { applyFailure, ControlMachine } from "./raft/control-machine.js";
 import { LostVotes } from "./raft/lost-votes.js";
+import { submitOwnCommand } from "./raft/own-commands.js";
 import { RaftDriver } from "./raft/raft-driver.js";
 import { writeStart } from "./raft/start-writes.js";
 import { type SubmitResult, Submitter } from "./raft/submitter.js";
@@ -47,11 +48,10 @@ import type { ShardDriver } from "./shard/shard-driver.js";
 import type { ShardTable } from "./shard/shard-table.js";
 import { Shutdown, type StopRequest, type StopResult } from "./shutdown.js";
 import { type TickDepth, Ticker } from "./ticker.js";
+import { VoterClocks } from "./voter-clocks.js";
 
 /** The fraction of an admin command's timeout after which it is rejected if there is no leader. */
 const leaderWaitRatio = 0.5;
-/** How long a node keeps trying to report a deposed primary's lost records. */
-const lossReportMs = 60_000;
 
 export class NodeDriver {
   readonly options: NodeOptions;
@@ -72,6 +72,7 @@ export class NodeDriver {
   readonly #submitter: Submitter;
   readonly #registration: Registration;
   readonly #restart: WarmRestart;
+  readonly #clocks: VoterClocks;
   readonly #directory: PeerDirectory;
   readonly #bootstrap: BootstrapDriver;
   readonly #lostVotes: LostVotes;
@@ -100,6 +101,7 @@ export class NodeDriver {
     this.self = options.self.id;
     this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger } = options.ports;
+    this.#clocks = new VoterClocks({ self: this.self, clock, transport, voters: this.#voterIds });
     this.#restart = this.#newRestart();
     const { stored } = options.start;
     writeStart(options);
@@ -152,12 +154,14 @@ export class NodeDriver {
         this.upgrade.refusal(command) ??
         this.#leaderDriver.refusal(command) ??
         this.#duplicates.refusal(command),
-      voters: () => voters().map(({ id }) => id),
+      voters: this.#voterIds,
     });
     this.#registration = this.#newRegistration();
     this.#router = this.#newRouter();
     this.#resume(now);
   }
+
+  readonly #voterIds = (): NodeId[] => this.#raft.membership().voters.map(({ id }) => id);
 
   /** Applies the restored state, on which Raft's timing and the leader's waits depend. */
   #resume(now: Instant): void {
@@ -220,6 +224,7 @@ export class NodeDriver {
   #newRestart(): WarmRestart {
     return new WarmRestart({
       ...this.options,
+      clocks: this.#clocks,
       background: this.background,
       state: () => this.state,
       submit: (command) => this.#submitInternal(command, false),
@@ -309,6 +314,7 @@ export class NodeDriver {
       node: this.options,
       raft: this.#raft,
       restart: this.#restart,
+      clocks: this.#clocks,
       state: () => this.state,
       process: () => this.#process,
       withdraw: () => this.#withdraw(),
@@ -655,7 +661,8 @@ export class NodeDriver {
       state: () => this.state,
       leader: () => this.leader,
       raftTerm: () => this.#raft.term,
-      voters: () => this.#raft.membership().voters.map(({ id }) => id),
+      voters: this.#voterIds,
+      clocks: this.#clocks,
       submit: (command, retry) => this.#submitInternal(command, retry),
       send: (to, message) => this.#router.sendLease(to, message),
       wake: () => this.#wake(),
@@ -669,17 +676,9 @@ export class NodeDriver {
     this.#process.shards.reconfigure(state, emptyState, now);
   }
 
-  /** Submits the node's own commands. Retryable commands get a request id. */
   #submitInternal(command: Command, retry: boolean): void {
-    const { clock, identity } = this.options.ports;
     const basisIndex = this.machine.state.appliedIndex;
-    if (!retry) {
-      this.#submitter.submitOnce(command, basisIndex);
-      return;
-    }
-    const deadline = after(clock.now(), lossReportMs);
-    const submission = { command, basisIndex, requestId: identity.unique(), deadline };
-    this.#submitter.submit(submission, () => undefined);
+    submitOwnCommand(this.#submitter, this.options.ports, { command, basisIndex, retry });
   }
 
   #fail(reason: string): void {

@@ -35,6 +35,7 @@ import { ShardTable } from "./shard/shard-table.js";
 import { StandbyPromotions } from "./shard/standby-promotions.js";
 import { defaultPace, Verifier } from "./shard/verifier.js";
 import { SilentBackups } from "./silent-backups.js";
+import type { VoterClocks } from "./voter-clocks.js";
 
 export type RegisteredProcess = {
   readonly member: Member;
@@ -59,6 +60,7 @@ export type ProcessEnvironment = {
   readonly openRounds: OpenRounds;
   readonly background: Background;
   readonly disk: DiskWatch;
+  readonly clocks: VoterClocks;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
   readonly leader: () => NodeId | undefined;
@@ -93,11 +95,13 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
       files: node.disk.journalFiles,
       storeId: options.self.storeId,
       pace: options.journalPace,
+      clocks: node.clocks,
     },
     state,
     self: member,
     engine: options.engine,
     stepRunner: options.ports.stepRunner,
+    checkpoints: options.ports.checkpoints,
     memoryBytes: options.memoryBytes,
     trustsOutages,
     replicationTuning: options.replicationTuning,

@@ -22,6 +22,7 @@ import { type Downtime, measureDowntime } from "./downtime.js";
 import type { NodeOptions } from "./node-options.js";
 import { assignedReplicas, assignReplicas, type LoadedReplica } from "./shard/loaded-replicas.js";
 import type { ShardTable } from "./shard/shard-table.js";
+import type { VoterClocks } from "./voter-clocks.js";
 
 /** `byShard` is only read. In the other, all unevictable items precede the evictable ones. */
 export const checkpointFormats = { byShard: 1, unevictableFirst: 2 };
@@ -36,6 +37,10 @@ export const checkpointSummary = message(
 );
 type Summary = ReturnType<typeof checkpointSummary.decode>;
 
+export function encodeSummary(summary: Omit<Summary, "format">): Uint8Array {
+  return checkpointSummary.encode({ format: checkpointFormats.unevictableFirst, ...summary });
+}
+
 /** The timeout for reading the next part, unless the checkpoint has a shard's last replica. */
 const readTimeoutMs: Duration = 30_000;
 const resubmitMs: Duration = 500;
@@ -46,6 +51,7 @@ const unreadableMessage = "cannot read the shutdown checkpoint; starting empty";
 
 type WarmRestartOptions = Pick<NodeOptions, "ports" | "engine"> & {
   readonly background: Background;
+  readonly clocks: VoterClocks;
   readonly state: () => ControlState;
   readonly submit: (command: Command) => void;
 };
@@ -129,7 +135,7 @@ export class WarmRestart {
     const held = state.shards.filter(({ joining }) => !hasMember(joining, self));
     const registered = assignedReplicas(assignReplicas(saved, held, self));
     if (registered.length === 0) this.#logIgnored(summary, self, state, before);
-    const downtime = measureDowntime(summary.wall, clock.wall(), logger);
+    const downtime = measureDowntime(summary.wall, this.#options.clocks.startTime(), logger);
     shards.isLoading = true;
     const times = { startedAt: clock.now(), downtime, submittedAt: distantPast };
     const load = this.#startLoad(registered);

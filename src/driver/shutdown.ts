@@ -11,6 +11,7 @@ import type { NodeOptions } from "./node-options.js";
 import type { RegisteredProcess } from "./registered-process.js";
 import type { WarmRestart } from "./restart.js";
 import type { SealedShard, ShardTable } from "./shard/shard-table.js";
+import type { VoterClocks } from "./voter-clocks.js";
 
 export type StopRequest = {
   readonly timeoutMs: Duration;
@@ -29,6 +30,7 @@ export type StopResult = {
 type ShutdownOptions = Pick<DepartureOptions, "self" | "raft" | "state" | "wake"> & {
   readonly node: Pick<NodeOptions, "ports" | "engine">;
   readonly restart: WarmRestart;
+  readonly clocks: VoterClocks;
   readonly process: () => RegisteredProcess | undefined;
   /** Ends this node's part in the Raft group. */
   readonly withdraw: () => void;
@@ -160,7 +162,8 @@ export class Shutdown {
       result = { savedReplicas: 0, failure: undefined };
     } else {
       const times = { clock, startBy: this.#deadlines.seal, deadline: this.#deadlines.lastPart };
-      const writer = new CheckpointWriter({ shards, sealed, state, clusterId, ...times });
+      const wall = this.#options.clocks.stopTime();
+      const writer = new CheckpointWriter({ shards, sealed, state, clusterId, wall, ...times });
       // Even a checkpoint without replicas is written, as evidence that the stop was planned.
       checkpoints.write(writer, (error) => {
         if (error === undefined) this.#warnOfOmittedItems(writer);

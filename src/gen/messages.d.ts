@@ -3063,7 +3063,7 @@ export namespace cache {
             /** Keyspace notification flags, as in Redis' notify-keyspace-events, or none. */
             keyspaceEvents?: (string|null)|undefined;
 
-            /** With eviction=none and no origin worker, trusted_outage affects only tagged and loaded items. */
+            /** trusted_outage affects no unevictable item, unless it was loaded or written to an origin. */
             trustedOutageAuto?: (boolean|null)|undefined;
 
             /** Whether writes are journaled to disk, and recovered if all replicas fail. */
@@ -3209,7 +3209,7 @@ export namespace cache {
                 /** Keyspace notification flags, as in Redis' notify-keyspace-events, or none. */
                 keyspaceEvents?: (string|null)|undefined;
 
-                /** With eviction=none and no origin worker, trusted_outage affects only tagged and loaded items. */
+                /** trusted_outage affects no unevictable item, unless it was loaded or written to an origin. */
                 trustedOutageAuto?: (boolean|null)|undefined;
 
                 /** Whether writes are journaled to disk, and recovered if all replicas fail. */
@@ -5813,6 +5813,9 @@ export namespace cache {
             /** Set if a standby took over, and dropped the items that had changed without it. */
             standby?: (cache.v1.StandbyLoss|null)|undefined;
 
+            /** Set if this node deleted an old checkpoint with items of stale_namespaces, for its disk space. */
+            deletedOn: string;
+
             /**
              * Creates a new Loss instance using the specified properties.
              * @param [properties] Properties to set
@@ -5892,6 +5895,9 @@ export namespace cache {
 
                 /** Set if a standby took over, and dropped the items that had changed without it. */
                 standby?: (cache.v1.StandbyLoss.$Properties|null)|undefined;
+
+                /** Set if this node deleted an old checkpoint with items of stale_namespaces, for its disk space. */
+                deletedOn?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -20386,6 +20392,9 @@ export namespace cache {
             /** The id of the sender's data directory. It reveals a replaced disk while there is no leader. */
             storeId: string;
 
+            /** The sender's wall clock, in milliseconds since 1970; absent = unknown. */
+            wallMs: number;
+
             /**
              * Creates a new PeerHello instance using the specified properties.
              * @param [properties] Properties to set
@@ -20456,6 +20465,9 @@ export namespace cache {
 
                 /** The id of the sender's data directory. It reveals a replaced disk while there is no leader. */
                 storeId?: (string|null)|undefined;
+
+                /** The sender's wall clock, in milliseconds since 1970; absent = unknown. */
+                wallMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

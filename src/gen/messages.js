@@ -8828,6 +8828,7 @@ export const cache = $root.cache = (() => {
             Loss.prototype.promotion = false;
             Loss.prototype.unflushedNamespaces = $util.emptyArray;
             Loss.prototype.standby = null;
+            Loss.prototype.deletedOn = "";
 
             let $oneOfFields;
 
@@ -8884,6 +8885,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(106).string(message.unflushedNamespaces[i]);
                 if (message.standby != null && $Object.hasOwnProperty.call(message, "standby"))
                     $root.cache.v1.StandbyLoss.encode(message.standby, writer.uint32(114).fork(), _depth + 1).ldelim();
+                if (message.deletedOn != null && $Object.hasOwnProperty.call(message, "deletedOn") && message.deletedOn !== "")
+                    writer.uint32(130).string(message.deletedOn);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9029,6 +9032,15 @@ export const cache = $root.cache = (() => {
                             if (wireType !== 2)
                                 break;
                             message.standby = $root.cache.v1.StandbyLoss.decode(reader, reader.size(), $undefined, _depth + 1, message.standby);
+                            continue;
+                        }
+                    case 16: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.deletedOn = value;
+                            else
+                                delete message.deletedOn;
                             continue;
                         }
                     }
@@ -29631,6 +29643,7 @@ export const cache = $root.cache = (() => {
             PeerHello.prototype.process = "";
             PeerHello.prototype.twoWay = false;
             PeerHello.prototype.storeId = "";
+            PeerHello.prototype.wallMs = 0;
 
             PeerHello.create = function(properties) {
                 return new PeerHello(properties);
@@ -29667,6 +29680,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(88).bool(message.twoWay);
                 if (message.storeId != null && $Object.hasOwnProperty.call(message, "storeId") && message.storeId !== "")
                     writer.uint32(98).string(message.storeId);
+                if (message.wallMs != null && $Object.hasOwnProperty.call(message, "wallMs") && !$Object.is(message.wallMs, 0))
+                    writer.uint32(105).double(message.wallMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -29806,6 +29821,15 @@ export const cache = $root.cache = (() => {
                                 message.storeId = value;
                             else
                                 delete message.storeId;
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.wallMs = value;
+                            else
+                                delete message.wallMs;
                             continue;
                         }
                     }

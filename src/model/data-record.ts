@@ -400,6 +400,8 @@ export const dataRecord = union({
   "distrust-expiring": struct({ namespaces: list(counter<NamespaceId>()) }),
   /** Like `link`, for anything but a plain invalidation. */
   "link-cause": joined(linkInvalidation, struct({ retainedBytes: counter(), cause: linkCause })),
+  /** Like `distrust`, but only for loaded items and, if `withTtl`, for those with a TTL. */
+  "distrust-copies": struct({ namespaces: list(counter<NamespaceId>()), withTtl: flag }),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;

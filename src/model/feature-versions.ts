@@ -73,4 +73,6 @@ export const introducedIn = {
   // The next release
   /** Loss records have a time. */
   lossTimes: 11,
+  /** A `trusted_outage` of one minute, the former default, becomes `auto`. */
+  automaticOutages: 11,
 } as const;

@@ -346,7 +346,7 @@ const laterSettings = {
     default: false,
     newDefault: true,
     since: 4,
-    help: "set by `trusted_outage=auto`: unevictable, untagged writes stay fresh after any outage",
+    help: "set by `trusted_outage=auto`: unevictable writes stay fresh after any outage",
   }),
   durable: toggle("durable", {
     default: false,

@@ -1,14 +1,16 @@
 // The shutdown checkpoint file. It is written atomically (temporary file, sync, rename), and every
 // part has a checksum. The summary at its end is read on opening, the other parts on demand.
 
+import { closeSync, fsyncSync, openSync, writeFileSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import type { CheckpointContents, Checkpoints, StepScheduler } from "../ports/checkpoints.js";
 import type { StoreError } from "../ports/log-store.js";
 import { freeBytesIn } from "./free-space.js";
 import { OutOfSpaceError, requireWritten, SequentialWriter } from "./sequential-writer.js";
-import { syncPath } from "./sync-path.js";
+import { renameDurably, syncPath } from "./sync-path.js";
 
 const fileName = "copies";
 /** Length and checksum before each part. */
@@ -22,6 +24,10 @@ const partBytesMax = 512 * 1024 * 1024;
 const readBytes = 4 * 1024 * 1024;
 /** The space for the summary, and for the Raft entries of a stop and a start. */
 const spareBytes = 1024 * 1024;
+
+/** Errors that may pass by themselves: a remounted volume, or a lack of file descriptors. */
+const transientCodes: readonly unknown[] = ["EROFS", "EMFILE", "ENFILE"];
+const retryMs = 100;
 
 export type CheckpointFile = Checkpoints & {
   /** Why the system refused to read the summary. The file may then be intact, despite `damage`. */
@@ -207,14 +213,14 @@ async function readFully(file: FileHandle, at: number, bytes: Buffer): Promise<B
 async function writeCheckpoint(path: string, contents: CheckpointContents): Promise<void> {
   const directory = dirname(path);
   // The old checkpoint is used up, so it just takes space.
-  await rm(path, { force: true });
+  await whenPossible(contents, () => rm(path, { force: true }));
   const temporary = `${path}.new`;
   // A leftover file would keep its mode.
-  await rm(temporary, { force: true });
+  await whenPossible(contents, () => rm(temporary, { force: true }));
   // Opening the Raft log may rewrite it.
   const reserveBytes = spareBytes + (await bytesIn(join(directory, "raft")));
   const roomIn = (bytes: number): number => Math.max(bytes - reserveBytes, bytes / 2);
-  const file = await open(temporary, "w", 0o600);
+  const file = await whenPossible(contents, () => open(temporary, "w", 0o600));
   try {
     const parts = contents.parts(roomIn(freeBytesIn(directory)));
     const ends: number[] = [];
@@ -231,13 +237,46 @@ async function writeCheckpoint(path: string, contents: CheckpointContents): Prom
     }
     await file.sync();
     await file.close();
-    await rename(temporary, path);
-    await syncPath(directory);
+    await whenPossible(contents, () => rename(temporary, path));
+    await whenPossible(contents, () => syncPath(directory));
   } catch (error) {
     await file.close().catch(() => undefined);
     await rm(temporary, { force: true }).catch(() => undefined);
     throw error;
   }
+}
+
+/** Repeats an operation after a transient error, as long as the stop has time to spare. */
+export async function whenPossible<Result>(
+  { canWait }: Pick<CheckpointContents, "canWait">,
+  operation: () => Result | Promise<Result>,
+): Promise<Result> {
+  for (; ; await delay(retryMs)) {
+    try {
+      return await operation();
+    } catch (error) {
+      const isTransient = isSystemError(error) && transientCodes.includes(error.code);
+      if (!isTransient || !canWait?.()) throw error;
+    }
+  }
+}
+
+/** Writes a whole checkpoint without yielding, for replicas that are about to change. */
+export function writeCheckpointBlocking(directory: string, contents: CheckpointContents): void {
+  const path = join(directory, fileName);
+  const file = openSync(`${path}.new`, "w", 0o600);
+  try {
+    let count = 0;
+    for (const part of contents.parts(Number.POSITIVE_INFINITY)) {
+      writeFileSync(file, Buffer.concat([headerOf(part), part]));
+      count++;
+    }
+    writeFileSync(file, withTrailer(contents.summary(count)));
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
+  }
+  renameDurably(`${path}.new`, path);
 }
 
 /** @param ends receives the offset at which each part ends */
@@ -249,7 +288,7 @@ async function writeParts(
   const writer = new SequentialWriter(file);
   for (const part of parts) {
     ends.push((ends.at(-1) ?? 0) + headerBytes + part.length);
-    await writer.append(twoNumbers(part.length, crc32(part)));
+    await writer.append(headerOf(part));
     await writer.append(part);
     // Yield between parts, so that the node can do other work.
     await new Promise(setImmediate);
@@ -262,10 +301,16 @@ async function writeSummary(
   contents: CheckpointContents,
   ends: readonly number[],
 ): Promise<void> {
-  const summary = contents.summary(ends.length);
-  const header = twoNumbers(summary.length, crc32(summary));
-  const bytes = Buffer.concat([header, summary, twoNumbers(summary.length, trailerMagic)]);
+  const bytes = withTrailer(contents.summary(ends.length));
   await requireWritten(file.write(bytes, 0, bytes.length, ends.at(-1) ?? 0), bytes.length);
+}
+
+function headerOf(part: Uint8Array): Buffer {
+  return twoNumbers(part.length, crc32(part));
+}
+
+function withTrailer(summary: Uint8Array): Buffer {
+  return Buffer.concat([headerOf(summary), summary, twoNumbers(summary.length, trailerMagic)]);
 }
 
 function twoNumbers(first: number, second: number): Buffer {

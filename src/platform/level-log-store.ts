@@ -22,6 +22,7 @@ import type {
 } from "../ports/log-store.js";
 import { DataDirectoryError } from "./data-directory-error.js";
 import { freeBytesIn } from "./free-space.js";
+import { JournalDirectory } from "./journal-directory.js";
 import { checkLevelFiles, hasLevelFiles } from "./level-files.js";
 import { makeDirectory } from "./make-directory.js";
 import { randomIdentity } from "./random-identity.js";
@@ -97,7 +98,21 @@ export async function formatStore(directory: string): Promise<StoreId> {
   return createStore(directory);
 }
 
+/** A new store would disown the items of the former one, which may only be out of reach. */
+function requireNoOrphans(directory: string): void {
+  if (readStoreIdFile(directory) === undefined) return;
+  const hasJournal = new JournalDirectory(directory).list().length > 0;
+  if (!hasJournal && !existsSync(join(directory, "copies"))) return;
+  throw new DataDirectoryError(
+    "unusable",
+    `${directory} has a checkpoint or a journal, but its Raft log ${levelPath(directory)} is ` +
+      "missing; put that back, or keep this directory for `cachectl export rdb --from-data` " +
+      "and start the node with a new one",
+  );
+}
+
 async function createStore(directory: string): Promise<StoreId> {
+  requireNoOrphans(directory);
   makeStoreDirectory(directory);
   try {
     return await makeStore(directory);

@@ -9,7 +9,7 @@ export type StepScheduler = (step: () => boolean) => void;
 export type CheckpointContents = {
   /** The approximate size without evictable items. */
   readonly essentialBytes?: number;
-  /** Whether there is time to wait for disk space before the first part. */
+  /** Whether there is time to wait for the disk before the first part. */
   readonly canWait?: () => boolean;
   /**
    * The parts, each valid only until the next one is requested.
@@ -46,6 +46,8 @@ export type Checkpoints = {
    * Deletes the loaded checkpoint. No later process could use it, and journals may need the space.
    */
   discard?(): void;
+  /** Writes a further checkpoint for an operator, which no process loads. It blocks until done. */
+  setAside?(contents: CheckpointContents): void;
   /**
    * Replaces the checkpoint, consuming parts at the disk's pace.
    * `done` is called once the checkpoint is durable or has failed.

@@ -117,6 +117,8 @@ export type PeerTransport = {
    * node: its own.
    */
   peerInfo(node: NodeId): PeerInfo | undefined;
+  /** A peer's wall clock now, by its last handshake; undefined if it has reported none. */
+  peerWall?(node: NodeId): number | undefined;
   /**
    * Sets the version of this node's cluster, unless a higher one was set before. Processes that do
    * not support it are disconnected. While it is below the supported ones, so are processes that

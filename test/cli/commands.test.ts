@@ -209,24 +209,6 @@ describe("namespace", () => {
     expect([code, err]).toEqual([0, expect.stringMatching(/one_slot=true/)]);
   });
 
-  it.each([
-    ["1m", true],
-    ["60s", true],
-    ["59s", false],
-    ["auto", false],
-  ])("warns if trusted_outage=%s looks as if it covered hangs", async (value, warns) => {
-    for (const verb of ["create", "set"]) {
-      const { code, err } = await cachectl([
-        ...at,
-        "namespace",
-        verb,
-        `n${value}`,
-        `trusted_outage=${value}`,
-      ]);
-      expect([code, err.includes("not a hang")]).toEqual([0, warns]);
-    }
-  });
-
   it("exits with 1 for a duplicate and 3 for an unknown namespace", async () => {
     const again = await cachectl([...at, "namespace", "create", "default"]);
     expect([again.code, again.err]).toEqual([

@@ -122,6 +122,31 @@ it.each(
   expect(statuses()).toEqual(["HIT", "MISS"]);
 });
 
+it.each([
+  { source: "checkpoint", fault: "ahead at its start" },
+  { source: "journal", fault: "ahead at its start" },
+  { source: "checkpoint", fault: "behind until its stop" },
+  { source: "journal", fault: "behind until its stop" },
+])("expires no item of a $source if one clock was a month $fault", ({ source, fault }) => {
+  for (const wrong of shards) {
+    const stage = populatedCluster();
+    const [nodes, node] = [stage.others(), stage.primary(wrong)];
+    if (fault === "behind until its stop") node.jumpWall(-30 * dayMs);
+    createNamespaces(stage, { sessions: { eviction: "none", durable: "true" } });
+    const keys = shards.map((shard) => stage.keyIn(shard, "session"));
+    for (const key of keys) {
+      call(stage, node, setRequest(key, "v", { namespace: "sessions", ttl: 14 * dayMs }));
+    }
+    stage.runFor(2000);
+    if (source === "checkpoint") stopAll(stage);
+    else for (const one of nodes) stage.kill(one);
+    node.jumpWall(30 * dayMs);
+    stage.cluster.bootAll();
+    stage.runFor(20_000);
+    expect(keys.map((key) => statusOf(stage, "sessions", key))).toEqual(["HIT", "HIT", "HIT"]);
+  }
+});
+
 it.each(wrongClocks)("trusts no outage after the clocks were set $name", ({ jumpMs }) => {
   const stage = populatedCluster();
   const nodes = stage.others();
@@ -199,8 +224,8 @@ it("keeps those items if the primary changes before that node's report arrives",
 it("does not permit stale items if the clock was not set back", () => {
   const stage = populatedCluster();
   stopAll(stage);
-  stage.primary(1).jumpWall(120_000);
+  for (const node of stage.others()) node.jumpWall(120_000);
   stage.cluster.bootAll();
-  expect(missedShards(stage)).toEqual([1]);
+  expect(missedShards(stage)).toEqual(shards);
   expect(() => stage.finish()).toThrow(/no order explains/);
 });

@@ -193,6 +193,11 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
       kind: kind("distrust-expiring"),
       namespaces: fc.array(namespace(), { maxLength: 5 }),
     }),
+    fc.record({
+      kind: kind("distrust-copies"),
+      namespaces: fc.array(namespace(), { maxLength: 5 }),
+      withTtl: fc.boolean(),
+    }),
   );
 }
 

@@ -41,6 +41,7 @@ import { durableRecoveryScenarios } from "./persistence/durable-recoveries.js";
 import { finalSequenceScenarios } from "./persistence/final-sequences.js";
 import { diskScenarios } from "./persistence/imperfect-disks.js";
 import { journalScenarios } from "./persistence/journals.js";
+import { longStops } from "./persistence/long-stops.js";
 import { partialCheckpointScenarios } from "./persistence/partial-checkpoints.js";
 import { plannedStopScenarios } from "./persistence/planned-stops.js";
 import { restartScenarios } from "./persistence/restarts.js";
@@ -134,6 +135,7 @@ export const directedScenarios: readonly Directed[] = [
   ...durableRecoveryScenarios,
   ...queueFailureScenarios,
   ...partialCheckpointScenarios,
+  ...longStops,
   ...awaitedReturnScenarios,
   ...regionScenarios,
   ...homeMoveScenarios,

@@ -51,6 +51,8 @@ const diskFull: StoreError = { message: "no space left on device" };
 
 /** The contents of one data directory, and the writes in flight to it. */
 export class SimDisk {
+  /** The parts of the checkpoints that were written for an operator. */
+  readonly setAside: Uint8Array[][] = [];
   readonly storeId: StoreId;
   /** Backups and copies of the directory leave it out. */
   readonly journal: SimJournal;
@@ -237,6 +239,11 @@ export class SimDisk {
           } else defer(() => step(at + 1));
         };
         defer(() => step(0));
+      },
+      setAside: (contents) => {
+        this.setAside.push(
+          Array.from(contents.parts(Number.POSITIVE_INFINITY), (one) => one.slice()),
+        );
       },
       write: (contents, done) => {
         const { roomBytes, isQuota } = this.checkpointRoom;

@@ -62,6 +62,7 @@ type Endpoint = {
   readonly end: NodeId;
   readonly process: SimProcess;
   readonly facts: PeerInfo;
+  readonly wall: (() => number) | undefined;
   /** The address for other nodes. */
   readonly address: string;
   /** The addresses that it dials for each peer. */
@@ -179,14 +180,17 @@ export class SimNetwork {
       address,
       facts = thisRelease,
       end = node,
-    }: { readonly address: string; readonly facts?: PeerInfo; readonly end?: NodeId },
+      wall,
+    }: Pick<Endpoint, "address"> & Partial<Pick<Endpoint, "facts" | "end" | "wall">>,
   ): PeerTransport {
     const dialled = new Map<NodeId, readonly string[]>();
+    const clockOffsets = new Map<NodeId, number>();
     const endpoint: Endpoint = {
       node,
       end,
       process,
       facts,
+      wall,
       address,
       addresses: dialled,
       version: 0,
@@ -245,11 +249,23 @@ export class SimNetwork {
         const other = this.#connectedPeer(endpoint, peer);
         return other && { ...other.facts, address: other.address, cluster: other.cluster ?? "" };
       },
+      peerWall: (peer) => {
+        const reported = this.#connectedPeer(endpoint, peer)?.wall?.();
+        if (reported !== undefined) clockOffsets.set(peer, reported - this.#scheduler.now);
+        const offset = clockOffsets.get(peer);
+        return offset === undefined ? undefined : offset + this.#scheduler.now;
+      },
       hasRecentTraffic: (peer, withinMs) => this.#hasRecentTraffic(endpoint, peer, withinMs),
       setVersion: (raised) => {
         endpoint.version = Math.max(raised, endpoint.version);
       },
     };
+  }
+
+  /** The greatest difference between the wall clocks of the nodes' latest processes. */
+  get clockSpreadMs(): number {
+    const times = [...this.#endpoints.values()].flat().flatMap((one) => one.wall?.() ?? []);
+    return Math.max(...times) - Math.min(...times);
   }
 
   #hasRecentTraffic(source: Endpoint, to: NodeId, withinMs: number): boolean {

@@ -204,6 +204,9 @@ function lossText(loss: LossRecord): string {
   const { clean, lostCount, from, keptThrough, staleIn, durable, isUnconfirmed } = loss;
   if (isUnconfirmed) return "Durable namespaces were recovered from one journal, unconfirmed.";
   if (durable !== undefined) return durableTexts[durable];
+  if (loss.deletedOn !== undefined) {
+    return `${loss.deletedOn} deleted an old checkpoint with items of: ${staleIn?.join(", ")}.`;
+  }
   if (staleIn !== undefined) {
     return `A long outage left ${lostCount} items stale in namespaces: ${staleIn.join(", ")}.`;
   }

@@ -117,6 +117,13 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
         state.namespace(id)?.soft.distrustExpiring({ sequence, time: context.now });
       }
       return;
+    case "distrust-copies":
+      for (const id of record.namespaces) {
+        // A former write-behind namespace marks its loads again from here on.
+        state.dirty.unfence(id);
+        state.namespace(id)?.soft.distrustCopies({ sequence, time: context.now }, record.withTtl);
+      }
+      return;
     case "tag-floor":
       applyTagFloor(state, record, sequence);
       return;

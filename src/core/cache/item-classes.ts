@@ -95,3 +95,16 @@ export function countStale(
   }
   return counts;
 }
+
+/** See {@link ShardStore.hasTaggedOriginals}. */
+export function hasTaggedOriginals(state: ShardState, id: NamespaceId): boolean {
+  const { items } = state;
+  if ((state.usedNamespace(id)?.items ?? 0) === 0) return false;
+  for (const item of state.all()) {
+    const namespace = state.ownerOf(item);
+    if (namespace.id !== id || !items.isTagged(item)) continue;
+    if (!namespace.pins(items.expiresAt(item)) || state.isDead(namespace, item)) continue;
+    if (items.optionalFields(item).isLoaded !== true) return true;
+  }
+  return false;
+}

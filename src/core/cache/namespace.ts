@@ -310,8 +310,8 @@ export class Namespace {
     const stamp = this.#items.stamp(item);
     if (stamp >= soft.newest) return undefined;
     const items = this.#items;
-    const isLoaded =
-      soft.loadedDistrusted !== undefined && items.optionalFields(item).isLoaded === true;
+    const dependsOnLoad = (soft.loadedDistrusted ?? soft.copiesDistrusted) !== undefined;
+    const isLoaded = dependsOnLoad && items.optionalFields(item).isLoaded === true;
     const isCached = soft.gap === undefined || !this.#survivesGap(item);
     const mark = soft.markFor(
       stamp,

@@ -32,7 +32,7 @@ export function isClientLoaded(state: ShardState, namespace: Namespace, item: Ha
 }
 
 /** With `link=writes`, the repeat of a write must tell loaded values from written ones. */
-export function marksAllLoads({ rules }: ShardState, { settings }: Namespace): boolean {
+function marksAllLoads({ rules }: ShardState, { settings }: Namespace): boolean {
   return rules.forwardsWrites?.(settings.name) === true;
 }
 

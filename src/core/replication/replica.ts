@@ -151,13 +151,19 @@ export class Replica {
    * there is nothing usable to checkpoint.
    */
   seal(now: Instant): SealedParts | undefined {
-    // A rewinding replica has its old state until the switch, and may be promoted with it.
-    const isComplete = this.#role !== "none" && this.#data.complete;
+    const parts = this.serialize(now);
     this.#data.finalEpoch = this.#backup?.hasFinalSequence ? this.epoch() : undefined;
     this.#role = "none";
     this.#primary = undefined;
     this.#backup = undefined;
     this.#outbox.abandon();
+    return parts;
+  }
+
+  /** The parts of a complete replica. It must not change until they have been consumed. */
+  serialize(now: Instant): SealedParts | undefined {
+    // A rewinding replica has its old state until the switch, and may be promoted with it.
+    const isComplete = this.#role !== "none" && this.#data.complete;
     return isComplete ? serializeReplica(this.#shardId, this.#data, now) : undefined;
   }
 

@@ -88,6 +88,7 @@ export class Journals {
       space: this.#space,
       catalog,
       clock,
+      wall: () => options.clocks.stopTime(),
       timers,
       background: options.background,
       writer: { storeId, incarnation: self.incarnation },

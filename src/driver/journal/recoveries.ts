@@ -21,6 +21,7 @@ import type { ShardStore } from "../../model/shard-store.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import { measureDowntime } from "../downtime.js";
+import type { VoterClocks } from "../voter-clocks.js";
 import type { Catalog } from "./catalog.js";
 import { Replay, type ReplayDeps } from "./replay.js";
 import type { SegmentAncestry } from "./shard-journal.js";
@@ -31,6 +32,7 @@ export type RecoveriesDeps = Omit<ReplayDeps, "files" | "scratch"> & {
   readonly self: Member;
   readonly catalog: Catalog;
   readonly clock: Clock;
+  readonly clocks: Pick<VoterClocks, "startTime" | "stopTime">;
   readonly logger: Logger;
   readonly state: () => ControlState;
   readonly submit: (command: Command, retry: boolean) => void;
@@ -166,10 +168,10 @@ export class Recoveries {
    * store.
    */
   adopt({ id, restored }: Shard): RecoveredData {
-    const { engine, clock, logger } = this.#deps;
+    const { engine, clocks, logger } = this.#deps;
     const replayed = this.#attempts.get(id)?.replayed ?? [];
     const timeOf = ({ time, wall }: RecoverableRange) =>
-      time + measureDowntime(wall, clock.wall(), logger).ageMs;
+      time + measureDowntime(wall, clocks.startTime(), logger).ageMs;
     const times = replayed.map(timeOf);
     const time = Math.max(1, ...times) as ShardTime;
     const merge = { last: ((restored?.start ?? 1) - 1) as Sequence, time };

@@ -45,6 +45,8 @@ export type JournalEnvironment = {
   readonly catalog: Catalog;
   readonly space: Pick<DiskSpace, "isLow" | "isCompacting" | "refresh" | "reserve">;
   readonly clock: Clock;
+  /** The time from which a recovery measures the downtime. */
+  readonly wall: () => number;
   readonly timers: Timers;
   readonly background: Pick<Background, "defer">;
   readonly writer: Pick<SegmentHeader, "storeId" | "incarnation">;
@@ -377,9 +379,9 @@ export class ShardJournal implements ReplicaJournal {
   }
 
   readonly #position = (): Position => {
-    const { clock } = this.#parts;
+    const { clock, wall } = this.#parts;
     const replica = this.#replica();
-    return { last: replica.last, time: replica.clock.now(clock.now()), wall: clock.wall() };
+    return { last: replica.last, time: replica.clock.now(clock.now()), wall: wall() };
   };
 
   #closeSegment(): void {
@@ -586,7 +588,7 @@ export class ShardJournal implements ReplicaJournal {
 /** Whether a record may change the items of these namespaces, apart from the passing of time. */
 export function affects(record: DataRecord, namespaces: readonly NamespaceId[]): boolean {
   if ("namespace" in record) return namespaces.includes(record.namespace);
-  if (record.kind === "distrust-expiring") {
+  if (record.kind === "distrust-expiring" || record.kind === "distrust-copies") {
     return record.namespaces.some((id) => namespaces.includes(id));
   }
   return record.kind === "distrust" || record.kind === "distrust-loaded";

@@ -5,14 +5,10 @@ import type { Command } from "../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { NamespaceId } from "../../model/ids.js";
-import {
-  initialNamespaceConfig,
-  isUnevictable,
-  isVolatile,
-  type NamespaceConfig,
-} from "../../model/namespace-config.js";
+import { isUnevictable, isVolatile } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
-import type { StoreReports } from "../../model/shard-store.js";
+import type { ShardStore } from "../../model/shard-store.js";
+import { isOutageAuto } from "../../model/trusted-outage.js";
 
 export type Outage = {
   /** How long the shard was unavailable. */
@@ -21,20 +17,47 @@ export type Outage = {
   readonly beganStale: boolean;
 };
 
-type StaleRecord = Extract<DataRecord, { kind: `distrust${string}` }>;
+export type StaleRecord = Extract<DataRecord, { kind: `distrust${string}` }>;
 
-/** The first records of the primary that ends the outage. */
-export function outageRecords(state: ControlState, outage: Outage): StaleRecord[] {
-  const stale: Record<Scope, NamespaceId[]> = { none: [], loaded: [], expiring: [], all: [] };
-  for (const { id, config } of state.namespaces.values()) {
-    stale[scopeOf(config, outage)].push(id);
+export type OutageStore = Pick<
+  ShardStore,
+  "isFenced" | "hasTaggedOriginals" | "populatedNamespaces" | "countStale"
+>;
+
+/** The previous release cannot read a `distrust-copies` record. */
+export const distrustCopiesVersion = 11;
+
+/**
+ * The first records of the primary that ends the outage. Those in `postponed` must wait for
+ * {@link distrustCopiesVersion}.
+ */
+export function outageRecords(
+  state: ControlState,
+  outage: Outage,
+  store: OutageStore,
+): { records: StaleRecord[]; postponed: StaleRecord[] } {
+  const all: NamespaceId[] = [];
+  const records: StaleRecord[] = [{ kind: "distrust", namespaces: all }];
+  const postponed: StaleRecord[] = [];
+  for (const namespace of state.namespaces.values()) {
+    const scope = scopeOf(state, namespace, outage, store);
+    const { id, config } = namespace;
+    if (scope === "none") continue;
+    if (scope === "all") {
+      all.push(id);
+      continue;
+    }
+    const withTtl = isVolatile(config.eviction);
+    const copies: StaleRecord = { kind: "distrust-copies", namespaces: [id], withTtl };
+    const kind = withTtl ? "distrust-expiring" : "distrust-loaded";
+    const tagged: StaleRecord = { kind, namespaces: [id] };
+    const isSupported = state.clusterVersion >= distrustCopiesVersion;
+    // ⚑ old-record-hits-no-original
+    const mustWait = scope === "copies" && !isSupported && store.hasTaggedOriginals(id);
+    if (mustWait) postponed.push(copies);
+    else records.push(scope === "copies" && isSupported ? copies : tagged);
   }
-  const records: StaleRecord[] = [{ kind: "distrust", namespaces: stale.all }];
-  if (stale.loaded.length > 0) records.push({ kind: "distrust-loaded", namespaces: stale.loaded });
-  if (stale.expiring.length > 0) {
-    records.push({ kind: "distrust-expiring", namespaces: stale.expiring });
-  }
-  return records;
+  return { records, postponed };
 }
 
 /**
@@ -42,30 +65,32 @@ export function outageRecords(state: ControlState, outage: Outage): StaleRecord[
  * values of no other.
  */
 export function interruptionRecords(state: ControlState, durationMs: number): StaleRecord[] {
+  const isAffected = ({ config }: NamespaceRecord): boolean =>
+    config.trustedOutageMs > 0 &&
+    durationMs > config.trustedOutageMs &&
+    !isOutageAuto(config, state.clusterVersion) &&
+    !isUnevictable(config);
   return [...state.namespaces.values()]
-    .filter(({ config }) => countsInterruptions(config) && durationMs > config.trustedOutageMs)
+    .filter(isAffected)
     .map(({ id }) => ({ kind: "distrust-loaded", namespaces: [id] }));
-}
-
-/** Older namespaces, which may hold sessions, inherited the initial value without choosing it. */
-function countsInterruptions(config: NamespaceConfig): boolean {
-  const { trustedOutageMs, trustedOutageAuto } = config;
-  const isDefault = trustedOutageAuto || trustedOutageMs === initialNamespaceConfig.trustedOutageMs;
-  return trustedOutageMs > 0 && !isDefault && !isUnevictable(config);
 }
 
 /**
  * The loss record for unevictable items that those records made stale; undefined if there are none.
+ * Copies are no loss, and by default an outage affects nothing else.
  */
 export function staleReport(
-  { namespaces }: ControlState,
+  state: ControlState,
   outage: Outage,
-  { store, shard }: { readonly store: StoreReports; readonly shard: Shard },
+  { store, shard }: { readonly store: OutageStore; readonly shard: Shard },
 ): Command | undefined {
   const populated = new Set(store.populatedNamespaces());
-  const isAffected = ({ id, config }: NamespaceRecord): boolean =>
-    isUnevictable(config) && scopeOf(config, outage) !== "none" && populated.has(id);
-  const affected = [...namespaces.values()].filter(isAffected);
+  const isAffected = (namespace: NamespaceRecord): boolean =>
+    isUnevictable(namespace.config) &&
+    (outage.beganStale || !isOutageAuto(namespace.config, state.clusterVersion)) &&
+    scopeOf(state, namespace, outage, store) !== "none" &&
+    populated.has(namespace.id);
+  const affected = [...state.namespaces.values()].filter(isAffected);
   if (affected.length === 0) return undefined;
   const counts = store.countStale(new Set(affected.map(({ id }) => id)));
   const names = affected.filter(({ id }) => counts.has(id)).map(({ name }) => name);
@@ -75,21 +100,25 @@ export function staleReport(
   return { kind: "report-stale", ...report, ...(outage.beganStale && { isPromotion: true }) };
 }
 
-/**
- * `loaded` covers the items that have tags or were stored by a load, and `expiring` also those with
- * a TTL.
- */
-type Scope = "none" | "loaded" | "expiring" | "all";
+/** `copies` covers the loaded and the evictable items, and `tagged` also all that have tags. */
+type Scope = "none" | "copies" | "tagged" | "all";
 
-function scopeOf(config: NamespaceConfig, outage: Outage): Scope {
-  const { outageMs, beganStale } = outage;
+function scopeOf(
+  { clusterVersion }: ControlState,
+  { id, config }: NamespaceRecord,
+  { outageMs, beganStale }: Outage,
+  store: OutageStore,
+): Scope {
   // The promotion's loss record indicates that durable items may be older.
   if (beganStale) return config.durable && config.onLoss === "restore" ? "none" : "all";
   if (config.trustedOutageMs === 0 || outageMs <= config.trustedOutageMs) return "none";
-  const hasWorker = config.origin !== "none" || config.writePolicy !== "cache";
-  const isPrimaryData = config.durable || (config.trustedOutageAuto && isUnevictable(config));
-  if (hasWorker || !isPrimaryData) return "all";
-  if (!isVolatile(config.eviction)) return "loaded";
-  // ⚑ outage-spares-permanent-keys
-  return "expiring";
+  const { origin, writePolicy } = config;
+  if (!isOutageAuto(config, clusterVersion)) {
+    return config.durable && origin === "none" && writePolicy === "cache" ? "tagged" : "all";
+  }
+  // Write-behind begins with an empty cache, and does not mark the items that it has flushed.
+  const hasOnlyCopies =
+    writePolicy === "write_behind" || (writePolicy === "write_through" && store.isFenced(id));
+  // ⚑ outage-spares-originals
+  return isUnevictable(config) && !hasOnlyCopies ? "copies" : "all";
 }

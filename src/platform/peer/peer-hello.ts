@@ -59,6 +59,7 @@ export class Handshake {
       process: this.#info.process ?? "",
       twoWay: true,
       storeId: this.#info.storeId ?? "",
+      wallMs: Date.now(),
     };
   }
 

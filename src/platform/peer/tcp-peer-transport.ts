@@ -68,6 +68,8 @@ export class TcpPeerTransport implements PeerTransport {
   /** Nodes in other regions. */
   readonly #remotePeers = new Set<NodeId>();
   #removed: ReadonlySet<NodeId> = new Set();
+  /** How far each peer's wall clock is ahead of the local monotonic one. It outlasts the peer. */
+  readonly #clockOffsets = new Map<NodeId, number>();
   readonly #info: PeerInfo;
   readonly #handshake: Handshake;
   #handler: Handler | undefined;
@@ -157,6 +159,11 @@ export class TcpPeerTransport implements PeerTransport {
 
   peerInfo(node: NodeId): PeerInfo | undefined {
     return node === this.#options.self ? this.#info : this.#links.get(node)?.facts;
+  }
+
+  peerWall(node: NodeId): number | undefined {
+    const offset = this.#clockOffsets.get(node);
+    return offset === undefined ? undefined : Math.round(offset + performance.now());
   }
 
   setVersion(version: ClusterVersion): void {
@@ -262,6 +269,10 @@ export class TcpPeerTransport implements PeerTransport {
   #open(options: Omit<ConnectionOptions, "events">): PeerConnection {
     const connection = new PeerConnection({ ...options, events: this.#events });
     this.#connections.add(connection);
+    const { peer, hello } = options;
+    if (hello.wallMs > 0 && this.#links.has(peer)) {
+      this.#clockOffsets.set(peer, hello.wallMs - performance.now());
+    }
     return connection;
   }
 

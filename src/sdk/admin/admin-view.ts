@@ -208,6 +208,8 @@ export type LossView = {
   readonly unflushedNamespaces?: readonly string[];
   /** Present if no failover happened, but an outage made items of these namespaces stale. */
   readonly staleNamespaces?: readonly string[];
+  /** Set if this node deleted an old checkpoint with items of `staleNamespaces`, for its space. */
+  readonly deletedOn?: string;
   /** Set if the promotion of a read replica, not an outage, affected `staleNamespaces`. */
   readonly promotion?: true;
   /**
@@ -421,6 +423,7 @@ export function lossViewOf(loss: cache.v1.Loss.$Properties): LossView {
         droppedItems: loss.standby.droppedItems ?? null,
       },
     }),
+    ...(loss.deletedOn ? { deletedOn: loss.deletedOn } : {}),
     ...(loss.staleNamespaces?.length ? { staleNamespaces: loss.staleNamespaces } : {}),
     ...(loss.unflushedNamespaces?.length ? { unflushedNamespaces: loss.unflushedNamespaces } : {}),
     time: loss.time ?? null,

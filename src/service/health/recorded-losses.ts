@@ -30,6 +30,7 @@ const causeTexts = {
     "failed over to a standby within the last hour, which dropped recent changes and any locks " +
     "and queues of",
   stale: "discarded items within the last hour, after an outage or a promotion, in",
+  deleted: "lost an old checkpoint to a full disk within the last hour, with items of",
   unreplicated: "lost unreplicated writes within the last hour, which may include some of",
 } as const;
 type Cause = keyof typeof causeTexts;
@@ -82,7 +83,7 @@ export function lostData(
 function isKnownLoss(loss: LossRecord): boolean {
   const { lostCount, standby, durable } = loss;
   if (isColdStart(loss) || standby !== undefined || durable !== undefined) return true;
-  return lostCount !== "unknown" && lostCount > 0;
+  return loss.deletedOn !== undefined || (lostCount !== "unknown" && lostCount > 0);
 }
 
 function knownSince({ time = 0, countedAt = time }: LossRecord): number {
@@ -91,7 +92,8 @@ function knownSince({ time = 0, countedAt = time }: LossRecord): number {
 
 function causeIn({ id, name, config }: NamespaceRecord, loss: LossRecord): Cause | undefined {
   const { staleIn, durable } = loss;
-  if (staleIn !== undefined) return staleIn.includes(name) ? "stale" : undefined;
+  if (staleIn?.includes(name) === false) return undefined;
+  if (staleIn !== undefined) return loss.deletedOn === undefined ? "stale" : "deleted";
   // A namespace's id is about the log index of its creation.
   if (id > loss.toEpoch) return undefined;
   if (durable === "lost") return config.durable ? "emptied" : undefined;

@@ -327,7 +327,7 @@ export class ShardReader {
     if (record.kind === "epoch") return { kind: "lost", after: previous(), sequence };
     // All values read earlier are now invalid.
     if (record.kind === "distrust") return { kind: "lost", after: 0 as Sequence, sequence };
-    if (record.kind === "distrust-loaded") {
+    if (record.kind === "distrust-loaded" || record.kind === "distrust-copies") {
       // A record of several namespaces follows a `distrust`, which has covered them.
       const info = record.namespaces[0] && this.#namespaces.get(record.namespaces[0]);
       return info ? { kind: "namespace", namespace: info.name, sequence } : undefined;

@@ -10,7 +10,11 @@ import type { StepItems, StepProgram } from "../../model/atomic-operation.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isCoordinationValue } from "../../model/coordination/coordinate.js";
 import type { NamespaceId } from "../../model/ids.js";
-import { defaultNamespaceName, type NamespaceConfig } from "../../model/namespace-config.js";
+import {
+  defaultNamespaceName,
+  isUnevictable,
+  type NamespaceConfig,
+} from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
 import { namespaceTagOf, unaliasEmptyKey } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -81,7 +85,8 @@ export type ExportReport = ExportSummary & {
 type Target = {
   readonly report: NamespaceReport;
   readonly isOneSlot: boolean;
-  readonly hasOrigin: boolean;
+  /** Whether all items but the unflushed ones are copies, even without the `isLoaded` flag. */
+  readonly hasOnlyCopies: boolean;
 };
 type KeySource = Target & { readonly image: ShardImage; readonly namespace: ResolvedNamespace };
 
@@ -138,8 +143,9 @@ export class RdbExport implements Disposable {
         damagedKeys: [],
         unflushed: 0,
       };
-      const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
-      this.#targets.set(name, { report, isOneSlot: config.oneSlot, hasOrigin });
+      const hasOnlyCopies =
+        config.writePolicy !== "cache" || (config.origin !== "none" && !isUnevictable(config));
+      this.#targets.set(name, { report, isOneSlot: config.oneSlot, hasOnlyCopies });
       const settings = configTexts({ ...config, import: "none" });
       const metadata: ExportedNamespace = { name, database, settings };
       writeField(this.#file.output, auxFields.namespace, metadata);
@@ -285,12 +291,12 @@ function visibleKey({ namespace, isOneSlot }: KeySource, key: Uint8Array): Uint8
 }
 
 function stateOf(
-  { image: { store }, namespace, hasOrigin }: KeySource,
+  { image: { store }, namespace, hasOnlyCopies }: KeySource,
   key: Uint8Array,
 ): ItemState | undefined {
   const name = { namespace: namespace.id, key };
   if (store.dirtyItem(name) !== undefined) return "unflushed";
-  return hasOrigin || store.copyOf(name)?.isLoaded ? "loaded" : undefined;
+  return hasOnlyCopies || store.copyOf(name)?.isLoaded ? "loaded" : undefined;
 }
 
 /** Whether all keys have the hidden prefix of `one_slot`; undefined if there are none. */

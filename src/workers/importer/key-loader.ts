@@ -4,6 +4,7 @@
 import { displayKey } from "../../base/display-key.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
+import { isOutageAuto } from "../../model/trusted-outage.js";
 import type { KeyCommand, KeyContent } from "../../redis/rdb/key-content.js";
 import { type Cluster, clusterAsRedis } from "./cluster-side.js";
 import { ContentDigest } from "./comparison.js";
@@ -94,8 +95,10 @@ export class KeyLoader implements Disposable {
     const loader = new KeyLoader(deps);
     const { cache } = deps;
     const names = await ensureNamespaces(cache, databases, named, file?.namespaces);
+    const { version } = await cache.admin.cluster();
     for (const [database, namespace] of names) {
-      const { configVersion, config } = await cache.admin.namespace(namespace);
+      const { configVersion, config: stored } = await cache.admin.namespace(namespace);
+      const config = { ...stored, trustedOutageAuto: isOutageAuto(stored, version) };
       const server = clusterAsRedis(deps, { namespace, configVersion, term: 0 });
       const wait = `waiting up to ${leaseMs / 1000} s for an interrupted import's keys to expire`;
       loader.targets.push({

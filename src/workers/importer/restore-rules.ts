@@ -53,8 +53,11 @@ export function omissionOf(
   if (includeStale || key.state === "unflushed" || !isPastTrustedOutage(config, ageMs)) {
     return undefined;
   }
-  if (key.state === "loaded" || (key.tags?.length ?? 0) > 0 || hasOrigin(config)) return "stale";
+  if (key.state === "loaded") return "stale";
   const isEvictable = !isUnevictableItem(config.eviction, key.expiresAt !== undefined);
+  // By default, any other unevictable key may exist nowhere else.
+  if (config.trustedOutageAuto && !isEvictable) return undefined;
+  if ((key.tags?.length ?? 0) > 0 || hasOrigin(config)) return "stale";
   return isEvictable && !config.trustedOutageAuto ? "stale" : undefined;
 }
 

@@ -99,7 +99,6 @@ function expectedSet(
     return { kind: "answer", status: "CONDITION_NOT_MET", version: live?.version ?? 0 };
   }
   const { condition } = request;
-  const marksLoads = namespace.config.eviction === "none" || request.tags.length === 0;
   const expiresAt = expiry(context, request.ttl);
   return expectedStore(
     context,
@@ -114,7 +113,7 @@ function expectedSet(
       graceMs: request.graceMs ?? namespace.config.ttlGraceMs,
       sourceVersion:
         condition.kind === "source-version" ? condition.version : (live?.sourceVersion ?? 0),
-      isLoaded: marksLoads && request.loadStamp !== undefined ? true : undefined,
+      isLoaded: request.loadStamp !== undefined ? true : undefined,
       insync: isInsync(context, request.writeConcern, live !== undefined),
     },
   );
@@ -143,7 +142,7 @@ function expectedIncrement(
       tags: live?.tags ?? [],
       graceMs: live?.graceMs ?? namespace.config.ttlGraceMs,
       sourceVersion: live?.sourceVersion ?? 0,
-      isLoaded: namespace.config.eviction === "none" ? live?.isLoaded : undefined,
+      isLoaded: undefined,
       insync: isInsync(context, request.writeConcern, live !== undefined),
     },
   );

@@ -61,7 +61,8 @@ function journaledReplica() {
     {
       catalog,
       writer,
-      clock: { now: () => 0, wall: () => 0 } as never,
+      clock: { now: () => 0 } as never,
+      wall: () => 0,
       timers: { soon, after: () => ({ cancel: () => undefined }) } as never,
       background: { defer: (_priority, work) => void soon(work) },
       pace: { slackBytes: 16_384, chunkBytes: 65_536, chunkPauseMs: 0 },

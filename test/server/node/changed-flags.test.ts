@@ -99,6 +99,7 @@ it("recovery is advised for a replaced disk, but not for a silent voter", async 
   await eventually(async () =>
     expect((await ask(["b"], "health")).out).toMatch(/^unhealthy.*founded a cluster of its own/),
   );
+  expect((await ask(["b"], "delete key --timeout 1s")).code).not.toBe(0);
 });
 
 it("voters that all return at other addresses find each other through --join", async () => {

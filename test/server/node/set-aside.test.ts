@@ -22,7 +22,8 @@ async function onFullDisk(...folders: string[]) {
   onTestFinished(() => rmSync(data, { recursive: true }));
   const files: OldCheckpoints = new OldCheckpoints(data, {
     freeBytes: () => folders.length - files.folders().length,
-    readInventory: async (folder) => inventory(folder.endsWith("unflushed"), [namespaceId(1)]),
+    readInventory: async (folder) =>
+      inventory(folder.endsWith("unflushed"), folder.endsWith("cache") ? [] : [namespaceId(1)]),
   });
   for (const [at, folder] of folders.entries()) {
     mkdirSync(join(data, folder), { recursive: true });
@@ -33,22 +34,21 @@ async function onFullDisk(...folders: string[]) {
   return { data, files, left: () => files.folders().map((folder) => basename(folder)) };
 }
 
-it("keeps two, preferring unflushed changes and then the newest", async () => {
-  const names = ["set-aside/a-unflushed", "set-aside/b", "set-aside/c", "retired/d"];
-  const { files, left } = await onFullDisk(...names);
-  expect(await files.trim()).toEqual([expect.stringContaining("at most 2")]);
-  expect(left()).toEqual(["d", "a-unflushed", "c"]);
+it("gives up only retired caches for evictable items", async () => {
+  const names = ["set-aside/a-unflushed", "set-aside/b", "set-aside/c-cache", "retired/d"];
+  const { files, left } = await onFullDisk(...names, "retired/e-cache");
+  expect(await files.makeRoom({ essential: 0, wanted: 9 })).toEqual([]);
+  expect([left(), files.markers()]).toEqual([["d", "a-unflushed", "b", "c-cache"], []]);
 });
 
-it("yields space, but no unflushed changes to evictable items, and no journal", async () => {
+it("yields essential space, unflushed changes last, and never a journal", async () => {
   const { data, files, left } = await onFullDisk("set-aside/a-unflushed", "set-aside/store-b");
   const journal = join(data, "set-aside/store-b/1.journal");
   writeFileSync(journal, "");
-  expect(await files.makeRoom({ essential: 0, wanted: 0 })).toEqual([]);
   expect(await files.makeRoom({ essential: 1, wanted: 9 })).toHaveLength(1);
   expect(left()).toEqual(["a-unflushed"]);
   expect((await files.makeRoom({ essential: 2, wanted: 9 })).join()).toContain("database writes");
-  expect([left(), existsSync(journal)]).toEqual([[], true]);
+  expect([left(), files.markers().length, existsSync(journal)]).toEqual([[], 2, true]);
 });
 
 it("sets aside only irreplaceable data from before a cold start", () => {

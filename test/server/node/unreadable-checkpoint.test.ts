@@ -1,12 +1,20 @@
 // Real nodes whose checkpoint cannot be read or written, or not yet.
 
-import fs, { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import fs, {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import files from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { setAsideAbandoned } from "../../../src/driver/shard/abandoned-replicas.js";
 import { openCheckpoints } from "../../../src/platform/checkpoint-file.js";
 import { readNodeConfig } from "../../../src/server/config/node-config.js";
 import { OldCheckpoints } from "../../../src/server/node/set-aside/old-checkpoints.js";
@@ -32,11 +40,11 @@ afterEach(async () => {
 });
 
 /** Makes the checkpoint of node a fail to open, which file modes cannot do to root. */
-function failOpens(code: string): void {
+function failOpens(code: string, suffix = ""): void {
   const { open } = files;
   const error = Object.assign(new Error(`${code}: cannot open`), { code, syscall: "open" });
   vi.spyOn(files, "open").mockImplementation((path, ...rest) =>
-    path === checkpointPath() ? Promise.reject(error) : open(path, ...rest),
+    path === checkpointPath() + suffix ? Promise.reject(error) : open(path, ...rest),
   );
   syncBuiltinESMExports();
 }
@@ -190,6 +198,7 @@ it("a briefly full disk costs neither an old checkpoint nor the next one", async
   writeFileSync(join(old, "copies"), readFileSync(checkpointPath()));
   const second = await start("a");
   await awaitHealth();
+  await run("namespace create orders eviction=none durable=true max_bytes=1mb --wait");
   fillDisk();
   await delay(600);
   const stopped = stop(second);
@@ -222,4 +231,78 @@ it("a checkpoint that cannot be retired is not overwritten", async () => {
   );
   await stop(third);
   await expectSetAside(checkpoint);
+});
+
+it("a checkpoint with a damaged summary is set aside", async () => {
+  const damaged = (await stopWithItem(await start("a"), "1s")).subarray(0, -1);
+  writeFileSync(checkpointPath(), damaged);
+  const again = await start("a");
+  await awaitHealth();
+  await stop(again);
+  await expectSetAside(damaged);
+});
+
+it.each(["EROFS", "EMFILE"])("a stop writes its checkpoint once %s has passed", async (code) => {
+  const first = await start("a");
+  await awaitHealth();
+  await run("set greeting hello");
+  failOpens(code, ".new");
+  const stopped = stop(first);
+  const attempts = () =>
+    vi.mocked(files.open).mock.calls.filter(([path]) => /new$/.test(`${path}`));
+  await eventually(() => expect(attempts().length).toBeGreaterThan(1));
+  repair();
+  await stopped;
+  await start("a");
+  await awaitHealth();
+  expect(await run("get greeting")).toContain("hello");
+});
+
+it("a node whose Raft log is missing keeps its identity until the log is back", async () => {
+  await stopWithItem(await start("a"), "10m");
+  const [raft, away] = [join(folder, "a", "raft"), join(folder, "raft")];
+  renameSync(raft, away);
+  await expect(start("a")).rejects.toMatchObject({
+    problem: "unusable",
+    message: expect.stringContaining(raft),
+  });
+  renameSync(away, raft);
+  await start("a");
+  await awaitHealth();
+  expect(await run("get greeting")).toContain("hello");
+});
+
+it("the deletion of a checkpoint for space is recorded after the next start", async () => {
+  const first = await start("a");
+  await awaitHealth();
+  for (const name of ["sessions", "empty"]) await run(`namespace create ${name} eviction=none`);
+  await run("set session:1 hello --namespace sessions");
+  await stop(first);
+  const old = join(folder, "a", "set-aside", "checkpoint-1");
+  mkdirSync(old, { recursive: true });
+  writeFileSync(join(old, "copies"), readFileSync(checkpointPath()));
+  const checkpoints = new OldCheckpoints(join(folder, "a"));
+  await checkpoints.inventoryOf(old);
+  await checkpoints.makeRoom({ essential: Number.POSITIVE_INFINITY, wanted: 0 });
+  await start("a");
+  await eventually(() => expect(checkpoints.markers()).toEqual([]));
+  expect(await run("losses")).toContain("a deleted old checkpoints with items of sessions for");
+  await eventually(async () => expect(await run("health")).toMatch(/old checkpoint.*sessions/));
+});
+
+it("replicas that are set aside while the node runs can be exported", async () => {
+  const voters = `a@${addresses["a"]},b@${addresses["b"]}`;
+  const { node } = await start("a", { voters });
+  await start("b", { voters });
+  await awaitHealth();
+  await run("namespace create sessions eviction=none write_concern=insync --wait");
+  for (const key of ["a", "b", "c"]) await run(`set ${key} hello --namespace sessions`);
+  const { state, member = expect.unreachable(), options } = node;
+  const shards = state.shards.map((one) => ({ ...one, coldEpoch: (one.epoch + 1) as never }));
+  const saver = { self: member, checkpoints: options.ports.checkpoints, wall: Date.now };
+  setAsideAbandoned(node.shardDrivers(), { ...state, shards }, saver, options.ports.clock.now());
+  const [path] = new OldCheckpoints(join(folder, "a")).folders("set-aside");
+  const exported = await run(`export rdb ${join(folder, "saved.rdb")} --from-data ${path}`);
+  expect(exported).toMatch(/sessions +3\n/);
+  await eventually(async () => expect(await run("status")).toContain(path));
 });

@@ -2,13 +2,17 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
+import session from "express-session";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { sessionStore } from "../../../src/adapters/session.js";
 import { Random } from "../../../src/base/random.js";
 import { limits } from "../../../src/model/limits.js";
 import { text } from "../../../src/sdk/index.js";
 import { clusterOf, type DatabaseReport, importFile } from "../../../src/workers/importer/index.js";
 import { queueContents, readQueue } from "../../compat/durable-items.js";
+import { eventually } from "../../eventually.js";
 import { RedisProcess, redisPrograms } from "../../support/redis-server.js";
 import { startTwoNodes, type TwoNodes } from "../../support/two-nodes.js";
 import { RandomWrites } from "./random-writes.js";
@@ -64,7 +68,8 @@ it.each([
   ["eviction=lru trusted_outage=2h", all],
   ["eviction=lru trusted_outage=none", all],
   ["eviction=volatile-lru trusted_outage=30m", ["plain"]],
-  ["eviction=none", ["plain", "expiring"]],
+  ["eviction=none", ["plain", "expiring", "tagged"]],
+  ["eviction=volatile-lru", ["plain", "expiring", "tagged"]],
   ["eviction=none durable=true one_slot=true trusted_outage=30m", ["plain", "expiring"]],
 ])("with %s, an export of an hour ago restores %j", async (settings, expected) => {
   await create("items", settings);
@@ -99,6 +104,21 @@ it("restores a loaded counter that has been incremented since", async () => {
   await run("namespace flush items");
   await restoreAfter(hour);
   expect(await itemsOf("items").get("views")).toBe("1");
+});
+
+it("restores a session that a slow request saved after it had expired", async () => {
+  await create("items", "eviction=none");
+  const store = sessionStore(session, cluster.cache, { namespace: "items" });
+  const save = promisify(store.set.bind(store));
+  await save("id", { cookie: { originalMaxAge: 10 * hour } });
+  const data = await promisify(store.get.bind(store))("id");
+  await itemsOf("items").touch("sess:id", { ttl: 1 });
+  await eventually(async () => expect(await itemsOf("items").get("sess:id")).toBeUndefined());
+  await save("id", data ?? expect.unreachable());
+  await run(`export rdb ${file} -n items`);
+  await itemsOf("items").delete("sess:id");
+  await restoreAfter(hour);
+  expect(await itemsOf("items").get("sess:id")).toContain("cookie");
 });
 
 it("treats an export of release 0.5.0 as old", async () => {

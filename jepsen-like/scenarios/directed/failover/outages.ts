@@ -70,7 +70,7 @@ export function statusOf(stage: Stage, namespace: string, key: string): string {
 const trust = {
   explicit: { trusted_outage: "4s" },
   longer: { trusted_outage: "10m" },
-  inherited: { trusted_outage: "1m" },
+  minute: { trusted_outage: "1m" },
   automatic: { trusted_outage: "auto" },
   unevictable: { trusted_outage: "4s", eviction: "none" },
 };
@@ -177,7 +177,8 @@ export const outageScenarios: readonly Directed[] = [
     name: "outage-hang-of-all",
     rule: "§12 a hang beyond an explicit trusted_outage makes evictable, tagged items stale",
     script(stage) {
-      checkStaleAfter(stage, 0, "explicit tagged", () => hang(stage, stage.others(), 70_000));
+      const stale = "explicit tagged,minute tagged";
+      checkStaleAfter(stage, 0, stale, () => hang(stage, stage.others(), 70_000));
     },
   },
   {

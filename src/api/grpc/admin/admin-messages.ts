@@ -197,6 +197,7 @@ function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {
     lostCount: lostCount === "unknown" ? null : lostCount,
     from: loss.from ?? null,
     staleNamespaces: [...(loss.staleIn ?? [])],
+    deletedOn: loss.deletedOn ?? "",
     durable: loss.durable ?? "",
     promotion: loss.isPromotion === true,
     unconfirmed: loss.isUnconfirmed === true,

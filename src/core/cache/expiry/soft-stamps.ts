@@ -37,6 +37,8 @@ export const softMarks = struct({
   gap: since(5, optional(softMark), undefined),
   /** The mark for an outage after which the items with a TTL were distrusted too. */
   expiringDistrusted: since(10, optional(softMark), undefined),
+  /** The mark for an outage after which loaded items were distrusted, regardless of tags. */
+  copiesDistrusted: since(11, optional(softMark), undefined),
 });
 type SoftMarks = ValueOf<typeof softMarks>;
 
@@ -61,6 +63,7 @@ export class SoftStamps implements SoftMarks {
   distrusted: SoftMark | undefined;
   loadedDistrusted: SoftMark | undefined;
   expiringDistrusted: SoftMark | undefined;
+  copiesDistrusted: SoftMark | undefined;
   gap: SoftMark | undefined;
   readonly #tags = new Map<string, SoftMark>();
 
@@ -69,6 +72,7 @@ export class SoftStamps implements SoftMarks {
     const distrusted = Math.max(
       this.distrusted?.sequence ?? 0,
       this.loadedDistrusted?.sequence ?? 0,
+      this.copiesDistrusted?.sequence ?? 0,
     );
     return Math.max(this.whole?.sequence ?? 0, this.gap?.sequence ?? 0, distrusted) as Sequence;
   }
@@ -89,6 +93,13 @@ export class SoftStamps implements SoftMarks {
   distrustExpiring(mark: SoftMark): void {
     this.distrustLoaded(mark);
     this.expiringDistrusted = this.loadedDistrusted;
+  }
+
+  /** Distrusts the items that were stored by a load and, if `withTtl`, those that have a TTL. */
+  distrustCopies({ sequence, time }: SoftMark, withTtl: boolean): void {
+    this.newest = sequence;
+    this.copiesDistrusted = { sequence, time, graceMs: outageGraceMs };
+    if (withTtl) this.expiringDistrusted = this.copiesDistrusted;
   }
 
   recordGap(mark: SoftMark): void {
@@ -130,6 +141,8 @@ export class SoftStamps implements SoftMarks {
     consider(this.distrusted);
     if (isCached) consider(this.gap);
     if (isLoaded || tags.length > 0) consider(this.loadedDistrusted);
+    // ⚑ outage-outdates-copies
+    if (isLoaded) consider(this.copiesDistrusted);
     // ⚑ outage-outdates-expiring
     if (hasTtl) consider(this.expiringDistrusted);
     if (tags.length > 0) consider(this.forgotten);
@@ -152,7 +165,9 @@ export class SoftStamps implements SoftMarks {
     this.distrusted = withOutageGrace(distrusted);
     this.loadedDistrusted = withOutageGrace(loadedDistrusted);
     this.expiringDistrusted = withOutageGrace(expiringDistrusted);
-    const marks = [whole, gap, forgotten, distrusted, loadedDistrusted, ...this.#tags.values()];
+    this.copiesDistrusted = withOutageGrace(from.copiesDistrusted);
+    const outages = [distrusted, loadedDistrusted, from.copiesDistrusted];
+    const marks = [whole, gap, forgotten, ...outages, ...this.#tags.values()];
     this.newest = Math.max(0, ...marks.map((mark) => mark?.sequence ?? 0)) as Sequence;
   }
 }

@@ -158,7 +158,8 @@ export class Draft implements StepItem {
       sourceVersion: optionalFields.sourceVersion,
       insync,
       pages: this.pages?.state(),
-      isLoaded: !isNew && namespace.pins(expiresAt) ? optionalFields.isLoaded : undefined,
+      // The changed value may exist nowhere else, even if the earlier one was loaded.
+      isLoaded: undefined,
       // A new rare field fails to compile until it is named here.
     } satisfies Record<keyof typeof rareFields.usual | "kind" | "key" | "value" | "stamp", unknown>;
   }

@@ -381,6 +381,8 @@ const command = union({
       namespaces: list(text()),
       items: counter(),
       isPromotion: omittable(since(7, optional(flag), undefined), undefined),
+      /** Set if this node has instead deleted a checkpoint with such items, for its space. */
+      deletedOn: omittable(since(11, optional(text<NodeId>()), undefined), undefined),
     }),
   ),
   /** Reports the data that a node's journal holds for closed shards. */

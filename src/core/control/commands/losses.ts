@@ -13,7 +13,7 @@ function isTakeover({ staleIn, durable }: LossRecord): boolean {
 }
 
 export function applyReportStale(draft: Draft, command: ReportStale): CommandResult {
-  const { shard, epoch, namespaces: staleIn, items: lostCount, isPromotion } = command;
+  const { shard, epoch, namespaces: staleIn, items: lostCount, isPromotion, deletedOn } = command;
   const where = { shard, fromEpoch: epoch, toEpoch: epoch, from: undefined };
   draft.addLoss({
     ...where,
@@ -22,9 +22,12 @@ export function applyReportStale(draft: Draft, command: ReportStale): CommandRes
     lostCount,
     staleIn,
     ...(isPromotion && { isPromotion }),
+    ...(deletedOn && { deletedOn }),
   });
   const cause = isPromotion ? "the promotion of a read replica" : "an outage";
-  const reason = `${lostCount} items of ${staleIn.join(", ")} are stale after ${cause}`;
+  const reason = deletedOn
+    ? `${deletedOn} deleted an old checkpoint with items of ${staleIn.join(", ")}`
+    : `${lostCount} items of ${staleIn.join(", ")} are stale after ${cause}`;
   draft.record({ kind: "loss", shards: [shard], reason });
   return done(draft);
 }

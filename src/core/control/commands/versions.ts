@@ -7,6 +7,7 @@ import {
   defaultNamespaceName,
   initialNamespaceConfig,
 } from "../../../model/namespace-config.js";
+import type { NamespaceRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { autoSizeDefaultNamespace, moveDatabasesToPool, resizeAutoNamespaces } from "./budget.js";
 import type { CommandResult, RaiseVersion } from "./command.js";
@@ -45,9 +46,12 @@ export function migrate(
   if (crosses(4)) {
     removeElementLimits(draft);
     moveDatabasesToPool(draft);
-    if (isNew) useAutomaticTrustedOutage(draft);
+    if (isNew) useAutomaticTrustedOutage(draft, draft.namespaces.get(defaultNamespaceName));
   }
   if (crosses(introducedIn.largerPool)) resizeAutoNamespaces(draft);
+  if (crosses(introducedIn.automaticOutages)) {
+    for (const namespace of draft.namespaces.values()) useAutomaticTrustedOutage(draft, namespace);
+  }
 }
 
 /** Long operations no longer block their node, so the former default cap has lost its purpose. */
@@ -59,9 +63,9 @@ function removeElementLimits(draft: Draft): void {
   }
 }
 
-function useAutomaticTrustedOutage(draft: Draft): void {
-  const first = draft.namespaces.get(defaultNamespaceName);
-  if (first === undefined) return;
-  const trustedOutageAuto = first.config.trustedOutageMs === initialNamespaceConfig.trustedOutageMs;
-  draft.putNamespace({ ...first, config: { ...first.config, trustedOutageAuto } });
+/** One minute was the default before `auto`, so nobody has chosen it. */
+function useAutomaticTrustedOutage(draft: Draft, namespace: NamespaceRecord | undefined): void {
+  if (namespace?.config.trustedOutageMs !== initialNamespaceConfig.trustedOutageMs) return;
+  if (namespace.config.trustedOutageAuto) return;
+  draft.putNamespace({ ...namespace, config: { ...namespace.config, trustedOutageAuto: true } });
 }

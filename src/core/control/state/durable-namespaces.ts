@@ -1,6 +1,7 @@
 // Finds the durable namespaces of the cluster and of a shard (PROTOCOL §21).
 
 import type { NamespaceId } from "../../../model/ids.js";
+import { isUnevictable } from "../../../model/namespace-config.js";
 import { namespaceSlotOf } from "../../../model/one-slot.js";
 import type { SlotRange } from "../../../model/shard-map.js";
 import type { ControlState, NamespaceRecord } from "./control-state.js";
@@ -28,4 +29,12 @@ export function hasItemsIn({ id, config }: NamespaceRecord, { lo, hi }: SlotRang
 
 export function durableIdsIn(state: Namespaces, slots: SlotRange): NamespaceId[] {
   return durableNamespaces(state).flatMap((one) => (hasItemsIn(one, slots) ? [one.id] : []));
+}
+
+/** Whether the namespace may have unevictable items that no journal holds. */
+export function isUnjournaled(
+  { config }: NamespaceRecord,
+  { settings }: Pick<ControlState, "settings">,
+): boolean {
+  return isUnevictable(config) && (!config.durable || settings.journal === "off");
 }

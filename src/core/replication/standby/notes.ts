@@ -162,8 +162,9 @@ function invalidationsOf(record: DataRecord): readonly Invalidation[] {
     case "distrust":
     case "distrust-loaded":
     case "distrust-expiring":
+    case "distrust-copies":
       return record.namespaces.map((namespace) => {
-        return { namespace, invalidation: { kind: record.kind, namespaces: [namespace] } };
+        return { namespace, invalidation: { ...record, namespaces: [namespace] } };
       });
     // A new primary derives these from the control state, including the flush in a config.
     case "config":

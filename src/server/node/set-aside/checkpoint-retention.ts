@@ -2,13 +2,15 @@
 // it aside for an operator if one has not (PROTOCOL §12). It lacks later deletes, so it is never
 // loaded again.
 
+import { dirname } from "node:path";
 import { currentRecord } from "../../../core/control/state/registry.js";
 import type { NodeDriver } from "../../../driver/node.js";
 import { checkpointSummary } from "../../../driver/restart.js";
 import type { Member } from "../../../model/shard-map.js";
-import { openCheckpoints } from "../../../platform/checkpoint-file.js";
+import { openCheckpoints, whenPossible } from "../../../platform/checkpoint-file.js";
 import type { CheckpointContents, Checkpoints } from "../../../ports/checkpoints.js";
 import type { CurrentCheckpoint } from "./current-checkpoint.js";
+import { reportDeletion } from "./deletion-reports.js";
 import type { OldCheckpoints } from "./old-checkpoints.js";
 import { awaitRoomForStop, reserveBytes, shortageMsMin } from "./room.js";
 import {
@@ -42,6 +44,7 @@ export class CheckpointRetention {
   #isRetired = false;
   readonly #warned = new Set<string>();
   #shortSince: number | undefined;
+  #timer: NodeJS.Timeout | undefined;
   #reads = 0;
   #isReviewing = false;
   #lastError: string | undefined;
@@ -55,8 +58,8 @@ export class CheckpointRetention {
   }
 
   #isInPlace(): boolean {
-    const { summary, refusal } = this.#current.file;
-    return !this.#isRetired && (summary !== undefined || refusal !== undefined);
+    const { summary, damage } = this.#current.file;
+    return !this.#isRetired && (summary !== undefined || damage !== undefined);
   }
 
   /** The port for the driver, which retires the old file instead of deleting it. */
@@ -81,6 +84,7 @@ export class CheckpointRetention {
         current.file.read(onPart, onEnd, schedule);
       },
       discard: () => this.#retire(),
+      setAside: (contents) => this.#setAsideReplicas(contents),
       write: (contents, done) => {
         this.#replace(contents).then(
           () => current.file.write(contents, done),
@@ -94,10 +98,26 @@ export class CheckpointRetention {
   async #replace(contents: CheckpointContents): Promise<void> {
     const { state, options } = this.#node();
     // The activation may not have committed, and the new file may fail.
-    this.#retire(dependsOnCheckpoints(state));
+    await whenPossible(contents, () => this.#move(dependsOnCheckpoints(state))).catch(
+      this.#onError,
+    );
     if (this.#isInPlace()) this.#setAsideInstead();
     await awaitRoomForStop(this.#files, contents);
-    await this.#makeRoom(contents.essentialBytes, options.engine.bytesUsed());
+    const { essentialBytes = 0 } = contents;
+    await this.#makeRoom(
+      essentialBytes && essentialBytes + reserveBytes,
+      options.engine.bytesUsed(),
+    );
+  }
+
+  #setAsideReplicas(contents: CheckpointContents): void {
+    try {
+      this.#reportSetAside(this.#files.write(contents));
+      this.#startPolling();
+    } catch (error) {
+      const { logger } = this.#node().options.ports;
+      logger.error("cannot set aside the items of a reset shard", { reason: String(error) });
+    }
   }
 
   /** The last resort for a file that could not be retired. One that was read may be overwritten. */
@@ -117,13 +137,19 @@ export class CheckpointRetention {
     const { logger } = this.#node().options.ports;
     if (reason !== undefined)
       logger.error("cannot read the shutdown checkpoint; retrying", { reason });
-    const timer = setInterval(() => this.#poll(timer).catch(this.#onError), pollMs).unref();
-    this.#node().onStop(() => clearInterval(timer));
+    this.#startPolling();
+    this.#node().onStop(() => clearInterval(this.#timer));
   }
 
-  async #poll(timer: NodeJS.Timeout): Promise<void> {
+  #startPolling(): void {
+    clearInterval(this.#timer);
+    this.#timer = setInterval(() => this.#poll().catch(this.#onError), pollMs).unref();
+  }
+
+  async #poll(): Promise<void> {
     if (this.#current.pending !== undefined) this.#current.retry(this.#node());
-    if (!this.#isInPlace() && this.#files.folders().length === 0) clearInterval(timer);
+    const fileCount = this.#files.folders().length + this.#files.markers().length;
+    if (!this.#isInPlace() && fileCount === 0) clearInterval(this.#timer);
     // A review may take long to read a file, which a full disk cannot wait for.
     if (!this.#isReviewing) await this.#reviewAll().catch(this.#onError);
     const { options, journalReserveBytes } = this.#node();
@@ -131,7 +157,9 @@ export class CheckpointRetention {
     const isShort = this.#files.freeBytes() < reserveBytes + journalReserveBytes;
     this.#shortSince = isShort ? (this.#shortSince ?? now) : undefined;
     // ⚑ brief-shortage-deletes-nothing
-    if (now - (this.#shortSince ?? now) >= shortageMsMin) await this.#makeRoom();
+    if (now - (this.#shortSince ?? now) < shortageMsMin) return;
+    // Only a journal saves unevictable items while the node runs.
+    await this.#makeRoom(journalReserveBytes && journalReserveBytes + reserveBytes, 0);
   }
 
   async #reviewAll(): Promise<void> {
@@ -145,7 +173,9 @@ export class CheckpointRetention {
     try {
       for (const folder of this.#files.folders("retired")) await this.#review(folder, member);
       for (const folder of this.#files.folders("set-aside")) await this.#files.inventoryOf(folder);
-      this.#report(await this.#files.trim());
+      for (const marker of this.#files.markers()) {
+        if (await reportDeletion(marker, this.#node())) await this.#files.delete(dirname(marker));
+      }
     } finally {
       this.#isReviewing = false;
     }
@@ -178,17 +208,22 @@ export class CheckpointRetention {
   }
 
   /** After a failure, the next poll tries again. */
-  #retire(isNeeded = false): void {
-    if (!this.#isInPlace()) return;
-    const { file } = this.#current;
+  #retire(): void {
     try {
-      if (file.refusal !== undefined) this.#reportSetAside(this.#files.setAsideUnread());
-      else if (isNeeded || this.#mayBeNeeded()) this.#files.retire();
-      else file.discard?.();
-      this.#isRetired = true;
+      this.#move(false);
     } catch (error) {
       this.#onError(error);
     }
+  }
+
+  #move(isNeeded: boolean): void {
+    if (!this.#isInPlace()) return;
+    const { file } = this.#current;
+    // Without its summary, the file may still have intact parts.
+    if (file.summary === undefined) this.#reportSetAside(this.#files.setAsideUnread());
+    else if (isNeeded || this.#mayBeNeeded()) this.#files.retire();
+    else file.discard?.();
+    this.#isRetired = true;
   }
 
   #reportSetAside(path: string): void {
@@ -208,12 +243,11 @@ export class CheckpointRetention {
     return mayHaveLostData(copies, state) || holderOf(copies, state, member) !== "self";
   }
 
-  /** The arguments are the sizes of a new checkpoint, without and with its evictable items. */
-  async #makeRoom(essentialBytes = 0, allBytes = 0): Promise<void> {
-    const reserved = reserveBytes + this.#node().journalReserveBytes;
-    const wanted = reserved + Math.max(essentialBytes, allBytes);
+  /** @param allBytes the size of a new checkpoint with its evictable items */
+  async #makeRoom(essential: number, allBytes: number): Promise<void> {
+    const wanted = Math.max(essential, reserveBytes + this.#node().journalReserveBytes + allBytes);
     await this.#files
-      .makeRoom({ essential: reserved + essentialBytes, wanted })
+      .makeRoom({ essential, wanted })
       .then((reports) => this.#report(reports), this.#onError);
   }
 

@@ -1,11 +1,23 @@
 // The checkpoint files that no process will load any more. Each has a folder, first below `retired`
-// and, if the cluster has lost its data, below `set-aside`. Their number and space are limited.
+// and, if the cluster has lost its data, below `set-aside`.
 
-import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+} from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { writeCheckpointBlocking } from "../../../platform/checkpoint-file.js";
 import { freeBytesIn, lacksInodes } from "../../../platform/free-space.js";
 import { renameDurably, syncPathBlocking } from "../../../platform/sync-path.js";
+import type { CheckpointContents } from "../../../ports/checkpoints.js";
+import { writeMarker } from "./deletion-reports.js";
 import { type Inventory, readInventory } from "./inventory.js";
 
 type Stage = "retired" | "set-aside";
@@ -14,13 +26,15 @@ type Disk = {
   readonly readInventory: typeof readInventory;
 };
 
-/** The free bytes that are needed. Unflushed changes yield only to `essential`. */
+/**
+ * The free bytes that are needed. Data that may exist nowhere else yields only to `essential`,
+ * without which the node cannot start or save its unevictable items.
+ */
 export type SpaceNeed = { readonly essential: number; readonly wanted: number };
 
 const fileName = "copies";
+const markerName = "deleted";
 const stages: readonly Stage[] = ["retired", "set-aside"];
-/** For each stage, so that an ordinary restart displaces nothing that was set aside. */
-const filesMax = 2;
 const ranks = { evictable: 0, unevictable: 1, unflushed: 2 };
 
 export class OldCheckpoints {
@@ -47,11 +61,20 @@ export class OldCheckpoints {
 
   /** Includes the folders of `--rejoin`. */
   folders(stage?: Stage): string[] {
-    if (stage === undefined) return stages.flatMap((one) => this.folders(one));
+    return (stage === undefined ? stages : [stage]).flatMap((one) => this.#having(one, fileName));
+  }
+
+  /** The files that stand for deleted checkpoints whose loss is yet to be recorded. */
+  markers(): string[] {
+    const folders = stages.flatMap((stage) => this.#having(stage, markerName));
+    return folders.map((folder) => join(folder, markerName));
+  }
+
+  #having(stage: Stage, file: string): string[] {
     const root = join(this.#data, stage);
     try {
       const folders = existsSync(root) ? readdirSync(root).map((name) => join(root, name)) : [];
-      return folders.filter((folder) => existsSync(join(folder, fileName)));
+      return folders.filter((folder) => existsSync(join(folder, file)));
     } catch (error) {
       this.onUnreadable(error);
       return [];
@@ -94,8 +117,24 @@ export class OldCheckpoints {
     return target;
   }
 
+  /** Writes a checkpoint directly below `set-aside`, and returns its folder. */
+  write(contents: CheckpointContents): string {
+    const root = join(this.#data, "set-aside");
+    mkdirSync(root, { recursive: true, mode: 0o700 });
+    const folder = mkdtempSync(join(root, `checkpoint-${Date.now()}-`));
+    try {
+      writeCheckpointBlocking(folder, contents);
+    } catch (error) {
+      rmSync(folder, { recursive: true, force: true });
+      throw error;
+    }
+    for (const parent of [root, this.#data]) syncPathBlocking(parent);
+    return folder;
+  }
+
+  /** Deletes a folder's checkpoint, or its marker. */
   async delete(folder: string): Promise<void> {
-    await rm(join(folder, fileName), { force: true });
+    for (const name of [fileName, markerName]) await rm(join(folder, name), { force: true });
     // The folder of a removed node also has its journal, which only an operator deletes.
     if (basename(folder).startsWith("checkpoint-"))
       rmSync(folder, { recursive: true, force: true });
@@ -109,38 +148,30 @@ export class OldCheckpoints {
     return this.#inventories.get(name);
   }
 
-  /** Deletes the least valuable files above the limit, and returns a report for each. */
-  async trim(): Promise<string[]> {
+  /** Deletes files until there is room, and returns a report for each loss. Reads none of them. */
+  async makeRoom({ essential, wanted }: SpaceNeed): Promise<string[]> {
     const reports: string[] = [];
+    // The cluster is not known to lack the data of a retired file.
     for (const stage of stages) {
-      const folders = this.folders(stage);
-      if (folders.length <= filesMax) continue;
-      for (const folder of folders) await this.inventoryOf(folder);
-      for (const folder of this.#leastValuableFirst(folders).slice(0, -filesMax)) {
-        reports.push(await this.#sacrifice(folder, `at most ${filesMax} are kept`));
+      for (const folder of this.#leastValuableFirst(this.folders(stage))) {
+        const isNeeded = stage === "set-aside" || this.#rankOf(folder) !== ranks.evictable;
+        // ⚑ set-aside-yields-last
+        if (this.freeBytes() >= (isNeeded ? essential : wanted)) continue;
+        if (isNeeded) reports.push(this.#sacrifice(folder));
+        else await this.delete(folder);
       }
     }
     return reports;
   }
 
-  /** Deletes files until there is room, and returns a report for each. Reads none of them. */
-  async makeRoom({ essential, wanted }: SpaceNeed): Promise<string[]> {
-    const reports: string[] = [];
-    // The cluster is not known to lack the data of a retired file.
-    for (const folder of stages.flatMap((one) => this.#leastValuableFirst(this.folders(one)))) {
-      const needed = this.#rankOf(folder) === ranks.unflushed ? essential : wanted;
-      if (this.freeBytes() >= needed) continue;
-      reports.push(await this.#sacrifice(folder, "the node needs its disk space"));
-    }
-    return reports;
-  }
-
-  async #sacrifice(folder: string, reason: string): Promise<string> {
+  #sacrifice(folder: string): string {
     const mayBeUnflushed = this.#rankOf(folder) === ranks.unflushed;
     const what = mayBeUnflushed ? "unflushed database writes" : "some items";
-    await this.delete(folder);
+    // A new file might not fit.
+    renameSync(join(folder, fileName), join(folder, markerName));
+    writeMarker(join(folder, markerName), this.#inventories.get(basename(folder)));
     const loss = `it may have had the only copy of ${what}`;
-    return `deleted the old checkpoint in ${folder}, since ${reason}: ${loss}`;
+    return `deleted the old checkpoint in ${folder}, since the node needs its disk space: ${loss}`;
   }
 
   #leastValuableFirst(folders: readonly string[]): string[] {

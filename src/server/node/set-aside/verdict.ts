@@ -3,9 +3,9 @@
 
 import type { SealedReplicas } from "../../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../../core/control/state/control-state.js";
+import { isUnjournaled } from "../../../core/control/state/durable-namespaces.js";
 import { isEligible } from "../../../core/control/state/registry.js";
 import { overlapOf } from "../../../driver/journal/slot-ranges.js";
-import { isUnevictable } from "../../../model/namespace-config.js";
 import { hasMember, type Member, type Shard, type SlotRange } from "../../../model/shard-map.js";
 import { isColdStart, mayHaveUnflushed } from "../../../service/admin/removal-loss.js";
 import type { Inventory } from "./inventory.js";
@@ -79,10 +79,6 @@ function wasReset(shard: Shard, epoch: number, { losses }: ControlState): boolea
   return losses.some(
     (loss) => loss.toEpoch > epoch && (loss.isPromotion || loss.standby || isColdStart(loss)),
   );
-}
-
-function isUnjournaled({ config }: NamespaceRecord, { settings }: ControlState): boolean {
-  return isUnevictable(config) && (!config.durable || settings.journal === "off");
 }
 
 function shardsOf(range: SlotRange, { shards }: ControlState): Shard[] {

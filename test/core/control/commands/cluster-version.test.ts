@@ -79,7 +79,7 @@ it.each([1, 2])("keeps the defaults of a version %i cluster with its first prima
   if (from === 2) machine.must(raise(2));
   const maxBytes = machine.state.namespaces.get("default")?.config.maxBytes;
   machine.must(raise(supportedVersions.newest));
-  expect(defaultsOf(machine.state)).toEqual([0, false, false, false]);
+  expect(defaultsOf(machine.state)).toEqual([0, true, false, false]);
   const config = machine.state.namespaces.get("default")?.config;
   expect(config).toMatchObject({ maxBytes, maxStepElements: 0 });
   expect(machine.apply(raise(supportedVersions.newest))).toMatchObject({ code: "CONFLICT" });
