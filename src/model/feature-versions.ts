@@ -75,4 +75,6 @@ export const introducedIn = {
   lossTimes: 11,
   /** A `trusted_outage` of one minute, the former default, becomes `auto`. */
   automaticOutages: 11,
+  /** Durable namespaces are `insync`, and only `on_loss=empty` gives up on an absent journal. */
+  durableDefaults: 11,
 } as const;

@@ -351,7 +351,7 @@ const laterSettings = {
   durable: toggle("durable", {
     default: false,
     since: 4,
-    help: "journal writes to disk, and recover them if all replicas fail; needs `eviction=none`",
+    help: "journal writes to disk; needs `eviction=none`, and implies `write_concern=insync`",
   }),
   onLoss: choice<"restore" | "empty">("on_loss", ["restore", "empty"], {
     default: "restore",

@@ -180,6 +180,9 @@ function parseFields(
     if (read !== undefined) changes[key] = read;
     else problems.push(`${name}: ${quote(value)} is not ${rangeText(setting)}`);
   }
+  // An asynchronous write is acknowledged before it is in any journal.
+  const becomesDurable = changes.durable === true && !base.durable;
+  if (becomesDurable && base.writeConcern === "async") changes.writeConcern ??= "insync";
   const config: NamespaceConfig = { ...base, ...(changes as Partial<NamespaceConfig>) };
   problems.push(...check(config));
   return problems.length === 0 ? { ok: true, config } : { ok: false, problems };

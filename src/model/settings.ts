@@ -25,6 +25,9 @@ export type JournalMode = (typeof journalModes)[number];
 export const eventScopes = ["cluster", "node"] as const;
 export type EventScope = (typeof eventScopes)[number];
 
+/** The default of `recovery_timeout` before cluster version 11. */
+export const formerRecoveryTimeoutMs: Duration = 120_000;
+
 /** Cluster-wide settings. Durations are in milliseconds. */
 export const settings = struct({
   /** How long a primary may serve after each confirmation. */
@@ -101,7 +104,7 @@ export const settings = struct({
   autoSplit: since(3, flag, false),
   journal: since(4, enumOf<JournalMode>(journalModes), "written"),
   /** How long a closed shard waits for the journals of its last replicas; 0 means no limit. */
-  recoveryTimeoutMs: since(4, double(), 120_000),
+  recoveryTimeoutMs: since(4, double(), formerRecoveryTimeoutMs),
   /** The targets of this cluster's links, separated by commas (PROTOCOL §20). Empty means none. */
   links: since(4, text(), ""),
   /** Whose keys a cluster port announces in keyspace notifications. */
@@ -168,7 +171,8 @@ export function settingsForLease(leaseMs: Duration): Settings {
     autoSplit: false,
     autoVerify: true,
     journal: "written",
-    recoveryTimeoutMs: 120_000,
+    // Version 11 removes this limit, in a new cluster too.
+    recoveryTimeoutMs: formerRecoveryTimeoutMs,
     links: "",
     redisEvents: "cluster",
     removedLinks: [],

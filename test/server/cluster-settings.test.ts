@@ -53,7 +53,7 @@ describe("cachectl cluster", () => {
           auto_split: true,
           return_wait: 120_000,
           journal: "written",
-          recovery_timeout: 120_000,
+          recovery_timeout: 0,
           links: null,
           auto_verify: true,
           redis_events: "cluster",

@@ -11,6 +11,7 @@ import {
   offersOf,
   recoveryNotesOf,
   recoverySourceOf,
+  recoveryTimeoutOf,
 } from "../../core/control/state/recovery-source.js";
 import { isEligible } from "../../core/control/state/registry.js";
 import { unevictableWaitMs } from "../../core/control/state/unevictable-wait.js";
@@ -198,7 +199,7 @@ export class Recoveries {
     const { since, phase, survey, seenAt, waitedMs } = attempt;
     const isFailed = phase === "failed";
     if (recovery === undefined || (survey === undefined && !isFailed)) return undefined;
-    const { recoveryTimeoutMs } = this.#deps.state().settings;
+    const recoveryTimeoutMs = recoveryTimeoutOf(this.#deps.state(), shard);
     // Live nodes still need time to read their journals.
     const remainingMs = Math.max(
       recoveryTimeoutMs - waitedMs,

@@ -1,11 +1,13 @@
-// Blocks requests for durable namespaces while their shard awaits recovery from disk, or while its
-// primary's write-ahead log is not ready (PROTOCOL §21). Other namespaces are served as usual.
+// Blocks requests for unevictable namespaces while their shard awaits recovery from disk, and for
+// durable ones while its primary's write-ahead log is not ready (PROTOCOL §21). Caches are served
+// as usual.
 
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { durableIdsIn } from "../../core/control/state/durable-namespaces.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { DataRequest } from "../../model/data-request.js";
+import { isUnevictable } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { StoreNamespaces } from "../../model/shard-store.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
@@ -28,18 +30,18 @@ export class DurableGate {
     return shard?.recovery === undefined && this.#deps.journal.isReady;
   }
 
-  isClosed(namespace: string, { recovery, slots }: Shard): boolean {
+  /** The restore clears the shard again, which would lose the items that are written meanwhile. */
+  isClosed(namespace: string, { recovery }: Shard): boolean {
     if (recovery === undefined) return false;
-    const state = this.#deps.state();
-    const id = state.namespaces.get(namespace)?.id;
-    return id !== undefined && durableIdsIn(state, slots).includes(id);
+    const config = this.#deps.state().namespaces.get(namespace)?.config;
+    // ⚑ interim-stores-only-copies
+    return config !== undefined && isUnevictable(config);
   }
 
   /** Why the primary cannot run a request; `wait` means that it soon can. */
   blocker({ kind, namespace }: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
     if (shard === undefined || this.isOpen(shard)) return undefined;
     const { store, journal } = this.#deps;
-    // The restore clears the shard again, which would lose unflushed write-behind writes.
     // ⚑ closed-namespace-refuses
     if (this.isClosed(namespace, shard) || (shard.recovery && kind === "behind")) {
       return refusal(namespace, `shard ${shard.id} is recovering its durable data`);

@@ -14,6 +14,7 @@ import {
 } from "../../model/namespace-config.js";
 import { canonicalName, configFromApi, configTexts } from "../../model/namespace-schema.js";
 import type { PolicyNamespace, PolicyUser, SettingTexts } from "../../model/policy.js";
+import { parseSwitch } from "../../model/quantity.js";
 import { linksOf } from "../../model/settings.js";
 import { adminName, type Users } from "../../model/user.js";
 
@@ -93,6 +94,7 @@ function givenSettings(settings: SettingTexts): Set<string> {
     const parsed = configFromApi({ [field]: text }, defaultNamespaceConfig);
     given.add(name);
     if (name === "max_bytes") given.add("max_bytes_pct");
+    if (name === "durable" && parseSwitch(text.trim().toLowerCase())) given.add("write_concern");
     if (parsed.ok && parsed.config.maxBytesPct > 0) given.add("max_bytes");
     if (parsed.ok && parsed.config.trustedOutageAuto) given.add("trusted_outage");
   }

@@ -25,6 +25,6 @@ export async function durabilityWarning(
   return (
     `the source keeps its data in ${persistence}, but these namespaces are not durable and lose ` +
     `it if all replicas crash: ${volatile.join(", ")}. To journal one, run ` +
-    "`cachectl namespace set NAME eviction=none write_concern=insync durable=true --wait`"
+    "`cachectl namespace set NAME eviction=none durable=true --wait`"
   );
 }

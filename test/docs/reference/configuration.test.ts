@@ -29,13 +29,13 @@ const defaults: Readonly<Record<(typeof clusterSettingNames)[number], string | n
   lease: durationText(defaultSettings.leaseMs),
   copies: defaultSettings.copies,
   auto_upgrade: defaultSettings.autoUpgrade ? "on" : "off",
-  // A new cluster turns these on as it raises its version.
+  // A new cluster changes these as it raises its version.
+  recovery_timeout: "none",
   auto_voters: "on",
   auto_balance: "on",
   auto_split: "on",
   return_wait: durationText(defaultSettings.returnWaitMs),
   journal: defaultSettings.journal,
-  recovery_timeout: durationText(defaultSettings.recoveryTimeoutMs),
   links: defaultSettings.links || "none",
   auto_verify: "on",
   redis_events: defaultSettings.redisEvents,

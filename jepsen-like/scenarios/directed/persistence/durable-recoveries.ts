@@ -184,6 +184,56 @@ function lagging(journal: JournalMode): Directed {
   };
 }
 
+/** Kills the primary after its backup has missed a write. Returns it, once the shard is closed. */
+function loseNewestJournal(stage: Stage, written: AckedWrites): SimNode {
+  const { primary, backups } = rolesOfShard(stage, 0);
+  const keptApart = stage.others(primary);
+  for (const to of keptApart) stage.drop({ from: primary, to, replication: recordsOf(0) });
+  written.put("newest");
+  stage.eventually("its removal", () => !isInSync(stage, 0, backups[0]));
+  stage.kill(primary);
+  awaitInterim(stage);
+  return primary;
+}
+
+const newestAwaited: Directed = {
+  name: "durable-awaits-the-newest-journal",
+  rule: "§21 by default, an older journal is not restored while a member is absent",
+  knobs: knobsWith(2),
+  script(stage) {
+    const written = prepare(stage);
+    const index = indexOf(stage);
+    const member = loseNewestJournal(stage, written);
+    createDurable(stage, "sessions", { durable: "off" });
+    stage.runFor(130_000);
+    stage.demand(isClosed(stage), "I45", "the shard reopened without its newest journal");
+    stage.set("cache");
+    const session = setRequest("session", "", { namespace: "sessions" });
+    const answer = statusText(call(stage, stage.primary(0), session));
+    stage.demand(answer !== "STORED", "I44", "the restore would clear an unevictable item");
+    member.boot();
+    requireOutcome(stage, reopened(stage, index), "exact");
+    written.check();
+  },
+};
+
+const emptied: Directed = {
+  name: "durable-reopens-empty-by-itself",
+  rule: "§21 with on_loss=empty, an absent member is awaited for a limited time",
+  knobs: knobsWith(1),
+  script(stage) {
+    createDurable(stage, jobs, { on_loss: "empty" });
+    new AckedWrites(stage).fill(1);
+    const index = indexOf(stage);
+    stage.kill(stage.primary(0));
+    awaitInterim(stage);
+    stage.runFor(100_000);
+    stage.demand(isClosed(stage), "I45", "the member had no time to return");
+    requireOutcome(stage, reopened(stage, index, 30_000), "lost");
+    new AckedWrites(stage).fill(1).check();
+  },
+};
+
 const departed: Directed = {
   name: "durable-departed-member",
   rule: "§21 a primary acknowledges without a restarted member only after removing it",
@@ -256,6 +306,8 @@ export const durableRecoveryScenarios: readonly Directed[] = [
   abandoned,
   lagging("written"),
   lagging("off"),
+  newestAwaited,
+  emptied,
   departed,
   resharded,
 ];

@@ -82,7 +82,7 @@ export const diskFaults = {
       node.terminate();
       if (!(await node.ended(stopMsMax))) await node.kill();
     };
-    // Shortened, so that the last node misses it.
+    // A limit that the last node misses.
     await cluster.operator.setCluster({ recovery_timeout: "1s" });
     await stop(first);
     await delay(1500);
@@ -90,7 +90,7 @@ export const diskFaults = {
     const late = random.pick([second, second, first, spare]);
     await bootAllBut(context, late);
     const whom = `${first.id} stops first, and ${late.id} boots last`;
-    const undo = (): Promise<void> => cluster.operator.setCluster({ recovery_timeout: "2m" });
+    const undo = (): Promise<void> => cluster.operator.setCluster({ recovery_timeout: "none" });
     return { ...restartOfAll, outcome: installed(whom, [first, second, spare], 0, undo) };
   },
 } as const satisfies Record<string, Fault>;

@@ -7,10 +7,13 @@ import {
   defaultNamespaceName,
   initialNamespaceConfig,
 } from "../../../model/namespace-config.js";
+import { formerRecoveryTimeoutMs } from "../../../model/settings.js";
 import type { NamespaceRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
+import { durableNamespaces } from "../state/durable-namespaces.js";
 import { autoSizeDefaultNamespace, moveDatabasesToPool, resizeAutoNamespaces } from "./budget.js";
 import type { CommandResult, RaiseVersion } from "./command.js";
+import { replaceConfig } from "./namespaces.js";
 import { backfillNewcomers } from "./newcomers.js";
 import { done, refused } from "./outcome.js";
 
@@ -29,7 +32,7 @@ export function applyRaiseVersion(draft: Draft, { to, reason }: RaiseVersion): C
   return done(draft, to);
 }
 
-/** Only a new cluster gets new defaults: the users of an existing one rely on its behavior. */
+/** An existing cluster keeps its defaults, on which its users rely, unless they lose data. */
 export function migrate(
   draft: Draft,
   to: ClusterVersion,
@@ -52,6 +55,18 @@ export function migrate(
   if (crosses(introducedIn.automaticOutages)) {
     for (const namespace of draft.namespaces.values()) useAutomaticTrustedOutage(draft, namespace);
   }
+  if (crosses(introducedIn.durableDefaults)) useDurableDefaults(draft);
+}
+
+/** The former defaults lost acknowledged writes of durable namespaces. */
+function useDurableDefaults(draft: Draft): void {
+  for (const namespace of durableNamespaces(draft)) {
+    const { config } = namespace;
+    if (config.writeConcern !== "async") continue;
+    replaceConfig(draft, namespace, { ...config, writeConcern: "insync" });
+  }
+  if (draft.settings.recoveryTimeoutMs !== formerRecoveryTimeoutMs) return;
+  draft.changeSettings({ ...draft.settings, recoveryTimeoutMs: 0 });
 }
 
 /** Long operations no longer block their node, so the former default cap has lost its purpose. */

@@ -20,7 +20,7 @@ export function policyOf({ settings, namespaces, users }: ControlState): Policy 
     cluster: omitDefaults(regionDefaults, clusterTexts(settings)),
     namespaces: Array.from(namespaces.values(), (record) => ({
       name: record.name,
-      settings: omitDefaults(namespaceDefaults, namespaceTexts(record)),
+      settings: omitNamespaceDefaults(namespaceTexts(record)),
     })),
     users: [...users.values()]
       .filter(({ name }) => name !== adminName)
@@ -46,9 +46,10 @@ function changesOf<T>(
     const [from, to] = [before.get(name), after.get(name)];
     if (from === to) return [];
     const action = from === undefined ? "create" : to === undefined ? "delete" : "update";
-    const hidden = action === "update" ? {} : namespaceDefaults;
-    const texts = (one: T | undefined) =>
-      one === undefined ? {} : omitDefaults(hidden, textsOf(one));
+    const texts = (one: T | undefined) => {
+      const all = one === undefined ? {} : textsOf(one);
+      return action === "update" ? all : omitNamespaceDefaults(all);
+    };
     const fields = fieldChanges(texts(from), texts(to));
     return action === "update" && fields.length === 0 ? [] : [{ kind, name, action, fields }];
   });
@@ -56,6 +57,12 @@ function changesOf<T>(
 
 /** The size is always shown, since its default depends on the namespace. */
 const namespaceDefaults: SettingTexts = { ...configTexts(newNamespaceConfig), max_bytes: "" };
+
+/** A durable namespace always shows its write concern, whose default depends on the release. */
+function omitNamespaceDefaults(texts: SettingTexts): SettingTexts {
+  const shown = texts["durable"] === "true" && { write_concern: "" };
+  return omitDefaults({ ...namespaceDefaults, ...shown }, texts);
+}
 
 function namespaceTexts(record: NamespaceRecord): SettingTexts {
   const { config } = record;

@@ -2,11 +2,12 @@
 // nodes to wait for (PROTOCOL §21). The choice depends only on the control state, so all nodes
 // agree.
 
+import type { Duration } from "../../../base/time.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { NodeId } from "../../../model/ids.js";
 import type { RecoveryOffer as PlainOffer, Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "./control-state.js";
-import { hasItemsIn } from "./durable-namespaces.js";
+import { durableNamespaces, hasItemsIn } from "./durable-namespaces.js";
 import { isEligible, memberOf } from "./registry.js";
 
 type Offer = PlainOffer & { readonly problem: string | undefined };
@@ -17,7 +18,29 @@ export type RecoverySource =
   | { readonly kind: "empty" }
   | { readonly kind: "wait"; readonly nodes: readonly NodeId[] };
 
-type Cluster = Pick<ControlState, "nodes" | "settings" | "clusterVersion">;
+type Cluster = Pick<ControlState, "nodes" | "settings" | "clusterVersion" | "namespaces">;
+
+/** Replaces an unlimited `recovery_timeout` once the loss is accepted. */
+const acceptedLossWaitMs: Duration = 120_000;
+
+/**
+ * How long a closed shard waits for journals; 0 means no limit. Even an accepted loss leaves the
+ * nodes time to start and to read their journals, which may avoid it.
+ */
+export function recoveryTimeoutOf(cluster: Cluster, shard: Shard): Duration {
+  const isAccepted = shard.recovery?.isForced === true || prefersEmpty(cluster, shard);
+  // ⚑ only-accepted-loss-times-out
+  const defaultMs = isAccepted ? acceptedLossWaitMs : 0;
+  return cluster.settings.recoveryTimeoutMs || defaultMs;
+}
+
+/** Whether all closed namespaces of the shard have `on_loss=empty`. */
+function prefersEmpty(cluster: Cluster, { recovery }: Shard): boolean {
+  if (cluster.clusterVersion < introducedIn.durableDefaults) return false;
+  return durableNamespaces(cluster).every(
+    ({ id, config }) => config.onLoss === "empty" || !recovery?.namespaces.includes(id),
+  );
+}
 
 export function recoverySourceOf(cluster: Cluster, shard: Shard): RecoverySource {
   const { nodes, clusterVersion } = cluster;
@@ -47,11 +70,10 @@ export function recoverySourceOf(cluster: Cluster, shard: Shard): RecoverySource
   if (unanswered.length > 0 && !recovery.isOverdue) return { kind: "wait", nodes: unanswered };
 
   const [best] = ranked;
-  // Without any offer, only an operator may accept the data loss.
+  // Without any offer, the timeout alone does not accept the loss of everything.
+  const hasGivenUp = recovery.isOverdue && (best !== undefined || prefersEmpty(cluster, shard));
   // ⚑ members-are-awaited
-  if (awaited.length > 0 && (!recovery.isOverdue || best === undefined)) {
-    return { kind: "wait", nodes: awaited };
-  }
+  if (awaited.length > 0 && !hasGivenUp) return { kind: "wait", nodes: awaited };
   const damaged = unrepairableNodes(shard, responses, best);
   // ⚑ damage-awaits-the-operator
   if (damaged.length > 0 && !recovery.isForced) return { kind: "wait", nodes: damaged };
