@@ -30,6 +30,7 @@ import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-cod
 import type { ProgressBar } from "../output/progress.js";
 import { countText, table } from "../output/table.js";
 import { argument, durationOption, type RegisterVerb } from "../verb.js";
+import { openNamespace } from "./namespace-recover.js";
 
 type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly follow?: boolean;
@@ -171,11 +172,35 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
   context.emit(reports, () => reportText(reports));
   const targets = reports.map(({ namespace }) => namespace);
   if (isServer) await warnOfWeakerTargets(context, options, targets);
+  await openRestored(context, reports, flags.allowIncomplete === true);
   if (!flags.allowIncomplete && reports.some(({ missing }) => missing > 0)) {
     context.note("cachectl: imported keys were evicted; use --allow-incomplete to accept that");
     return exitCodes.failed;
   }
   return reports.some(({ skipped }) => skipped > 0) ? exitCodes.failed : exitCodes.ok;
+}
+
+/** Opens the namespaces that a recovery has closed, unless their import may have to be repeated. */
+async function openRestored(
+  context: Context,
+  reports: readonly DatabaseReport[],
+  allowsMissing: boolean,
+): Promise<void> {
+  for (const { name, awaitsImport } of await context.client.admin.namespaces()) {
+    if (!awaitsImport) continue;
+    const own = reports.filter(({ namespace }) => namespace === name);
+    const isComplete = own.every(
+      ({ skipped, missing }) => skipped === 0 && (allowsMissing || missing === 0),
+    );
+    if (own.length > 0 && isComplete) {
+      await context.change(`opening ${name}`, openNamespace(context, name));
+      context.note(`namespace ${name} is restored, and serves requests again`);
+    } else {
+      const remedy = `import its ${own.length > 0 ? "remaining " : ""}items`;
+      const command = `cachectl namespace recover ${name}`;
+      context.note(`warning: namespace ${name} stays closed: ${remedy}, or run \`${command}\``);
+    }
+  }
 }
 
 async function warnOfWeakerTargets(

@@ -27,6 +27,7 @@ type RecoveryResult = {
   readonly namespaces: readonly string[];
   readonly nodes: readonly string[];
   readonly journalFiles: number;
+  readonly closed: readonly string[];
 };
 
 export function addRecover(raft: Command, register: RegisterVerb): void {
@@ -46,6 +47,7 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
     const recovered = run(options);
     return context.emit(recovered, () => {
       const others = recovered.nodes.filter((node) => node !== id).join(", ") || "none";
+      const closed = recovered.closed.join(", ");
       const contents =
         recovered.journalFiles > 0 ? "with the durable data of that node" : "all empty";
       const text = propertyTable([
@@ -53,6 +55,7 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
         ["log index", recovered.index],
         ["shards", `${recovered.shards}, ${contents}`],
         ["namespaces", recovered.namespaces.join(", ")],
+        ...(closed === "" ? [] : [["closed until imported", closed] as const]),
         ["nodes to rejoin", others],
       ]);
       const result = `recovered the cluster into ${data}`;

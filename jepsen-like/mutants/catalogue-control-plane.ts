@@ -1,7 +1,7 @@
 // Mutation tests for the control plane apart from leases (PROTOCOL §2, R7, §8, §9): propagation of
 // settings, admin requests, checksums, and the stream of shard map updates.
 
-import { alwaysFalse, dropped, replaced, valued, without } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const controlPlaneMutants: readonly Mutant[] = [
@@ -65,6 +65,22 @@ export const controlPlaneMutants: readonly Mutant[] = [
     change: dropped,
     scenarios: ["recovery-old-voter", "recovery-late-request"],
     seedsMax: 5,
+  },
+  {
+    name: "recovery-opens-everything",
+    rule: "§11 a recovery closes the unevictable namespaces that it leaves empty",
+    at: "recovery-awaits-the-import",
+    change: alwaysTrue,
+    scenarios: ["recovery-awaits-the-import"],
+    seedsMax: 3,
+  },
+  {
+    name: "served-before-the-import",
+    rule: "§11 a namespace that awaits its import serves only the importer",
+    at: "only-the-importer-is-served",
+    change: dropped,
+    scenarios: ["recovery-awaits-the-import"],
+    seedsMax: 3,
   },
   {
     name: "recovery-in-old-indexes",

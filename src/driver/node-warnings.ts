@@ -26,6 +26,7 @@ const lifetimesMs = {
   operation_stalled: checkedMs,
   node_starved: checkedMs,
   data_lost: checkedMs,
+  import_awaited: checkedMs,
 } as const satisfies Record<string, Duration>;
 
 export type WarningKind = keyof typeof lifetimesMs;

@@ -125,6 +125,7 @@ export declare const Namespace_id = 6;
 export declare const Namespace_readModeWaits = 7;
 export declare const Namespace_missedFlush = 8;
 export declare const Namespace_lostSlots = 9;
+export declare const Namespace_awaitsImport = 10;
 export declare const Namespace_asOf = 15;
 export declare const AsOf_node = 1;
 export declare const AsOf_confirmed = 2;

@@ -125,6 +125,7 @@ export const Namespace_id = 6;
 export const Namespace_readModeWaits = 7;
 export const Namespace_missedFlush = 8;
 export const Namespace_lostSlots = 9;
+export const Namespace_awaitsImport = 10;
 export const Namespace_asOf = 15;
 export const AsOf_node = 1;
 export const AsOf_confirmed = 2;

@@ -3275,6 +3275,9 @@ export namespace cache {
             /** The slots in which it has lost data since the cutover of its import. */
             lostSlots: cache.v1.SlotRange[];
 
+            /** A disaster recovery has closed it until its items are imported; see RecoverNamespace. */
+            awaitsImport: boolean;
+
             /** Only in the response of GetNamespace. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -3336,6 +3339,9 @@ export namespace cache {
 
                 /** The slots in which it has lost data since the cutover of its import. */
                 lostSlots?: (cache.v1.SlotRange.$Properties[]|null)|undefined;
+
+                /** A disaster recovery has closed it until its items are imported; see RecoverNamespace. */
+                awaitsImport?: (boolean|null)|undefined;
 
                 /** Only in the response of GetNamespace. */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;

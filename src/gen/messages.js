@@ -5012,6 +5012,7 @@ export const cache = $root.cache = (() => {
             Namespace.prototype.readModeWaits = false;
             Namespace.prototype.missedFlush = false;
             Namespace.prototype.lostSlots = $util.emptyArray;
+            Namespace.prototype.awaitsImport = false;
             Namespace.prototype.asOf = null;
 
             Namespace.create = function(properties) {
@@ -5044,6 +5045,8 @@ export const cache = $root.cache = (() => {
                 if (message.lostSlots != null && message.lostSlots.length)
                     for (let i = 0; i < message.lostSlots.length; ++i)
                         $root.cache.v1.SlotRange.encode(message.lostSlots[i], writer.uint32(74).fork(), _depth + 1).ldelim();
+                if (message.awaitsImport != null && $Object.hasOwnProperty.call(message, "awaitsImport") && message.awaitsImport !== false)
+                    writer.uint32(80).bool(message.awaitsImport);
                 if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf"))
                     $root.cache.v1.AsOf.encode(message.asOf, writer.uint32(122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -5154,6 +5157,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.lostSlots && message.lostSlots.length))
                                 message.lostSlots = [];
                             message.lostSlots.push($root.cache.v1.SlotRange.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.awaitsImport = value;
+                            else
+                                delete message.awaitsImport;
                             continue;
                         }
                     case 15: {

@@ -131,7 +131,7 @@ export const errorTable = {
     redisPrefix: "NOREPLICAS",
     meaning:
       "Too few replicas are in sync for `min_in_sync`, write-behind or `survive=region`; or a " +
-      "durable namespace is recovering or cannot write its journal. Run `cachectl status`.",
+      "namespace awaits its recovery or cannot write its journal. Run `cachectl status`.",
   },
   INDETERMINATE: {
     outcome: "indeterminate",

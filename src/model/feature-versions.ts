@@ -77,4 +77,6 @@ export const introducedIn = {
   automaticOutages: 11,
   /** Durable namespaces are `insync`, and only `on_loss=empty` gives up on an absent journal. */
   durableDefaults: 11,
+  /** A recovered cluster keeps its unevictable namespaces closed until they are imported. */
+  awaitedImports: 11,
 } as const;

@@ -17,6 +17,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../src/sdk/index.js";
 import { discardIfRemoved, markRemoved } from "../../src/server/node/rejoin.js";
+import { RdbFile } from "../../src/workers/importer/rdb-file.js";
 import { type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { codeBlocks, shellCommands } from "../docs/code-blocks.js";
@@ -184,6 +185,41 @@ it.each([
   const child = execFile(process.execPath, args);
   child.stdout?.destroy();
   expect(await once(child, "exit")).toEqual([code, null]);
+});
+
+it("keeps unevictable namespaces closed until they are imported or opened", async () => {
+  const [backup, items] = [join(folder, "closed.backup"), join(folder, "closed.rdb")];
+  await start("--id", "n1", "--data", "lost");
+  await run("namespace", "create", "logins", "eviction=none", "durable=true", "max_bytes=4mb");
+  await run("namespace", "create", "carts", "eviction=volatile-lru", "max_bytes=4mb", "--wait");
+  await run("set", "-n", "logins", "user", "Ada");
+  {
+    await using client = await connect({ endpoints: [address] });
+    await client.namespace("logins").getOrLoad("loaded", () => Buffer.from("row"));
+  }
+  await run("cluster", "backup", backup);
+  await run("export", "rdb", items);
+  const paths = ["--from-snapshot", backup, "--data", join(folder, "closed"), "--id", "n1"];
+  expect(await run("raft", "recover", ...paths)).toMatch(/closed until imported +carts, logins/);
+  await start("--id", "n1", "--data", "closed");
+  await expectOutput(/^healthy.*namespace logins is closed .*namespace recover logins/s, "health");
+  await run("set", "page", "text");
+  for (const line of ["delete user", "get user", "keys", "invalidate --tag team"]) {
+    const flags = ["-n", "logins", "--endpoints", address, "--timeout", "1s"];
+    const { code, err } = await cachectl([...line.split(" "), ...flags]);
+    expect([line, code, err]).toEqual([line, 1, expect.stringContaining("logins is closed")]);
+  }
+
+  const imported = await attempt("import", items, "--namespace", "logins");
+  expect(imported).toMatchObject({ code: 0, err: expect.stringContaining("carts stays closed") });
+  expect(await run("get", "-n", "logins", "user")).toContain("Ada");
+  // The loaded value is still one: only such a value becomes stale after an outage.
+  await run("export", "rdb", items, "--namespace", "logins");
+  using file = await RdbFile.open(items, {});
+  expect(Array.from(file.keys(), ({ state }) => state)).toContain("loaded");
+  expect(await run("namespace", "recover", "carts")).toContain("carts is open");
+  await run("set", "-n", "carts", "cart", "book");
+  expect(await run("health")).not.toContain("closed");
 });
 
 it("keeps a client working when a volume snapshot is restored directly", async () => {

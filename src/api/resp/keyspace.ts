@@ -178,9 +178,12 @@ export class Keyspace {
       const text = `namespace ${namespace} is recovering its durable data; see cachectl status`;
       return new CacheError("NOT_ENOUGH_REPLICAS", text);
     }
+    const isClosed = this.#options.node.state.namespaces.get(namespace)?.awaitsImport === true;
     const estimate =
       client.kind === "cluster" ? this.#localCount(namespace) : await this.#clusterCount(namespace);
     if (estimate instanceof CacheError || estimate > exactCountMax) return estimate;
+    // Not even an importer can scan a closed namespace.
+    if (isClosed && client.copiesKeys) return estimate;
     const keys = await this.all(client, allKeysFilter);
     return keys instanceof CacheError ? keys : keys.length;
   }

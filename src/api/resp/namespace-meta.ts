@@ -19,6 +19,8 @@ export type NamespaceMeta = {
   /** Whether the source server of an import runs its commands. */
   readonly isRelayed: boolean;
   readonly isImported: boolean;
+  /** Whether an importer's requests must be steps, which links and closed namespaces recognize. */
+  readonly marksCopies: boolean;
   /** Whether the namespace does not exist yet because its database has never been written. */
   readonly isUnused: boolean;
   /** Whether writes produce keyspace notifications that may have subscribers. */
@@ -88,6 +90,7 @@ export class NamespaceMetaCache {
       tag,
       isRelayed: imports.relays(name),
       isImported: imports.phaseOf(name) !== undefined,
+      marksCopies: record?.awaitsImport === true || config.link === "writes",
       isUnused: databases.isUnused(name),
       emitsEvents: hasCommandEvents(config.keyspaceEvents) ? hasEventSubscribers : never,
       isSynced: config.durable && settings.journal === "synced",

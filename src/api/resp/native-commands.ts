@@ -37,7 +37,7 @@ export function runNative(
   if (!isWrite || meta.config.writePolicy === "cache") {
     if (tracker !== undefined && (!isWrite || filtersOwnWrites(tracker))) return undefined;
     if (isWrite && meta.emitsEvents()) return undefined;
-    if (client.copiesKeys && meta.config.link === "writes") return undefined;
+    if (client.copiesKeys && meta.marksCopies) return undefined;
   }
   const request = nativeRequest(command.name, args, client);
   if (request === undefined) return undefined;

@@ -2,6 +2,7 @@
 // permanently lost its quorum.
 
 import { encodeControlState } from "../../core/control/codec.js";
+import { withAwaitedImports } from "../../core/control/commands/awaited-imports.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { generationStep, recoveredState } from "../../core/control/state/recovery.js";
 import type { GroupMember } from "../../core/raft/membership.js";
@@ -23,7 +24,12 @@ export type RecoveredCluster = { readonly batch: StoreBatch; readonly state: Con
  */
 export function recoverCluster(
   stored: StoredLog,
-  next: { readonly self: GroupMember; readonly unique: string; readonly at: number },
+  next: {
+    readonly self: GroupMember;
+    readonly unique: string;
+    readonly at: number;
+    readonly hasJournal: boolean;
+  },
 ): RecoveredCluster {
   const { state: lost, term: lostTerm } = replayStoredLog(stored);
   if (lost.clusterId === undefined)
@@ -33,7 +39,8 @@ export function recoverCluster(
   // ⚑ recovery-above-old-terms
   const lastTerm = term(lostTerm + generationStep);
   const clusterId = successorId(lost.clusterId, next.unique);
-  const state = recoveredState(lost, { clusterId, at: next.at, index: lastIndex });
+  const recovered = recoveredState(lost, { clusterId, at: next.at, index: lastIndex });
+  const state = withAwaitedImports(recovered, next);
   const membership = { voters: [next.self], learners: [] };
   const first = makeSnapshot({ lastIndex, lastTerm, membership, state: encodeControlState(state) });
   const promised = { commitIndex: lastIndex, lastDurableIndex: lastIndex };

@@ -1,13 +1,18 @@
-// Blocks requests for unevictable namespaces while their shard awaits recovery from disk, and for
-// durable ones while its primary's write-ahead log is not ready (PROTOCOL §21). Caches are served
-// as usual.
+// Blocks requests for unevictable namespaces while their items are yet to be restored: from disk
+// (PROTOCOL §21), or by an import after a disaster recovery (§11). Durable ones also need the
+// primary's write-ahead log to be ready. Caches are served as usual.
 
+import {
+  awaitedImportText,
+  namespacesAwaitingImport,
+} from "../../core/control/state/awaited-imports.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { durableIdsIn } from "../../core/control/state/durable-namespaces.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { DataRequest } from "../../model/data-request.js";
 import { isUnevictable } from "../../model/namespace-config.js";
+import { unconditionalStamp } from "../../model/sequence.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { StoreNamespaces } from "../../model/shard-store.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
@@ -27,24 +32,27 @@ export class DurableGate {
 
   /** Whether requests can skip {@link blocker}. */
   isOpen(shard: Shard | undefined): boolean {
-    return shard?.recovery === undefined && this.#deps.journal.isReady;
+    if (shard?.recovery !== undefined || !this.#deps.journal.isReady) return false;
+    return namespacesAwaitingImport(this.#deps.state()).length === 0;
   }
 
-  /** The restore clears the shard again, which would lose the items that are written meanwhile. */
-  isClosed(namespace: string, { recovery }: Shard): boolean {
-    if (recovery === undefined) return false;
-    const config = this.#deps.state().namespaces.get(namespace)?.config;
-    // ⚑ interim-stores-only-copies
-    return config !== undefined && isUnevictable(config);
+  /** Whether no replica may serve the request. */
+  isClosed(request: DataRequest, shard: Shard): boolean {
+    return this.#awaitsRestore(request, shard) || this.#awaitsImport(request);
   }
 
   /** Why the primary cannot run a request; `wait` means that it soon can. */
-  blocker({ kind, namespace }: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
+  blocker(request: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
     if (shard === undefined || this.isOpen(shard)) return undefined;
     const { store, journal } = this.#deps;
+    const { namespace } = request;
     // ⚑ closed-namespace-refuses
-    if (this.isClosed(namespace, shard) || (shard.recovery && kind === "behind")) {
+    if (this.#awaitsRestore(request, shard)) {
       return refusal(namespace, `shard ${shard.id} is recovering its durable data`);
+    }
+    // ⚑ only-the-importer-is-served
+    if (this.#awaitsImport(request)) {
+      return new CacheError("NOT_ENOUGH_REPLICAS", awaitedImportText(namespace));
     }
     const id = store.resolve(namespace)?.id;
     // ⚑ unready-journal-refuses
@@ -60,6 +68,28 @@ export class DurableGate {
     const isSame = namespaces.join() === this.#deps.store.durable.join();
     return isSame ? undefined : { kind: "durable", namespaces };
   }
+
+  /** The restore clears the shard again, which would lose what is written meanwhile. */
+  #awaitsRestore({ kind, namespace }: DataRequest, { recovery }: Shard): boolean {
+    if (recovery === undefined) return false;
+    const config = this.#deps.state().namespaces.get(namespace)?.config;
+    // ⚑ interim-stores-only-copies
+    const isIrreplaceable = config !== undefined && isUnevictable(config);
+    return isIrreplaceable || kind === "behind";
+  }
+
+  #awaitsImport(request: DataRequest): boolean {
+    const state = this.#deps.state();
+    if (namespacesAwaitingImport(state).length === 0 || isImport(request)) return false;
+    return state.namespaces.get(request.namespace)?.awaitsImport === true;
+  }
+}
+
+/** An importer copies keys with local steps, and loaded values with an unconditional stamp. */
+function isImport(request: DataRequest): boolean {
+  if (request.kind === "step") return request.local === true;
+  if (request.kind !== "set") return false;
+  return request.loadStamp === unconditionalStamp && request.ignoreDeletes === true;
 }
 
 function refusal(namespace: string, why: string): CacheError {

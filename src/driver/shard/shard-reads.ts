@@ -113,7 +113,7 @@ export class ShardReads {
     const record = this.#driver.record;
     if (namespace === undefined || record === undefined) return undefined;
     // ⚑ closed-replica-is-silent
-    if (this.#gate.isClosed(request.namespace, record)) return undefined;
+    if (this.#gate.isClosed(request, record)) return undefined;
     // ⚑ removed-replica-is-silent
     if (this.#replica.role() === "none" || !this.#replica.position().complete) return undefined;
     const shardTime = Math.max(this.#replica.shardTime(now), atLeast) as ShardTime;

@@ -162,6 +162,8 @@ export type NamespaceView = {
   readonly readModeWaits: boolean;
   /** Set if it skipped a link's flush during its import, until that is repeated or dismissed. */
   readonly hasMissedFlush?: boolean;
+  /** Set while a disaster recovery keeps it closed. `recoverNamespace` opens it. */
+  readonly awaitsImport?: boolean;
   /** The inclusive ranges of slots in which it has lost data since the cutover of its import. */
   readonly lostSlots?: readonly { readonly lo: number; readonly hi: number }[];
 };
@@ -389,6 +391,7 @@ export function namespaceViewOf(namespace: cache.v1.Namespace.$Properties): Name
     config: configOf(namespace.config ?? {}),
     readModeWaits: namespace.readModeWaits ?? false,
     ...(namespace.missedFlush && { hasMissedFlush: true }),
+    ...(namespace.awaitsImport && { awaitsImport: true }),
     ...(lostSlots.length > 0 && { lostSlots }),
   };
 }

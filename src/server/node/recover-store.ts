@@ -4,6 +4,7 @@
 
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { namespacesAwaitingImport } from "../../core/control/state/awaited-imports.js";
 import { decodeBackup } from "../../driver/raft/cluster-backup.js";
 import { recoverCluster, replayStoredLog } from "../../driver/raft/recover-cluster.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -30,6 +31,8 @@ export type RecoveredStore = {
   readonly nodes: readonly string[];
   /** The journal files that were copied, from which durable namespaces recover. */
   readonly journalFiles: number;
+  /** The namespaces that reject requests until their items are imported. */
+  readonly closed: readonly string[];
 };
 
 /**
@@ -74,12 +77,12 @@ export async function recoverStore(
   const opened = await openUnfinishedStore(to);
   try {
     const { storeId } = opened;
-    const next = { self: { id, storeId }, unique: randomIdentity.unique(), at: Date.now() };
-    const { batch, state } = recoverCluster(lost.stored, next);
     const journalFiles =
       lost.storeId === undefined || journal === "skip"
         ? 0
         : await adoptJournal({ data: from, storeId: lost.storeId }, { data: to, storeId });
+    const next = { self: { id, storeId }, unique: randomIdentity.unique(), at: Date.now() };
+    const { batch, state } = recoverCluster(lost.stored, { ...next, hasJournal: journalFiles > 0 });
     await new Promise<void>((resolve, reject) => {
       opened.store.write(batch, (error) => (error ? reject(new Error(error.message)) : resolve()));
     });
@@ -91,6 +94,7 @@ export async function recoverStore(
       namespaces: [...state.namespaces.keys()],
       nodes: [...state.nodes.keys()],
       journalFiles,
+      closed: namespacesAwaitingImport(state),
     };
   } finally {
     await opened.close();

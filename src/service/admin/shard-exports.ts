@@ -5,6 +5,7 @@
 import { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
+import { awaitedImportText } from "../../core/control/state/awaited-imports.js";
 import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
 import type { StreamRecord } from "../../core/replication/message.js";
 import { encodeStreamRecord, estimatedSize } from "../../core/replication/stream-record.js";
@@ -144,6 +145,8 @@ export class ShardExports {
       throw unknownNamespace(name);
     }
     if (!hasItemsIn(namespace, slots)) return undefined;
+    if (namespace.awaitsImport)
+      throw new CacheError("NOT_ENOUGH_REPLICAS", awaitedImportText(name));
     if (recovery === undefined || !namespace.config.durable) return namespace.id;
     const text = `namespace ${name} is recovering its durable data; see cachectl status`;
     throw new CacheError("NOT_ENOUGH_REPLICAS", text);

@@ -3,6 +3,10 @@
 // the leader reports those that concern the whole cluster.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
+import {
+  awaitedImportText,
+  namespacesAwaitingImport,
+} from "../../core/control/state/awaited-imports.js";
 import type { MoveRecord } from "../../core/control/state/operation.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { Warning } from "../../driver/node-warnings.js";
@@ -52,7 +56,7 @@ export class HealthWatch {
     const ofSteps = this.#operations.checkSteps(state, elapsedMs);
     if (node.leader === node.self) {
       found.push(...lostData(state, options.ports.clock.wall()), ...starvedNodes(state));
-      found.push(...ofJobs, ...ofSteps);
+      found.push(...this.#awaitedImports(), ...ofJobs, ...ofSteps);
       this.#updateRegistrations(now);
     }
     found.push(
@@ -60,6 +64,16 @@ export class HealthWatch {
       ...this.#operations.checkTransfers(state, (move) => this.#transferOf(move), elapsedMs),
     );
     for (const warning of found) warnings.raise(warning, now);
+  }
+
+  /** These leave the cluster healthy, since its nodes must be ready before the import can run. */
+  #awaitedImports(): Warning[] {
+    const { node } = this.#deps;
+    return namespacesAwaitingImport(node.state).map((name) => ({
+      kind: "import_awaited",
+      text: awaitedImportText(name),
+      isResolved: () => !node.state.namespaces.get(name)?.awaitsImport,
+    }));
   }
 
   #originFacts(now: Instant): OriginFacts {

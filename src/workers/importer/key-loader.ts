@@ -4,6 +4,7 @@
 import { displayKey } from "../../base/display-key.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
+import { unconditionalStamp } from "../../model/sequence.js";
 import { isOutageAuto } from "../../model/trusted-outage.js";
 import type { KeyCommand, KeyContent } from "../../redis/rdb/key-content.js";
 import { type Cluster, clusterAsRedis } from "./cluster-side.js";
@@ -224,12 +225,11 @@ export class KeyLoader implements Disposable {
     if (loadedValue === undefined || hasOrigin(target.config)) return false;
     const items = this.#deps.cache.namespace(target.report.namespace);
     try {
-      const found = await items.lookup(key, { readMode: "linearizable" });
       const { stored } = await items.set(key, loadedValue, {
         tags,
         ttl: expiresAt === undefined ? "none" : `${Math.max(1, expiresAt - Date.now())}ms`,
         ttlJitterPct: 0,
-        loadStamp: found.status === "MISS" ? found.loadStamp : found.version,
+        loadStamp: unconditionalStamp,
         ignoreDeletes: true,
         ifAbsent: this.#deps.existing !== "replace",
       });

@@ -2,11 +2,14 @@
 // starts a new cluster from one voter's data, and surviving nodes of the old cluster must not
 // disturb it.
 
+import { utf8 } from "../../../../src/base/bytes.js";
 import { instant } from "../../../../src/base/time.js";
 import type { ChangeResult } from "../../../../src/service/admin/admin-service.js";
 import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
+import { call, setRequest, statusText } from "../fixture/parts.js";
 import type { Stage } from "../fixture/stage.js";
+import { AckedWrites, createDurable, jobs, retry } from "../persistence/durable-parts.js";
 
 /** Voters stop, and some lose their data. Another one's data starts the new cluster. */
 function loseCluster(stage: Stage, from: SimNode, lost: readonly SimNode[]): void {
@@ -127,4 +130,31 @@ const oldQuorum: Directed = {
   },
 };
 
-export const recoveryScenarios: readonly Directed[] = [lateRequest, oldVoter, oldLeader, oldQuorum];
+const closedUntilImport: Directed = {
+  name: "recovery-awaits-the-import",
+  rule: "§11 a recovered cluster acknowledges no delete that its import could undo",
+  script(stage) {
+    createDurable(stage, jobs, { durable: "off" });
+    const from = stage.leader();
+    loseCluster(stage, from, stage.others(from));
+    from.boot();
+    stage.eventually("a primary", () => stage.cluster.primaryOf(0) === from);
+    retry(stage, setRequest("page", "text"));
+    const removal = { kind: "delete", namespace: jobs, key: utf8("session") } as const;
+    const answer = statusText(call(stage, from, removal));
+    stage.demand(answer === "NOT_ENOUGH_REPLICAS", "I44", `a closed namespace returned ${answer}`);
+    stage.admin(from, "the end of the import", (admin, options, done) => {
+      admin.change({ kind: "recover-namespace", name: jobs, locks: false }, options, done);
+    });
+    new AckedWrites(stage).fill(1).check();
+    stage.cluster.bootAll();
+  },
+};
+
+export const recoveryScenarios: readonly Directed[] = [
+  lateRequest,
+  oldVoter,
+  oldLeader,
+  oldQuorum,
+  closedUntilImport,
+];

@@ -165,6 +165,7 @@ export function namespaceMessage(record: NamespaceRecord): cache.v1.Namespace.$P
     effectiveVersion: record.effectiveVersion,
     config: configToMessage(record.config),
     missedFlush: record.missedFlushAt !== undefined,
+    awaitsImport: record.awaitsImport === true,
     lostSlots: [...lostSlotsOf(record)],
     readModeWaits: readModeOf(record) !== record.config.readMode,
   };

@@ -165,8 +165,7 @@ export class CommandBatch {
     // Only a step reports what client-side caches and the importer need, and carries NO-TOUCH.
     if (client.tracker !== undefined || client.isImporter || client.isNoTouch) return false;
     this.#meta = client.services.data.options.meta.of(client.namespace);
-    // Only a step can be withheld from links.
-    return !client.copiesKeys || this.#meta.config.link !== "writes";
+    return !client.copiesKeys || !this.#meta.marksCopies;
   }
 
   #begin(client: Client, earlier: PendingCommands | undefined): boolean {

@@ -119,7 +119,11 @@ export function replaceConfig(
   const backlog = endsWriteBehind && { mayHaveBacklog: true };
   const before = draft.namespaces.get(namespace.name) ?? namespace;
   const retained = withoutOutdatedLoss(namespace, config);
-  const after = { ...retained, version: draft.index, generation, config, ...linked, ...backlog };
+  // The source of a live migration serves the namespace, and receives its deletes.
+  const opened = namespace.awaitsImport &&
+    config.import === "following" && { awaitsImport: undefined };
+  const changed = { ...linked, ...backlog, ...opened };
+  const after = { ...retained, version: draft.index, generation, config, ...changed };
   draft.putNamespace(after);
   const reason = hasDetailedHistory(draft) ? namespaceChangeText(before, after) : "";
   draft.record({ kind: "namespace-set", to: namespace.name, reason });

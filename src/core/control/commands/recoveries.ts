@@ -21,6 +21,7 @@ import { durableNamespaces, hasItemsIn } from "../state/durable-namespaces.js";
 import { withGap } from "../state/recovery-gaps.js";
 import { isConfirmed, recoveryNotesOf, recoverySourceOf } from "../state/recovery-source.js";
 import { isCurrent } from "../state/registry.js";
+import { openNamespace } from "./awaited-imports.js";
 import type { CommandResult, MakeOffers, OfferItem, RecoverNamespace, Restore } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, done, refused } from "./outcome.js";
@@ -148,6 +149,8 @@ export function applyRecoverNamespace(draft: Draft, command: RecoverNamespace): 
   if (namespace === undefined) {
     return refused(draft, "UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
   }
+  // The end of an import sends this too, and must not give up on any journal.
+  if (namespace.awaitsImport && !locks) return openNamespace(draft, namespace);
   const shards = draft.shards.flatMap((shard): Shard[] => {
     const { recovery, lockWait, slots } = shard;
     if (!locks) {

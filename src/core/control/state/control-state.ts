@@ -126,6 +126,8 @@ const namespace = struct({
   /** The log index of the last flush of a link that was skipped, until an operator acts. */
   missedFlushAt: omittable(since(9, optional(counter()), undefined), undefined),
   importLoss: omittable(since(10, optional(importLoss), undefined), undefined),
+  /** Set from a disaster recovery until the namespace's items are imported or given up. */
+  awaitsImport: omittable(since(11, optional(flag), undefined), undefined),
 });
 export type NamespaceRecord = ValueOf<typeof namespace>;
 
