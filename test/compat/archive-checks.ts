@@ -1,5 +1,5 @@
 // What a cluster must contain after it has started on an archive, by the archive's name.
-import { copyFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { expect } from "vitest";
@@ -63,7 +63,10 @@ async function checkLink(source: Site, release: Release): Promise<void> {
   await checkQueue(source);
   await using target = await startOneNode();
   const cache = source.addresses.join();
-  const policy = ["-f", pathOf(release, "policy.yaml"), "--prune", "--timeout=60s", "--endpoints"];
+  // The upgrade step: an export has the former default, which version 11 replaces.
+  const [file, exported] = [join(source.folder, "policy.yaml"), pathOf(release, "policy.yaml")];
+  writeFileSync(file, readFileSync(exported, "utf8").replace("  recovery_timeout: 2m\n", ""));
+  const policy = ["-f", file, "--prune", "--timeout=60s", "--endpoints"];
   // A busy cluster causes warnings that pass, unlike those about the policy.
   await eventually(async () => {
     expect(await cachectl(["diff", ...policy, cache])).toMatchObject({ code: 0, err: "" });
