@@ -53,7 +53,7 @@ function addFailedWrites(origin: Command, register: RegisterVerb): void {
       .description(description)
       .argument("<namespace>", "a namespace with write_policy=write_behind");
   register(
-    verb("failed", "list write-behind changes that the origin rejected"),
+    verb("failed", "list write-behind changes that the origin has rejected for a minute"),
     async (context, call) => {
       const namespace = argument(call, 0);
       const failed = await context.query("rejected changes", (admin, options) =>

@@ -179,11 +179,18 @@ export const writeBehindMutants: readonly Mutant[] = [
     test: batch,
   },
   {
-    name: "rejection-ignores-postponed-rows",
-    rule: "PROTOCOL §14 no rejection is final while rows are postponed",
-    at: "rejection-awaits-postponed",
+    name: "rejection-is-final",
+    rule: "PROTOCOL §14 every rejected row is retried",
+    at: "rejected-row-is-retried",
     change: alwaysFalse,
     test: "test/core/control/origin/flush-queue.test.ts",
+  },
+  {
+    name: "drop-discards-untried-change",
+    rule: "PROTOCOL §14 an operator drops only a version that the origin has rejected",
+    at: "untried-change-is-kept",
+    change: alwaysFalse,
+    test: driver,
   },
   {
     name: "dirty-on-one-copy",

@@ -19039,7 +19039,7 @@ export namespace cache {
              */
             outdated: number[];
 
-            /** Rows that the origin rejected permanently. All others, except `delayed`, were written. */
+            /** Rows that the origin rejected. All others, except `delayed`, were written. */
             refused: cache.v1.RefusedRow[];
 
             /**
@@ -19104,7 +19104,7 @@ export namespace cache {
                  */
                 outdated?: (number[]|null)|undefined;
 
-                /** Rows that the origin rejected permanently. All others, except `delayed`, were written. */
+                /** Rows that the origin rejected. All others, except `delayed`, were written. */
                 refused?: (cache.v1.RefusedRow.$Properties[]|null)|undefined;
 
                 /**

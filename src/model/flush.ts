@@ -11,7 +11,7 @@ export const flushStages = {
   fresh: 0,
   /** An earlier flush did not reach the row. */
   postponed: 1,
-  /** The row timed out, or was rejected while rows that it may depend on were postponed. */
+  /** The row timed out or was rejected. */
   failed: 2,
 } as const;
 
@@ -63,7 +63,7 @@ export type FlushPart = {
 export type Flushed = {
   /** Parts with a batch that is not the newest. If there are any, nothing was written. */
   readonly outdated: readonly number[];
-  /** Rows that the origin rejected permanently. */
+  /** Rows that the origin rejected. */
   readonly refused: readonly RefusedRow[];
   /** Rows deferred because of a lock or for lack of time. Rows in neither list were written. */
   readonly delayed: readonly DelayedRow[];

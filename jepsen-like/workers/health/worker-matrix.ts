@@ -88,6 +88,8 @@ async function limitedLoads({ cluster, clients }: Site) {
 async function rejectRow({ cluster, clients }: Site, observer: Observer): Promise<void> {
   await clients.cache.namespace("behind", { codec: json<number>() }).set("99", -1);
   const warning = /rejected .*`cachectl origin failed behind`/;
+  // A rejection is reported once it has lasted for a minute.
+  await delay(60_000);
   await observer.expectWarnings(cluster, "rejected", [{ name: "behind", warning }]);
   await cluster.operator.cachectl("origin", "drop", "behind", "--all");
   await observer.expectNoWarning(cluster, "behind, recovered from rejected");

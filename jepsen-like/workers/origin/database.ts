@@ -18,7 +18,8 @@ export const slowRowMs = 30;
 const schemaSql = `
   CREATE TABLE owners (id int PRIMARY KEY);
   INSERT INTO owners VALUES (${validOwner});
-  CREATE TABLE items (id text PRIMARY KEY, n int NOT NULL, owner int REFERENCES owners);
+  CREATE TABLE items (id text PRIMARY KEY, n int NOT NULL, owner int REFERENCES owners,
+    parent text REFERENCES items);
   CREATE TABLE counters (id text PRIMARY KEY, n int);
   CREATE TABLE probes (id text PRIMARY KEY, n int);
   CREATE TABLE commits (position bigserial, source text, id text, n int);

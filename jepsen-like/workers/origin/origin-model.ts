@@ -1,5 +1,5 @@
 // The model of an origin worker beside PostgreSQL. Clients set and delete rows, and with
-// write-behind also increment counters.
+// write-behind also increment counters and add rows that refer to a new one on another node.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { getOrCreate } from "../../../src/base/maps.js";
@@ -11,7 +11,6 @@ import type { TestPostgres } from "../../../test/workers/origin/own-postgres.js"
 import { demand } from "../../invariants/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 import type { WorkerFile } from "../../world/live/live-worker.js";
-import { awaitProgress } from "../checks.js";
 import { backlogOf } from "../faults.js";
 import type { ModelContext, WorkerAddresses, WorkerFault, WorkerModel } from "../model.js";
 import { CounterModel } from "./counter-model.js";
@@ -20,7 +19,7 @@ import { fenceFaults } from "./fence-faults.js";
 import { type Outcome, RowModel } from "./row-model.js";
 import { createNamespaces, isServed, type WritePolicy, workerFileOf } from "./setup.js";
 
-type Item = { readonly n: number; readonly owner: number };
+type Item = { readonly n: number; readonly owner: number; readonly parent: string | null };
 
 const keysPerClient = 8;
 const counterCount = 6;
@@ -28,10 +27,10 @@ const timeoutMs = 2000;
 /** Either kind keeps one transaction of each node busy for longer than the flush timeout. */
 const backlogRows = { invalid: 8000, slow: 3300 };
 const backlogRowsAtOnce = 250;
-/** A silent connection is given up after 30 s, and so is the next one that was open then. */
-const progressMs = { fixed: 75_000, each: slowRowMs };
 
 export class OriginModel implements WorkerModel {
+  /** A silent connection is given up after 30 s, and so is the next one that was open then. */
+  readonly progressMs = { fixed: 75_000, each: slowRowMs };
   readonly faults: Readonly<Record<string, WorkerFault>>;
   readonly #policy: WritePolicy;
   readonly #cluster: LiveCluster;
@@ -40,7 +39,8 @@ export class OriginModel implements WorkerModel {
   readonly #cache: CacheClient;
   readonly #rows = new Map<string, RowModel>();
   readonly #counters = new Map<string, CounterModel>();
-  #invalidRows = 0;
+  /** The row that each child refers to. */
+  readonly #parents = new Map<RowModel, RowModel>();
 
   private constructor(
     policy: WritePolicy,
@@ -63,11 +63,6 @@ export class OriginModel implements WorkerModel {
     const endpoints = [...context.cluster.clientAddresses().values()];
     const cache = await connect({ endpoints, shared: false, timeoutMs });
     return new OriginModel(policy, context, postgres, cache);
-  }
-
-  /** A valid row among invalid ones is found only by trying them, so they count as backlog. */
-  get progressMs(): WorkerModel["progressMs"] {
-    return { ...progressMs, fixed: progressMs.fixed + this.#invalidRows * progressMs.each };
   }
 
   get serverPort(): number {
@@ -108,6 +103,8 @@ export class OriginModel implements WorkerModel {
       const key = `counter-${random.between(1, counterCount)}`;
       const end = this.#counterOf(key).begin();
       end(await outcomeOf(this.#cache.namespace("counters").increment(key)));
+    } else if (this.#isWriteBehind && random.chance(0.02)) {
+      await this.#addFamily();
     } else {
       const key = `key-${client}-${random.between(1, keysPerClient)}`;
       await this.#write(key, random.chance(0.1) ? "delete" : "set");
@@ -118,15 +115,9 @@ export class OriginModel implements WorkerModel {
     return this.#addRows("slow");
   }
 
-  /** A new row that follows the invalid ones gets no extra time. */
   async #addInvalidRows(): Promise<void> {
     await this.#addRows("invalid");
-    this.#invalidRows += backlogRows.invalid;
-    const key = `later-${this.#rows.size}`;
-    await this.#write(key, "set");
-    const checkSafety = () => this.checkSafety();
-    const backlog = async () => unwrittenOf(key, this.#rowOf(key));
-    await awaitProgress({ checkSafety, backlog, progressMs }, "after the invalid rows");
+    await this.#write(`later-${this.#rows.size}`, "set");
   }
 
   async #addRows(kind: keyof typeof backlogRows): Promise<void> {
@@ -145,6 +136,7 @@ export class OriginModel implements WorkerModel {
       const slot = slotOf(utf8(key));
       if (slots.some(({ lo, hi }) => lo <= slot && slot <= hi)) model.noteLoss();
     }
+    this.#excuseOrphans();
   }
 
   async checkSafety(): Promise<void> {
@@ -175,12 +167,40 @@ export class OriginModel implements WorkerModel {
     await this.#postgres[Symbol.asyncDispose]();
   }
 
-  async #write(key: string, kind: "set" | "delete" | "invalid-set"): Promise<void> {
+  /** The child's node often flushes first, and the database then rejects a valid row. */
+  async #addFamily(): Promise<void> {
+    const parent = `parent-${this.#rows.size}`;
+    const names = Array.from({ length: 32 }, (_, at) => `child-of-${parent}-${at}`);
+    const child = names.find((name) => this.#primaryOf(name) !== this.#primaryOf(parent));
+    if ((await this.#write(parent, "set")) !== "acknowledged" || child === undefined) return;
+    this.#parents.set(this.#rowOf(child), this.#rowOf(parent));
+    await this.#write(child, "set", parent);
+    this.#excuseOrphans();
+  }
+
+  #primaryOf(key: string): string | undefined {
+    const { shards, slotTable } = this.#cache.map;
+    return shards[slotTable[slotOf(utf8(key))] ?? 0]?.primary?.node;
+  }
+
+  /** A child is never written if its parent was lost. */
+  #excuseOrphans(): void {
+    for (const [child, parent] of this.#parents) {
+      if (parent.requests.some(({ mayBeLost }) => mayBeLost)) child.noteLoss();
+    }
+  }
+
+  async #write(
+    key: string,
+    kind: "set" | "delete" | "invalid-set",
+    parent: string | null = null,
+  ): Promise<Outcome> {
     const row = this.#rowOf(key);
-    const item = { n: row.requests.length, owner: kind === "set" ? validOwner : -1 };
+    const item = { n: row.requests.length, owner: kind === "set" ? validOwner : -1, parent };
     const request = row.begin(kind);
     const call = kind === "delete" ? this.#items.delete(key) : this.#items.set(key, item);
     request.outcome = await outcomeOf(call);
+    return request.outcome;
   }
 
   /** The clients' keys that a read does not return as the database has them. */

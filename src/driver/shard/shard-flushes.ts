@@ -28,22 +28,18 @@ export type ReadyFlush = FlushPart & {
   readonly namespace: string;
   /** The slots of its shard. */
   readonly slots: SlotRange;
-  /** Whether the shard has fresh changes that did not fit into the batch. */
-  readonly hasMore: boolean;
   /** Reports the outcome of the flush. Call it exactly once. */
   readonly onComplete: (outcome: FlushOutcome, now: Instant) => void;
 };
 
-type BatchContent = Pick<ReadyFlush, "rows" | "hasMore"> & { readonly items: readonly BatchItem[] };
+type BatchContent = Pick<ReadyFlush, "rows"> & { readonly items: readonly BatchItem[] };
 
 /** Statistics on a namespace's dirty items in this shard. */
 export type FlushStats = {
   readonly namespace: string;
   readonly waiting: number;
-  /** The number of these that the origin has permanently rejected. */
+  /** The number of these that the origin has rejected for a minute. */
   readonly refused: number;
-  /** The number of these that a flush has had no time for yet. */
-  readonly postponed: number;
   /** The age of the oldest unflushed write, in milliseconds. */
   readonly oldestMs: number;
 };
@@ -51,9 +47,9 @@ export type FlushStats = {
 /** Whether a namespace's changes in one shard reach the origin. */
 export type FlushBacklog = {
   readonly namespace: string;
-  /** Whether the origin has permanently rejected any. */
+  /** Whether the origin has rejected any for a minute. */
   readonly hasRefused: boolean;
-  /** How long the oldest of the others has waited for a flush. */
+  /** How long the oldest of those that are not rejected has waited for a flush. */
   readonly waitedMs: number;
 };
 
@@ -70,6 +66,9 @@ export type ShardFlushesOptions = {
 
 /** The maximum displayed length of an origin's error message. */
 const messageMax = 500;
+
+/** The bytes of rejected rows in a batch, which would otherwise keep other shards' batches out. */
+const retryBytesMax = limits.flushBytesMax / 8;
 
 const noFlushes: readonly ReadyFlush[] = [];
 
@@ -125,8 +124,8 @@ export class ShardFlushes {
   }
 
   /**
-   * Lists and resolves permanently rejected writes. Returns the sequence that the response depends
-   * on.
+   * Lists and resolves the reported writes, or the rejected one with this key. Returns the sequence
+   * that the response depends on.
    */
   resolveRefused(
     id: NamespaceId,
@@ -139,13 +138,17 @@ export class ShardFlushes {
     const dropped: Pick<DirtyItem, "key" | "version">[] = [];
     const time = replica.shardTime(now);
     for (const item of key === undefined ? store.dirtyItems(id) : this.#dirtyItemsOf(id, key)) {
-      const message = queue.refusalOf(item);
-      if (message === undefined) continue;
+      const message = queue.rejectionOf(item);
+      if (message === undefined || (key === undefined && !queue.isReported(item, now))) continue;
+      // ⚑ untried-change-is-kept
+      if (action !== "list" && !queue.isRejected(item)) continue;
       if (items.length >= limits.flushItemsMax) break;
       const ageMs = Math.max(0, Math.floor(time - item.since));
       items.push({ key: item.key, message: message.slice(0, messageMax), ageMs });
-      if (action !== "list") queue.forget(item.key);
-      if (action === "drop") dropped.push({ key: item.key, version: item.version });
+      if (action === "retry") queue.retry(item.key);
+      if (action !== "drop") continue;
+      queue.forget(item.key);
+      dropped.push({ key: item.key, version: item.version });
     }
     if (dropped.length === 0) return { items, requiredSequence: 0 as Sequence };
     const record = { kind: "clean", namespace: id, items: dropped, isDropped: true } as const;
@@ -159,14 +162,13 @@ export class ShardFlushes {
       const namespace = store.configOf(id)?.name;
       if (namespace === undefined) return [];
       const queue = this.#queues.get(id);
-      let [waiting, refused, postponed, oldestMs] = [0, 0, 0, 0];
+      let [waiting, refused, oldestMs] = [0, 0, 0];
       for (const item of store.dirtyItems(id)) {
         waiting++;
-        if (queue?.refusalOf(item) !== undefined) refused++;
-        if (queue?.stageOf(item) === flushStages.postponed) postponed++;
+        if (queue?.isReported(item, now)) refused++;
         oldestMs = Math.max(oldestMs, time - item.since);
       }
-      return { namespace, waiting, refused, postponed, oldestMs };
+      return { namespace, waiting, refused, oldestMs };
     });
   }
 
@@ -180,8 +182,8 @@ export class ShardFlushes {
       let oldest: DirtyItem | undefined;
       let [hasRefused, pending] = [false, 0];
       for (const item of store.dirtyItems(id)) {
-        if (queue.refusalOf(item) !== undefined) hasRefused = true;
-        else if (pending++ === 0) oldest = item;
+        if (queue.isReported(item, now)) hasRefused = true;
+        else if (!queue.isRejected(item) && pending++ === 0) oldest = item;
         if (pending > (hasRefused ? 0 : limits.flushItemsMax)) break;
       }
       return { namespace, hasRefused, waitedMs: queue.waitedMs(oldest, now) };
@@ -203,7 +205,7 @@ export class ShardFlushes {
     const namespace = store.configOf(id)?.name;
     if (namespace === undefined) return;
     const isFenced = store.isFenced(id) || !isWriteBehind;
-    const { items, rows, hasMore } = this.#nextBatch(id, queue, now);
+    const { items, rows } = this.#nextBatch(id, queue, now);
     // ⚑ idle-shard-yields
     const yields = rows.length === 0 && !queue.isFenceNeeded;
     if (rows.length === 0 && (isFenced || (yields && queue.hasYielded))) return;
@@ -211,7 +213,6 @@ export class ShardFlushes {
     this.#ready.set(queue, {
       namespace,
       rows,
-      hasMore,
       slots: slots(),
       fence: isFenced ? undefined : slots(),
       yields,
@@ -226,23 +227,20 @@ export class ShardFlushes {
     const due = queue.choose(this.#options.store.dirtyItems(id), now);
     const items: BatchItem[] = [];
     const rows: FlushRow[] = [];
-    let bytes = 0;
-    for (const [at, item] of due.entries()) {
-      const row = this.#rowOf(id, item);
+    let [bytes, retryBytes] = [0, 0];
+    for (const item of due) {
+      if (rows.length >= limits.flushItemsMax) break;
+      const isRetry = queue.isRejected(item);
+      const row = isRetry && retryBytes >= retryBytesMax ? undefined : this.#rowOf(id, item);
       if (row === undefined) continue;
       bytes += flushBytesOf(row);
-      if (
-        rows.length >= limits.flushItemsMax ||
-        (rows.length > 0 && bytes > limits.flushBytesMax)
-      ) {
-        const hasMore = due.slice(at).some((one) => queue.stageOf(one) === flushStages.fresh);
-        return { items, rows, hasMore };
-      }
+      if (rows.length > 0 && bytes > limits.flushBytesMax) break;
+      if (isRetry) retryBytes += flushBytesOf(row);
       items.push({ key: item.key, version: item.version, isDelete: row.value === undefined });
       const stage = queue.stageOf(item);
       rows.push(stage === flushStages.fresh ? row : { stage, ...row });
     }
-    return { items, rows, hasMore: false };
+    return { items, rows };
   }
 
   #rowOf(namespace: NamespaceId, { key, isGone, pending }: DirtyItem): FlushRow | undefined {
@@ -275,11 +273,14 @@ export class ShardFlushes {
     now: Instant,
   ): void {
     const { id, queue, batch, isFence, rows } = flush;
+    const dropped = queue.droppedItems();
     const clean = queue.end(batch, outcome, now);
     // If the primary has changed, the new one resends the items.
     if (this.#queues.get(id) !== queue || !this.#options.mayServe()) return;
     const records: DataRecord[] = [];
     if (this.#options.store.configOf(id) === undefined) return;
+    // The retry of a dropped change may have replaced a row that was loaded since.
+    for (const { key } of dropped) records.push({ kind: "delete", namespace: id, key });
     // As with CDC, an invalidated item stays until it is clean.
     for (const at of outcome.kind === "written" ? (outcome.altered ?? []) : []) {
       const key = rows[at]?.key;

@@ -540,8 +540,8 @@ export class AdminClient {
   }
 
   /**
-   * Lists the write-behind changes that the origin rejected permanently. The cache keeps these
-   * items and continues to serve them.
+   * Lists the write-behind changes that the origin has rejected for a minute. The cache keeps these
+   * items, and continues to serve and retry them.
    */
   async failedWrites(
     namespace: string,

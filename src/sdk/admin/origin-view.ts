@@ -69,7 +69,7 @@ export function inspectionViewOf(inspection: cache.v1.Inspection): InspectionVie
   return { sampled, compared, wrong, wrongKeys: wrongKeys.map((key) => decoder.decode(key)) };
 }
 
-/** A write-behind change that the origin rejected permanently. */
+/** A write-behind change that the origin has rejected. */
 export type FailedItemView = {
   readonly key: string;
   /** The origin's error message. */

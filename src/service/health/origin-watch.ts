@@ -52,8 +52,8 @@ function stalledWarning(names: readonly string[], error: string | undefined): Wa
 function rejectedWarning(name: string): Warning {
   const text =
     `the origin has rejected write-behind changes of ${namespacesText([name])}, which exist ` +
-    `only in the cache: list them with \`cachectl origin failed ${name}\`, then run ` +
-    "`origin retry` or `origin drop`";
+    `only in the cache: list them with \`cachectl origin failed ${name}\`, then correct ` +
+    "the cause or run `origin drop`";
   return { kind: "write_behind_rejected", text };
 }
 

@@ -6,7 +6,7 @@ import { after, distantPast, type Instant, later } from "../../base/time.js";
 import type { FlushOutcome } from "../../core/control/origin/flush-queue.js";
 import type { NodeWarnings } from "../../driver/node-warnings.js";
 import type { FlushStats, ReadyFlush, Registrations } from "../../driver/shard/shard-flushes.js";
-import { type Flushed, flushBytesOf, flushStages } from "../../model/flush.js";
+import { flushBytesOf, flushStages } from "../../model/flush.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
@@ -26,12 +26,6 @@ type Replica = {
     registrations: Registrations,
   ): readonly ReadyFlush[];
   flushStats(now: Instant): readonly FlushStats[];
-};
-
-type Transaction = {
-  readonly parts: readonly ReadyFlush[];
-  /** Whether other changes of this node had to wait for a later transaction. */
-  readonly isPartial: boolean;
 };
 
 export type FlushesDeps = {
@@ -98,7 +92,6 @@ export class Flushes {
           namespace: one.namespace,
           waiting: one.waiting + (sum?.waiting ?? 0),
           refused: one.refused + (sum?.refused ?? 0),
-          postponed: one.postponed + (sum?.postponed ?? 0),
           oldestMs: Math.max(one.oldestMs, sum?.oldestMs ?? 0),
         });
       }
@@ -152,7 +145,6 @@ export class Flushes {
   #send(namespace: string, queue: FlushQueue, now: Instant): void {
     const parts = batchesWithinLimit(disjointBatches(queue.waiting));
     queue.waiting = queue.waiting.slice(parts.length);
-    const isPartial = queue.waiting.length > 0 || parts.some(({ hasMore }) => hasMore);
     queue.isBusy = true;
     queue.nextAt = after(now, intervalMs);
     const { workers, clock } = this.#deps;
@@ -166,7 +158,7 @@ export class Flushes {
         for (const part of parts) part.onComplete({ kind: "again" }, clock.now());
       } else {
         this.#report(namespace, queue, errorOf(outcome));
-        this.#complete(namespace, queue, { parts, isPartial }, outcome);
+        this.#complete(queue, parts, outcome);
       }
     });
   }
@@ -182,32 +174,20 @@ export class Flushes {
     warnings.raise({ kind: "origin_taken", text }, clock.now());
   }
 
-  #complete(
-    namespace: string,
-    queue: FlushQueue,
-    { parts, isPartial }: Transaction,
-    outcome: TaskOutcome,
-  ): void {
+  #complete(queue: FlushQueue, parts: readonly ReadyFlush[], outcome: TaskOutcome): void {
     const now = this.#deps.clock.now();
-    const flushed =
-      outcome.kind === "flushed" && outcome.outdated.length === 0 ? outcome : undefined;
-    const awaitsInserts = parts.some(({ rows }) => rows.some((row) => row.precedesSet));
-    const awaitsPostponed = flushed !== undefined && this.#awaitsPostponed(namespace, flushed);
-    if (flushed && awaitsInserts) queue.nextAt = after(now, reinsertMs);
-    // A long transaction has used up the interval.
-    const mayRetry = awaitsPostponed || (isPartial && Boolean(flushed?.refused.length));
-    if (mayRetry || flushed?.delayed.some(({ stage }) => stage)) {
-      queue.nextAt = later(queue.nextAt, after(now, gatherMs));
+    if (outcome.kind === "flushed" && outcome.outdated.length === 0) {
+      const { refused, delayed } = outcome;
+      if (delayed.some(({ stage }) => stage === flushStages.postponed)) {
+        queue.nextAt = after(now, gatherMs);
+      } else if (parts.some(({ rows }) => rows.some((row) => row.precedesSet))) {
+        queue.nextAt = after(now, reinsertMs);
+      } else if (refused.length + delayed.length > 0) {
+        // A long transaction has used up the interval.
+        queue.nextAt = later(queue.nextAt, after(now, gatherMs));
+      }
     }
-    const awaits = { awaitsInserts, awaitsPostponed, isPartial };
-    for (const [at, part] of parts.entries()) part.onComplete(outcomeOf(outcome, at, awaits), now);
-  }
-
-  /** Whether rejected rows may depend on rows of this node that no flush has tried yet. */
-  #awaitsPostponed(namespace: string, { refused, delayed }: Flushed): boolean {
-    if (refused.length === 0) return false;
-    if (delayed.some(({ stage }) => stage === flushStages.postponed)) return true;
-    return this.stats().some((one) => one.namespace === namespace && one.postponed > 0);
+    for (const [at, part] of parts.entries()) part.onComplete(outcomeOf(outcome, at), now);
   }
 }
 
@@ -249,11 +229,7 @@ function errorOf(outcome: TaskOutcome): string | undefined {
 }
 
 /** Derives one batch's outcome from the transaction's outcome. */
-function outcomeOf(
-  outcome: TaskOutcome,
-  part: number,
-  awaits: Readonly<Record<"awaitsInserts" | "awaitsPostponed" | "isPartial", boolean>>,
-): FlushOutcome {
+function outcomeOf(outcome: TaskOutcome, part: number): FlushOutcome {
   if (outcome.kind !== "flushed" || outcome.outdated.includes(part)) return { kind: "failed" };
   // Another batch was outdated, so nothing was written.
   if (outcome.outdated.length > 0) return { kind: "again" };
@@ -266,6 +242,5 @@ function outcomeOf(
     postponed: new Map(delayed.flatMap(({ row, stage }) => (stage ? [[row, stage]] : []))),
     altered: (outcome.altered ?? []).filter((one) => one.part === part).map(({ row }) => row),
     hasYielded: outcome.yielded?.includes(part) === true,
-    ...awaits,
   };
 }

@@ -1,4 +1,4 @@
-// Lists the write-behind changes of a namespace that its origin rejected permanently.
+// Lists the write-behind changes of a namespace that its origin has rejected.
 
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";

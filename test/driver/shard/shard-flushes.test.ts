@@ -4,6 +4,7 @@ import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
 import type { FlushOutcome } from "../../../src/core/control/origin/flush-queue.js";
 import type { RejectedWritesRequest, WriteBehindRequest } from "../../../src/model/data-request.js";
+import { flushStages } from "../../../src/model/flush.js";
 import { epoch, namespaceId, slot } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { primary, self, shard, state } from "./single-primary.js";
@@ -64,17 +65,17 @@ describe("the dirty items of a shard", () => {
   const { flushItemsMax, flushBytesMax } = limits;
   const tenth = Math.floor(flushBytesMax / 10);
   it.each([
-    { count: flushItemsMax, bytes: 1, rows: flushItemsMax, hasMore: false },
-    { count: flushItemsMax + 1, bytes: 1, rows: flushItemsMax, hasMore: true },
-    { count: 9, bytes: tenth, rows: 9, hasMore: false },
-    { count: 10, bytes: tenth, rows: 9, hasMore: true },
-  ])("are cut at $rows of $count rows of $bytes bytes", ({ count, bytes, rows, hasMore }) => {
+    { count: flushItemsMax, bytes: 1, rows: flushItemsMax },
+    { count: flushItemsMax + 1, bytes: 1, rows: flushItemsMax },
+    { count: 9, bytes: tenth, rows: 9 },
+    { count: 10, bytes: tenth, rows: 9 },
+  ])("are cut at $rows of $count rows of $bytes bytes", ({ count, bytes, rows }) => {
     const { driver, send } = primary();
     const change = { ...write.change, value: new Uint8Array(bytes) };
     for (let at = 0; at < count; at++) send({ ...write, key: utf8(`${at}`), change });
     driver.configure(shard(6, [self]), state, instant(20));
     const [flush] = driver.takeFlushes(writeBehindIds, instant(30));
-    expect([flush?.rows.length, flush?.hasMore]).toEqual([rows, hasMore]);
+    expect(flush?.rows).toHaveLength(rows);
   });
 
   it("leave the fence to another cluster until an increment arrives", () => {
@@ -115,25 +116,57 @@ describe("the dirty items of a shard", () => {
     expect(driver.takeFlushes(writeBehindIds, instant(80))).toHaveLength(1);
   });
 
-  it("are listed if the origin refused them, and tried again or dropped on demand", () => {
-    const { driver, responses, send } = withDirtyItem();
-    const refuse = (at: number): void => {
-      const [flush] = driver.takeFlushes(writeBehindIds, instant(at));
-      const outcome: FlushOutcome = { kind: "written", refused: new Map([[0, "no such column"]]) };
-      flush?.onComplete(outcome, instant(at));
-    };
-    responses.length = 0;
-    refuse(50);
-    expect(driver.takeFlushes(writeBehindIds, instant(100))).toEqual([]);
-    expect(driver.flushStats(instant(110))).toMatchObject([
-      { namespace: "loose", waiting: 1, refused: 1 },
-    ]);
-    send(listRefused, 1000, 2000);
-    expect(responses[0]).toMatchObject({ reply: { items: [{ message: "no such column" }] } });
-    send({ ...listRefused, action: "retry", key: utf8("k") }, 1000, 2000);
-    refuse(1100);
-    send({ ...listRefused, action: "drop" }, 1200, 2000);
-    expect(driver.store.hasDirty()).toBe(false);
-    expect(driver.store.copyOf({ namespace: id, key: utf8("k") })).toBeUndefined();
+  describe("that the origin has rejected", () => {
+    const rejection: FlushOutcome = { kind: "written", refused: new Map([[0, "no parent"]]) };
+
+    function withRejectedItem() {
+      const fixture = withDirtyItem();
+      const { driver, responses, send } = fixture;
+      const take = (at: number) => driver.takeFlushes(writeBehindIds, instant(at))[0];
+      take(50)?.onComplete(rejection, instant(50));
+      /** Returns the affected items. */
+      const resolve = (request: Partial<RejectedWritesRequest>, at: number): unknown => {
+        responses.length = 0;
+        send({ ...listRefused, ...request }, at, at + 1000);
+        const [response] = responses;
+        return response?.ok && response.reply.kind === "refused" ? response.reply.items : response;
+      };
+      return { ...fixture, take, resolve };
+    }
+
+    it("are listed after a minute, and tried again or dropped on demand", () => {
+      const { driver, take, resolve } = withRejectedItem();
+      const listed = [{ message: "no parent" }];
+      expect(take(100)).toBeUndefined();
+      expect(driver.flushStats(instant(110))).toMatchObject([{ waiting: 1, refused: 0 }]);
+      expect([resolve({}, 200), resolve({ action: "drop" }, 200)]).toEqual([[], []]);
+      expect(resolve({ action: "retry", key: utf8("k") }, 300)).toMatchObject(listed);
+      take(300)?.onComplete(rejection, instant(300));
+      expect(driver.flushBacklogs(instant(59_000))).toMatchObject([{ hasRefused: false }]);
+      expect(driver.flushBacklogs(instant(61_000))).toMatchObject([{ hasRefused: true }]);
+      expect(driver.flushStats(instant(61_000))).toMatchObject([{ waiting: 1, refused: 1 }]);
+      expect(resolve({}, 61_000)).toMatchObject(listed);
+      expect(resolve({ action: "drop" }, 61_000)).toMatchObject(listed);
+      expect(driver.store.hasDirty()).toBe(false);
+      expect(driver.store.copyOf({ namespace: id, key: utf8("k") })).toBeUndefined();
+    });
+
+    it("are not dropped if they have a version that it has yet to see", () => {
+      const { driver, take, resolve } = withRejectedItem();
+      resolve({ action: "retry", key: utf8("k") }, 100);
+      expect(resolve({ action: "drop", key: utf8("k") }, 100)).toEqual([]);
+      take(200)?.onComplete({ kind: "written", refused: new Map() }, instant(200));
+      expect(driver.store.hasDirty()).toBe(false);
+    });
+
+    it("are invalidated again if they were dropped during a retry", () => {
+      const { driver, take, resolve } = withRejectedItem();
+      const retry = take(1000);
+      expect(retry?.rows).toMatchObject([{ stage: flushStages.failed }]);
+      expect(resolve({ action: "drop", key: utf8("k") }, 1000)).toHaveLength(1);
+      const last = driver.replica.last();
+      retry?.onComplete({ kind: "written", refused: new Map() }, instant(1010));
+      expect([driver.replica.last(), driver.store.hasDirty()]).toEqual([last + 1, false]);
+    });
   });
 });

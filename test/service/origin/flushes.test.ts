@@ -4,25 +4,16 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { type Instant, instant } from "../../../src/base/time.js";
 import { type Flushed, flushStages } from "../../../src/model/flush.js";
 import { namespaceId, slot } from "../../../src/model/ids.js";
-import { limits } from "../../../src/model/limits.js";
 import { Flushes, type FlushesDeps } from "../../../src/service/origin/flushes.js";
 
-/**
- * Sends one batch of two rows.
- * @param postponed the node's other items of that stage
- */
-function flush(
-  result: Partial<Flushed>,
-  postponed = 0,
-  { bytes = 0, shards = 1, hasMore = false } = {},
-) {
+/** Sends one batch of two rows. */
+function flush(result: Partial<Flushed>) {
   const [onComplete, raise] = [vi.fn(), vi.fn()];
-  const rows = ["a", "b"].map((key) => ({ key: utf8(key), value: new Uint8Array(bytes) }));
+  const rows = ["a", "b"].map((key) => ({ key: utf8(key), value: utf8("1") }));
   const slots = { lo: slot(0), hi: slot(9) };
-  const ready = { namespace: "carts", batch: 1, rows, hasMore, slots, onComplete };
-  const all = [ready, { ...ready, slots: { lo: slot(10), hi: slot(19) } }].slice(0, shards);
-  const takeFlushes = vi.fn().mockReturnValue([]).mockReturnValueOnce(all);
-  const flushStats = () => [{ namespace: "carts", waiting: 9, refused: 0, postponed, oldestMs: 0 }];
+  const ready = { namespace: "carts", batch: 1, rows, slots, onComplete };
+  const takeFlushes = vi.fn().mockReturnValue([]).mockReturnValueOnce([ready]);
+  const flushStats = () => [{ namespace: "carts", waiting: 9, refused: 0, oldestMs: 0 }];
   const config = { writePolicy: "write_behind" } as const;
   const namespaces = new Map([["carts", { id: namespaceId(2), config }]]);
   let tick = (_now: Instant): void => undefined;
@@ -64,21 +55,11 @@ it("warns, and names the command, only if another cluster has taken the origin",
   expect(flush({ outdated: [0] }).warning).toBeUndefined();
 });
 
-it("takes no rejection as final while some row of the node has not been tried", () => {
+it("tells the shard which rows were rejected, and which were not reached", () => {
   const refused = [{ part: 0, row: 0, message: "no parent" }];
-  const delayed = (stage: number) => [{ part: 0, row: 1, message: "", stage }];
-  const awaits = (result: Partial<Flushed>, postponed?: number): unknown =>
-    flush({ refused, ...result }, postponed).outcome.awaitsPostponed;
-  expect([awaits({ delayed: delayed(flushStages.postponed) }), awaits({}, 1)]).toEqual([
-    true,
-    true,
-  ]);
-  expect([awaits({ delayed: delayed(flushStages.failed) }), awaits({})]).toEqual([false, false]);
-});
-
-it("tells the shards if the node's changes did not fit into one transaction", () => {
-  const refused = [{ part: 0, row: 0, message: "no parent" }];
-  const sizes = [{ shards: 2 }, { shards: 2, bytes: limits.flushBytesMax / 3 }, { hasMore: true }];
-  const retries = sizes.map((size) => flush({ refused }, 0, size).outcome.isPartial);
-  expect(retries).toEqual([false, true, true]);
+  const delayed = [{ part: 0, row: 1, message: "", stage: flushStages.postponed }];
+  expect(flush({ refused, delayed }).outcome).toMatchObject({
+    refused: new Map([[0, "no parent"]]),
+    postponed: new Map([[1, flushStages.postponed]]),
+  });
 });

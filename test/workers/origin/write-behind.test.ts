@@ -468,11 +468,12 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     await cachectl([...leave, "--endpoints", first.address]);
     expect(await redis.mget("1", "1")).toEqual([expected[0], expected[0]]);
     await other.end();
+    const retry = { action: "retry", keys: ["5"] } as const;
     await eventually(async () => {
-      expect(await cache.admin.failedWrites("customers")).toMatchObject([{ key: "5" }]);
+      expect(await cache.admin.settleFailedWrites("customers", retry)).toHaveLength(1);
     });
+    // The next retry needs no operator.
     await postgres.sql("DELETE FROM invoices");
-    await cachectl(["origin", "retry", "customers", "5", "--endpoints", first.address]);
     await eventually(async () => {
       const rows = "SELECT row_to_json(c)::text AS json FROM customers c WHERE id < 6 ORDER BY id";
       expect(await postgres.sql(rows)).toEqual(expected.map((one) => ({ json: one })));
@@ -498,19 +499,20 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     await carts().set("1", { owner: "" });
     await carts().set("2", { owner: "Ada" });
     const failed = [{ key: "1", message: expect.stringContaining("check constraint") }];
+    const endpointFlags = ["--endpoints", first.address];
     await eventually(async () => {
       expect(await postgres.sql("SELECT owner FROM carts")).toEqual([{ owner: "Ada" }]);
-      expect(await cache.admin.failedWrites("carts")).toMatchObject(failed);
+      const retried = await cachectlJson(["origin", "retry", "carts", "1", ...endpointFlags]);
+      expect(retried.json).toMatchObject(failed);
     });
     expect(await carts().get("1")).toEqual({ owner: "" });
-    const endpointFlags = ["--endpoints", first.address];
-    expect(
-      (await cachectlJson(["origin", "failed", "carts", ...endpointFlags])).json,
-    ).toMatchObject(failed);
     const both = await cachectl(["origin", "drop", "carts", "1", "--all", ...endpointFlags]);
     expect(both).toMatchObject({ code: 2, err: expect.stringContaining("keys or --all") });
-    const dropped = await cachectl(["origin", "drop", "carts", "1", ...endpointFlags]);
-    expect(dropped).toMatchObject({ err: "", out: "1 change discarded\n" });
+    // It can be dropped once the retry has failed too.
+    await eventually(async () => {
+      const dropped = await cachectl(["origin", "drop", "carts", "1", ...endpointFlags]);
+      expect(dropped).toMatchObject({ err: "", out: "1 change discarded\n" });
+    });
     expect(await cache.admin.failedWrites("carts")).toEqual([]);
     expect(await carts().get("1")).toBeUndefined();
   });

@@ -1,7 +1,10 @@
 // Batches and retries the write-behind flushes of one namespace and shard (PROTOCOL §14). The queue
 // exists only on the primary; a new primary resends all dirty items.
+//
+// Every rejected row is retried, since the row that it needs may still be on another node. A retry
+// is an ordinary part of a new batch, with the item's current value, so it undoes no later one.
 
-import { Backoff } from "../../../base/backoff.js";
+import { Backoff, pauseAfter } from "../../../base/backoff.js";
 import { byteText } from "../../../base/bytes.js";
 import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import { flushStages } from "../../../model/flush.js";
@@ -14,10 +17,7 @@ export type BatchItem = Item & { readonly isDelete?: boolean };
 
 /** The outcome of a batch. */
 export type FlushOutcome =
-  /**
-   * The batch was written, except for permanently rejected items, listed by index with a reason,
-   * and deferred items.
-   */
+  /** The batch was written, except for rejected and deferred items, which are listed by index. */
   | {
       readonly kind: "written";
       readonly refused: ReadonlyMap<number, string>;
@@ -26,12 +26,6 @@ export type FlushOutcome =
       readonly postponed?: ReadonlyMap<number, number>;
       /** Items that the origin stored with other values. */
       readonly altered?: readonly number[];
-      /** Whether rows that the rejected items may reference are missing until the next batch. */
-      readonly awaitsInserts?: boolean;
-      /** Whether rows that the rejected items may depend on are still postponed. */
-      readonly awaitsPostponed?: boolean;
-      /** Whether such rows may be among those that did not fit into the transaction. */
-      readonly isPartial?: boolean;
       /** Whether the batch's fence has left some slots to another cluster. */
       readonly hasYielded?: boolean;
     }
@@ -40,28 +34,39 @@ export type FlushOutcome =
   /** Nothing was written, or the outcome is unknown. */
   | { readonly kind: "failed" };
 
+type Written = Extract<FlushOutcome, { kind: "written" }>;
+
 type Batch = {
   /** The sequence of its `flush` record. */
   readonly name: Sequence;
   readonly items: readonly BatchItem[];
   isSent: boolean;
+  /** The keys whose change an operator has dropped since the batch began. */
+  readonly dropped: Set<string>;
 };
 
-type RejectedWrite = { readonly version: Sequence; readonly message: string };
-
-type StageEntry = {
-  readonly stage: number;
-  readonly version: Sequence;
-  /** For a failed item, when this version first failed. */
+/** The rejections of a key since it was last written. */
+type Rejection = {
+  readonly message: string;
   readonly since: Instant;
+  readonly count: number;
+  /** The version that was rejected last. Undefined if an operator has asked for a retry. */
+  readonly version: Sequence | undefined;
+  readonly retryAt: number;
 };
+
+type StageEntry = { readonly stage: number; readonly version: Sequence };
 
 /** The initial and maximum retry backoff. */
 const backoffMs = { first: 100, max: 10_000 };
 /** The retry delay for an item that the origin could not accept. */
 const delayMs = 2000;
-/** How long partial transactions retry a rejected item. Many bad items keep them partial. */
-const partialRetryMs = 60_000;
+/** The pauses between the attempts of a rejected item. Each divides the next. */
+const retryMs = { first: 60_000 / 64, max: 60_000 };
+/** How long a key is rejected before it is reported. */
+const reportMs = 60_000;
+/** A full batch has one rejected item for this many others. */
+const othersPerRetry = 16;
 
 export class FlushQueue {
   /** Whether an idle fence has left slots to another cluster. It is not repeated. */
@@ -71,13 +76,10 @@ export class FlushQueue {
   #batch: Batch | undefined;
   #backoffUntil: Instant = distantPast;
   readonly #backoff = new Backoff(backoffMs);
-  /** Permanently rejected writes, by key. A newer change of the item is tried again. */
-  readonly #refused = new Map<string, RejectedWrite>();
+  readonly #rejections = new Map<string, Rejection>();
   /** The end of the backoff for each key whose row was locked in the origin. */
   readonly #delayed = new Map<string, Instant>();
-  /** The keys whose last rejection was not final, because of `awaitsInserts`. */
-  readonly #retried = new Set<string>();
-  /** The items that are no longer fresh, by key. */
+  /** The items for which a flush had too little time, by key. */
   readonly #stages = new Map<string, StageEntry>();
   /** The key of the oldest dirty item, and since when it has been that without being written. */
   #oldest: { readonly name: string; readonly since: Instant } | undefined;
@@ -103,33 +105,36 @@ export class FlushQueue {
 
   /**
    * Orders the items for the next batch, oldest changes first. Fresh items alternate with those of
-   * the later stages, so that neither kind can fill the batch. The caller takes as many as fit.
+   * the later stages, so that neither kind can fill the batch. Rejected items get a small share, in
+   * the order in which they became due. The caller takes as many as fit.
    */
   choose<Dirty extends Item>(dirty: Iterable<Dirty>, now: Instant): readonly Dirty[] {
     const stages: Dirty[][] = [[], [], []];
     const [fresh = [], postponed = [], failed = []] = stages;
+    const retries: { readonly item: Dirty; readonly retryAt: number }[] = [];
+    const areAllFresh = this.#stages.size + this.#rejections.size === 0;
     for (const item of dirty) {
-      if (this.#stages.size === 0 && fresh.length > limits.flushItemsMax) break;
-      const isDue = this.refusalOf(item) === undefined && !this.#isBackingOff(item, now);
-      if (isDue) stages[this.stageOf(item)]?.push(item);
+      if (areAllFresh && fresh.length > limits.flushItemsMax) break;
+      if (this.#isBackingOff(item, now)) continue;
+      const retryAt = this.#currentRejection(item)?.retryAt;
+      if (retryAt === undefined) stages[this.stageOf(item)]?.push(item);
+      // ⚑ rejected-row-is-retried
+      if (retryAt !== undefined && retryAt <= now) retries.push({ item, retryAt });
     }
-    return alternate(fresh, [...postponed, ...failed]);
+    const rejected = retries.sort((a, b) => a.retryAt - b.retryAt).map(({ item }) => item);
+    return interleave(interleave(fresh, [...postponed, ...failed], 1), rejected, othersPerRetry);
   }
 
-  /**
-   * One of {@link flushStages}. A new change makes a failed item fresh again. A postponed one stays
-   * postponed, since rejected rows may depend on it.
-   */
-  stageOf({ key, version }: Item): number {
-    const entry = this.#stages.size === 0 ? undefined : this.#stages.get(byteText(key));
-    if (entry === undefined) return flushStages.fresh;
-    const isReplaced = entry.stage === flushStages.failed && entry.version !== version;
-    return isReplaced ? flushStages.fresh : entry.stage;
+  /** One of {@link flushStages}. A new change makes an item fresh again. */
+  stageOf(item: Item): number {
+    if (this.isRejected(item)) return flushStages.failed;
+    const entry = this.#stages.size === 0 ? undefined : this.#stages.get(byteText(item.key));
+    return entry?.version === item.version ? entry.stage : flushStages.fresh;
   }
 
   /** Records that a batch was logged with the current values of these items. */
   begin(name: Sequence, items: readonly BatchItem[]): void {
-    this.#batch = { name, items, isSent: false };
+    this.#batch = { name, items, isSent: false, dropped: new Set() };
   }
 
   /**
@@ -157,53 +162,60 @@ export class FlushQueue {
     }
     this.#backoff.reset();
     return batch.items.filter((item, at) => {
-      const wasFresh = this.stageOf(item) === flushStages.fresh;
-      const failedAt = this.#failedAt(item) ?? now;
-      if (this.#stages.size > 0) this.#stages.delete(byteText(item.key));
-      const awaitsRest = outcome.isPartial === true && now - failedAt < partialRetryMs;
-      // ⚑ rejection-awaits-postponed
-      const isTentative =
-        (outcome.awaitsPostponed === true || awaitsRest) && outcome.refused.has(at);
-      const stage = isTentative ? flushStages.failed : outcome.postponed?.get(at);
-      if (stage !== undefined) {
-        this.#setStage(item, stage, failedAt);
-        return false;
-      }
-      const wasRetried = this.#retried.size > 0 && this.#retried.delete(byteText(item.key));
-      const isRetried = outcome.awaitsInserts && outcome.refused.has(at) && !wasRetried;
-      if (isRetried) this.#retried.add(byteText(item.key));
-      if (isRetried || outcome.delayed?.has(at)) {
-        this.#delayed.set(byteText(item.key), after(now, delayMs));
-        if (!wasFresh) this.#setStage(item, flushStages.failed, failedAt);
-        return false;
-      }
-      const message = outcome.refused.get(at);
-      if (this.#oldest?.name === byteText(item.key)) this.#oldest = undefined;
-      // ⚑ refused-stays-dirty
-      if (message === undefined) return true;
-      this.#refused.set(byteText(item.key), { version: item.version, message });
-      return false;
+      if (batch.dropped.size > 0 && batch.dropped.has(byteText(item.key))) return false;
+      return this.#settle(item, at, outcome, now);
     });
   }
 
-  /** Why the origin rejected the item's current version; undefined if it did not. */
-  refusalOf({ key, version }: Item): string | undefined {
-    if (this.#refused.size === 0) return undefined;
+  /** Returns whether the item was written. */
+  #settle(item: Item, at: number, outcome: Written, now: Instant): boolean {
+    const { key, version } = item;
+    const wasFresh = this.stageOf(item) === flushStages.fresh;
+    if (this.#stages.size > 0) this.#stages.delete(byteText(key));
+    const isDelayed = outcome.delayed?.has(at) === true;
+    if (isDelayed) this.#delayed.set(byteText(key), after(now, delayMs));
+    const stage = isDelayed && !wasFresh ? flushStages.failed : outcome.postponed?.get(at);
+    if (stage !== undefined) {
+      this.#stages.set(byteText(key), { stage: Math.min(stage, flushStages.failed), version });
+    }
+    if (isDelayed || stage !== undefined) return false;
+    const message = outcome.refused.get(at);
+    if (message !== undefined) this.#reject(item, message, now);
+    else if (this.#rejections.size > 0) this.#rejections.delete(byteText(key));
+    if (this.#oldest?.name === byteText(key)) this.#oldest = undefined;
+    // ⚑ refused-stays-dirty
+    return message === undefined;
+  }
+
+  #reject({ key, version }: Item, message: string, now: Instant): void {
     const name = byteText(key);
-    const refused = this.#refused.get(name);
-    if (refused === undefined || refused.version === version) return refused?.message;
-    this.#refused.delete(name);
-    return undefined;
+    const before = this.#rejections.get(name);
+    const count = before?.version === version ? before.count + 1 : 1;
+    const pause = pauseAfter(count, retryMs);
+    // Rows that can only be written together, such as those of a swap, become due together.
+    const retryAt = (Math.floor(now / pause) + 1) * pause;
+    this.#rejections.set(name, { message, since: before?.since ?? now, count, version, retryAt });
   }
 
-  #setStage({ key, version }: Item, stage: number, since: Instant): void {
-    this.#stages.set(byteText(key), { stage: Math.min(stage, flushStages.failed), version, since });
+  /** Whether the origin has rejected the item's current version. */
+  isRejected(item: Item): boolean {
+    return this.#currentRejection(item) !== undefined;
   }
 
-  /** Since when this version of the item has been in the failed stage, if it is. */
-  #failedAt(item: Item): Instant | undefined {
-    if (this.stageOf(item) !== flushStages.failed) return undefined;
-    return this.#stages.get(byteText(item.key))?.since;
+  /** The origin's last error for a key that it has not accepted since. */
+  rejectionOf({ key }: Item): string | undefined {
+    return this.#rejections.get(byteText(key))?.message;
+  }
+
+  /** Whether the origin has rejected the key for a minute, however often it has changed. */
+  isReported({ key }: Item, now: Instant): boolean {
+    const rejection = this.#rejections.size === 0 ? undefined : this.#rejections.get(byteText(key));
+    return rejection !== undefined && now - rejection.since >= reportMs;
+  }
+
+  #currentRejection({ key, version }: Item): Rejection | undefined {
+    const rejection = this.#rejections.size === 0 ? undefined : this.#rejections.get(byteText(key));
+    return rejection?.version === version ? rejection : undefined;
   }
 
   #isBackingOff({ key }: Item, now: Instant): boolean {
@@ -215,14 +227,34 @@ export class FlushQueue {
     return false;
   }
 
-  /** Call this when the item is due for a retry or has been dropped. */
+  /** Makes a rejected item fresh. It stays reported until it is written. */
+  retry(key: Uint8Array): void {
+    const name = byteText(key);
+    const rejection = this.#rejections.get(name);
+    if (rejection !== undefined) this.#rejections.set(name, { ...rejection, version: undefined });
+    this.#stages.delete(name);
+  }
+
+  /** Call this when the item has been dropped. */
   forget(key: Uint8Array): void {
-    this.#refused.delete(byteText(key));
+    const name = byteText(key);
+    for (const entries of [this.#rejections, this.#stages, this.#delayed]) entries.delete(name);
+    this.#batch?.dropped.add(name);
+  }
+
+  /** The dropped items that the current batch may nevertheless write. */
+  droppedItems(): readonly Item[] {
+    const batch = this.#batch;
+    if (batch === undefined || batch.dropped.size === 0) return [];
+    return batch.items.filter(({ key }) => batch.dropped.has(byteText(key)));
   }
 }
 
-function alternate<T>(first: readonly T[], second: readonly T[]): readonly T[] {
-  const pairs = Math.min(first.length, second.length);
-  const mixed = first.slice(0, pairs).flatMap((one, at) => [one, second[at] as T]);
-  return [...mixed, ...first.slice(pairs), ...second.slice(pairs)];
+/** Puts one of `second` after every `count` of `first`, until either runs out. */
+function interleave<T>(first: readonly T[], second: readonly T[], count: number): readonly T[] {
+  const groups = Math.min(Math.floor(first.length / count), second.length);
+  const mixed = second
+    .slice(0, groups)
+    .flatMap((one, at) => [...first.slice(at * count, (at + 1) * count), one]);
+  return [...mixed, ...first.slice(groups * count), ...second.slice(groups)];
 }

@@ -4,6 +4,8 @@
 const shares = {
   /** For the rows of one stage. */
   stage: 1 / 12,
+  /** For the rows that have failed before. The others' commit waits for them. */
+  lastStage: 1 / 30,
   /** For one statement. An upsert has two. */
   statement: 1 / 5,
   /** After this, no statement begins. */
@@ -39,7 +41,7 @@ export class FlushBudget {
     return performance.now() - this.#startedAt > this.#totalMs * shares.total;
   }
 
-  beginStage(): void {
-    this.#stageEndsAt = performance.now() + this.#totalMs * shares.stage;
+  beginStage(kind: "stage" | "lastStage" = "stage"): void {
+    this.#stageEndsAt = performance.now() + this.#totalMs * shares[kind];
   }
 }

@@ -11,6 +11,12 @@ const nonCanonicalKey = "the key is not in the canonical form that the table's m
 export const skippedRowMessage =
   "the row was not written and no error was raised; a trigger may have skipped it";
 
+/**
+ * PostgreSQL tracks 64 subtransactions that have written. With more, the snapshots of all other
+ * sessions become slow until the transaction ends.
+ */
+const keptMax = 60;
+
 /** The statement succeeded, but has not written the rows of its keys. */
 class WrongRows extends Error {
   override readonly name = "WrongRows";
@@ -24,7 +30,7 @@ export class RowAttempts {
   /** The written rows that the table has stored with other values. */
   readonly altered: RowPosition[] = [];
   readonly #signal: AbortSignal;
-  #hasSavepoint = false;
+  #savepoints = 0;
   /** The statements that the table is known to accept. */
   readonly #accepted = new Set<string>();
 
@@ -33,16 +39,36 @@ export class RowAttempts {
     this.#signal = signal;
   }
 
+  /** Whether the transaction should commit, and leave the remaining rows to the next one. */
+  get isFull(): boolean {
+    return this.#savepoints > keptMax;
+  }
+
   /** Runs the commands, and keeps all that has happened so far. Call it before any attempt. */
   async keep(...commands: readonly string[]): Promise<void> {
-    const release = this.#hasSavepoint ? ["RELEASE SAVEPOINT piece"] : [];
+    const release = this.#savepoints > 0 ? ["RELEASE SAVEPOINT piece"] : [];
     await this.client.query([...commands, ...release, "SAVEPOINT piece"].join("; "));
-    this.#hasSavepoint = true;
+    this.#savepoints++;
   }
 
   /** Returns the error if the rows were not written. */
   write(rows: Statement): Promise<Error | undefined> {
     return this.#attempt(() => this.#run(rows));
+  }
+
+  /** Writes statements under one savepoint while `mayGoOn`. Returns them, or none on an error. */
+  async writeFirst(statements: readonly Statement[], mayGoOn: () => boolean): Promise<Statement[]> {
+    const written: Statement[] = [];
+    const error = await this.#attempt(async () => {
+      const altered: PendingRow[][] = [];
+      for (const rows of statements) {
+        if (!mayGoOn()) break;
+        altered.push(await this.#run(rows));
+        written.push(rows);
+      }
+      return altered.flat();
+    });
+    return error === undefined ? written : [];
   }
 
   /**

@@ -14,6 +14,10 @@ import { RowOutcomes } from "./row-outcomes.js";
 
 /** The retry limit for rows that may depend on others in ways that the catalog does not show. */
 const retriesMax = 3;
+/** More rejected rows than this would delay the commit. Their node retries them anyway. */
+const retriedRowsMax = 32;
+/** More statements than this first share a savepoint, since a transaction has few. */
+const separateStatementsMax = 16;
 /** After this many rejected rows, a statement's other rows are tried from their newest end. */
 const rejectionsMax = 8;
 /** The lock timeout in milliseconds: initially, and after `lockWaitsMax` waits. */
@@ -57,10 +61,10 @@ export class RowBatch {
     // These may have failed only for lack of the other rows.
     if (failed.length > 0 && outcomes.size + failed.length === this.#rows.length) {
       await attempts.keep(...timeoutSql(budget.lastResortMs));
-      await this.#writeStage(failed, 1);
+      await this.#writeStage(failed, 1, "lastStage");
     }
     for (let retry = 0; retry < retriesMax && outcomes.size === this.#rows.length; retry++) {
-      await this.#writeStage(outcomes.reopenRejected(this.#rows), 1);
+      await this.#writeStage(outcomes.reopenRejected(this.#rows, retriedRowsMax), 1, "lastStage");
     }
     return { ...outcomes.report(this.#rows), altered: attempts.altered };
   }
@@ -75,17 +79,25 @@ export class RowBatch {
 
   /** A stage decides about at least one row, or else a backlog could stay forever. */
   #isStageOver(): boolean {
-    const { budget, outcomes } = this.#state;
+    const { attempts, budget, outcomes } = this.#state;
+    if (attempts.isFull) return true;
     // ⚑ flush-commits-in-time
     return budget.isSpent || (budget.stageMsLeft < 0 && outcomes.size > this.#settledBefore);
   }
 
-  async #writeStage(rows: readonly PendingRow[], firstSize: number): Promise<void> {
+  async #writeStage(rows: Statement, firstSize: number, kind?: "lastStage"): Promise<void> {
+    const { attempts, budget, outcomes } = this.#state;
     if (rows.length === 0) return;
-    this.#state.budget.beginStage();
-    this.#settledBefore = this.#state.outcomes.size;
+    budget.beginStage(kind);
+    this.#settledBefore = outcomes.size;
     const statements = new Map<string, PendingRow[]>();
     for (const row of rows) appendTo(statements, row.statement, row);
+    if (firstSize > 1 && statements.size > separateStatementsMax) {
+      const hasTime = (): boolean => budget.stageMsLeft > 0;
+      const written = await attempts.writeFirst([...statements.values()], hasTime);
+      if (written.length > 0) outcomes.setWritten(written.flat());
+      else budget.beginStage(kind);
+    }
     for (const statement of statements.values()) {
       const rest = await this.#writeInPieces(statement, firstSize, rejectionsMax);
       // A flood of bad rows must not hold up the changes that came after it.

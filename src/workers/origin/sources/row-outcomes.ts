@@ -23,6 +23,8 @@ const postponedMessage = "the transaction had no time for the row";
 export class RowOutcomes {
   readonly #attempts: RowAttempts;
   readonly #outcomes = new Map<PendingRow, Outcome>();
+  /** The rejections that stand if no time is left to repeat them. */
+  readonly #reopened = new Map<PendingRow, Outcome>();
   #writes = 0;
 
   constructor(attempts: RowAttempts) {
@@ -64,13 +66,17 @@ export class RowOutcomes {
     this.#outcomes.set(row, { kind: "rejected", message, writes: this.#writes });
   }
 
-  /** Opens the rows that were rejected before a later write, and returns them. */
-  reopenRejected(all: readonly PendingRow[]): readonly PendingRow[] {
+  /** Opens and returns the rows that were rejected before a later write, if at most `max`. */
+  reopenRejected(all: readonly PendingRow[], max: number): readonly PendingRow[] {
     const rows = all.filter((row) => {
       const outcome = this.#outcomes.get(row);
       return outcome?.kind === "rejected" && outcome.writes < this.#writes;
     });
-    for (const row of rows) this.#outcomes.delete(row);
+    if (rows.length > max) return [];
+    for (const row of rows) {
+      this.#reopened.set(row, this.#outcomes.get(row) as Outcome);
+      this.#outcomes.delete(row);
+    }
     return rows;
   }
 
@@ -80,7 +86,7 @@ export class RowOutcomes {
     const delayed: DelayedRow[] = [];
     for (const pending of rows) {
       const { part, row } = pending;
-      const outcome = this.#outcomes.get(pending);
+      const outcome = this.#outcomes.get(pending) ?? this.#reopened.get(pending);
       if (outcome === undefined) {
         const stage = Math.max(pending.stage, flushStages.postponed);
         delayed.push({ part, row, message: postponedMessage, stage });

@@ -48,51 +48,6 @@ describe("the flush queue", () => {
     expect(chosen.slice(0, 4)).toEqual([fresh[0], old[0], fresh[1], old[1]]);
   });
 
-  it("tries an item again, last, if it was rejected while others were postponed", () => {
-    const queue = new FlushQueue();
-    const [child, parent] = [item("child", 1), item("parent", 2)];
-    const refused = new Map([[0, "no parent"]]);
-    const postponed = new Map([[1, flushStages.postponed]]);
-    queue.begin(sequence(3), [child, parent]);
-    queue.end(sequence(3), { ...written, refused, postponed, awaitsPostponed: true }, instant(0));
-    expect(queue.choose([child, parent], instant(0))).toEqual([parent, child]);
-    expect(queue.stageOf(item("child", 4))).toBe(flushStages.fresh);
-    queue.begin(sequence(5), [child, parent]);
-    expect(queue.end(sequence(5), { ...written, refused }, instant(0))).toEqual([parent]);
-    expect([queue.refusalOf(child), queue.stageOf(parent)]).toEqual(["no parent", 0]);
-  });
-
-  it("retries a rejected item for a minute while transactions hold only some changes", () => {
-    const refusalAfter = (...flushes: readonly (readonly [ms: number, isPartial: boolean])[]) => {
-      const queue = new FlushQueue();
-      const child = item("child", 1);
-      const refused = new Map([[0, "no parent"]]);
-      for (const [ms, isPartial] of flushes) {
-        queue.begin(sequence(ms), queue.choose([child], instant(ms)));
-        queue.end(sequence(ms), { ...written, refused, isPartial }, instant(ms));
-      }
-      return queue.refusalOf(child);
-    };
-    expect(refusalAfter([10, true], [30_000, true], [60_000, true])).toBeUndefined();
-    expect(refusalAfter([10, true], [30_000, true], [60_010, true])).toBe("no parent");
-    expect(refusalAfter([10, true], [20, false])).toBe("no parent");
-  });
-
-  it("skips items that the origin rejected until they change or are retried", () => {
-    const queue = new FlushQueue();
-    const items = [item("bad", 1), item("good", 2)];
-    queue.begin(sequence(5), items);
-    const end = { kind: "written", refused: new Map([[0, "too long"]]) } as const;
-    expect(queue.end(sequence(5), end, instant(0))).toEqual([item("good", 2)]);
-    expect(queue.choose([item("bad", 1)], instant(0))).toEqual([]);
-    expect(queue.refusalOf(item("bad", 1))).toBe("too long");
-    expect(queue.choose([item("bad", 7)], instant(0))).toHaveLength(1);
-    queue.begin(sequence(8), [item("bad", 7)]);
-    queue.end(sequence(8), end, instant(0));
-    queue.forget(utf8("bad"));
-    expect(queue.choose([item("bad", 7)], instant(0))).toHaveLength(1);
-  });
-
   it("retries items that were locked in the origin after a backoff", () => {
     const queue = new FlushQueue();
     const items = [item("held", 1), item("free", 2)];
@@ -102,21 +57,72 @@ describe("the flush queue", () => {
     expect(queue.canBegin(instant(10))).toBe(true);
     const held = item("held", 7);
     expect(queue.choose([held], instant(2009))).toEqual([]);
-    expect(queue.refusalOf(held)).toBeUndefined();
+    expect(queue.rejectionOf(held)).toBeUndefined();
     expect(queue.choose([held], instant(2010))).toEqual([held]);
   });
 });
 
-it("retries a rejected row once if a row that it may reference is about to be inserted", () => {
-  const queue = new FlushQueue();
-  const child = { key: utf8("child"), version: sequence(1) };
-  const refused = new Map([[0, "no parent"]]);
-  const refusals = [sequence(2), sequence(3)].map((batch) => {
-    queue.begin(batch, [child]);
-    expect(queue.end(batch, { kind: "written", refused, awaitsInserts: true }, instant(0))).toEqual(
-      [],
-    );
-    return queue.refusalOf(child);
+describe("a rejected item", () => {
+  const child = item("child", 1);
+
+  /** Flushes the due items, and returns them. The origin rejects them all. */
+  function reject(queue: FlushQueue, dirty: readonly (typeof child)[], ms: number) {
+    const due = queue.choose(dirty, instant(ms));
+    const refused = new Map(due.map((_, at) => [at, "no parent"]));
+    queue.begin(sequence(ms), due);
+    expect(queue.end(sequence(ms), { ...written, refused }, instant(ms))).toEqual([]);
+    return due;
+  }
+
+  const secondsUpTo = (count: number) => Array.from({ length: count + 1 }, (_, at) => at);
+
+  it("is retried with a backoff of up to a minute, until it is written", () => {
+    const queue = new FlushQueue();
+    const attempts = secondsUpTo(200).filter((s) => reject(queue, [child], s * 1000).length > 0);
+    expect(attempts).toEqual([0, 1, 2, 4, 8, 15, 30, 60, 120, 180]);
+    expect(queue.stageOf(child)).toBe(flushStages.failed);
+    queue.begin(sequence(9), queue.choose([child], instant(240_000)));
+    expect(queue.end(sequence(9), written, instant(240_000))).toEqual([child]);
+    expect(queue.rejectionOf(child)).toBeUndefined();
   });
-  expect(refusals).toEqual([undefined, "no parent"]);
+
+  it("becomes due together with one that was rejected later", () => {
+    const queue = new FlushQueue();
+    const batches = secondsUpTo(300).map((s) =>
+      reject(queue, s < 97 ? [child] : [child, item("other", 2)], s * 1000),
+    );
+    expect(batches.slice(240).flatMap(({ length }) => length || [])).toEqual([2, 2]);
+  });
+
+  it("is reported after a minute, even if it keeps changing", () => {
+    const queue = new FlushQueue();
+    for (const s of secondsUpTo(59)) {
+      const changed = item("child", s + 1);
+      expect(queue.stageOf(changed)).toBe(flushStages.fresh);
+      expect(reject(queue, [changed], s * 1000)).toEqual([changed]);
+    }
+    const reports = [59_999, 60_000].map((ms) => queue.isReported(child, instant(ms)));
+    expect([reports, queue.rejectionOf(child)]).toEqual([[false, true], "no parent"]);
+  });
+
+  it("keeps its turn and its age if a flush has no time for it", () => {
+    const queue = new FlushQueue();
+    const other = item("other", 2);
+    reject(queue, [other, child], 0);
+    queue.begin(sequence(5), [other, child]);
+    const postponed = new Map([[1, flushStages.failed]]);
+    const refused = new Map([[0, "no parent"]]);
+    queue.end(sequence(5), { ...written, refused, postponed }, instant(1000));
+    expect(queue.choose([other, child], instant(9000))).toEqual([child, other]);
+    expect(queue.isReported(child, instant(60_000))).toBe(true);
+  });
+
+  it("has a small share of a full batch", () => {
+    const queue = new FlushQueue();
+    const range = (name: string) => secondsUpTo(2000).map((at) => item(`${name}${at}`, 1));
+    const [bad, fresh] = [range("bad"), range("new")];
+    for (const ms of [0, 1]) reject(queue, bad, ms);
+    const batch = queue.choose([...bad, ...fresh], instant(9000)).slice(0, limits.flushItemsMax);
+    expect(batch.filter((one) => queue.isRejected(one))).toHaveLength(58);
+  });
 });

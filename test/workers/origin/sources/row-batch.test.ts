@@ -54,6 +54,31 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     expect(await textOf("SELECT id::text FROM public.carts")).toBe("0");
   });
 
+  it("commits before its savepoints overflow the server's cache of 64", async () => {
+    await postgres.sql("CREATE TABLE public.mixed (id int PRIMARY KEY, n int CHECK (n > 0))");
+    const rows = range(300).map((id) => change(id, { n: id % 3 }));
+    const { refused, delayed } = await flush("mixed", rows);
+    const [{ written = 0, savepoints = 0 } = {}] = await postgres.sql<Record<string, number>>(`
+      SELECT count(*)::int AS written, count(DISTINCT xmin::text)::int AS savepoints
+      FROM public.mixed`);
+    expect(savepoints).toBeGreaterThan(50);
+    expect(savepoints).toBeLessThan(64);
+    expect(written + refused.length + delayed.length).toBe(rows.length);
+  });
+
+  it("writes more kinds of partial rows than it has savepoints", async () => {
+    const columns = [..."abcdefg"];
+    await postgres.sql(
+      `CREATE TABLE public.wide (id int PRIMARY KEY, ${columns.join(" int, ")} int)`,
+    );
+    const rows = range(128).map((id) => {
+      const given = columns.filter((_, bit) => id & (1 << bit));
+      return change(id, Object.fromEntries(given.map((name) => [name, id])));
+    });
+    expect(await flush("wide", rows, 30_000)).toMatchObject({ refused: [], delayed: [] });
+    expect(await textOf("SELECT count(*)::text FROM public.wide")).toBe("128");
+  });
+
   it("commits before its timeout, with new changes first, and postpones the rest", async () => {
     await createSlowTable("backlog");
     const old = range(2000).map((id) => change(id, { seconds: 0.02 }, flushStages.postponed));
