@@ -86,7 +86,7 @@ function addFailedWrites(origin: Command, register: RegisterVerb): void {
 function addReclaim(origin: Command, register: RegisterVerb): void {
   const reclaim = origin
     .command("reclaim")
-    .description("take write-behind back from another cluster that has written to the database");
+    .description("take write-behind from another cluster that uses the same database");
   register(reclaim, async (context) => {
     const { admin } = await context.connected();
     const work = admin.reclaimOrigins({ timeoutMs: context.options.timeout });

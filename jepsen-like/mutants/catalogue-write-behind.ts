@@ -144,8 +144,22 @@ export const writeBehindMutants: readonly Mutant[] = [
     test: fence,
   },
   {
+    name: "taken-shard-acknowledges-writes",
+    rule: "PROTOCOL §14 a shard whose slots another cluster has rejects writes",
+    at: "taken-shard-rejects-writes",
+    change: alwaysFalse,
+    test: driver,
+  },
+  {
+    name: "flush-trusts-its-connections",
+    rule: "PROTOCOL §14 a flush first finds the database's primary",
+    at: "flush-finds-primary",
+    change: dropped,
+    test: fence,
+  },
+  {
     name: "idle-shard-takes-the-fence",
-    rule: "PROTOCOL §14 an idle shard takes no slot from another cluster",
+    rule: "PROTOCOL §14 an idle shard does not ask again for another cluster's slots",
     at: "idle-shard-yields",
     change: alwaysFalse,
     test: driver,

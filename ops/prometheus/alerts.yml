@@ -168,7 +168,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Write-behind has stopped, because another cluster has taken over the database
-          runbook: If this cluster is the one to write, stop the other's origin workers, and run `cachectl origin reclaim`.
+          runbook: If this cluster is the one to write, stop the writes to the other, and run `cachectl origin reclaim`.
       - alert: HoldfastLinkWithoutOrigin
         expr: max by (holdfast_cluster) (holdfast_health_warnings{kind="link_without_origin"}) > 0
         for: 2m

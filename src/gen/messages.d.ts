@@ -18610,7 +18610,7 @@ export namespace cache {
              */
             registration?: (string|null)|undefined;
 
-            /** Whether `fence` must leave the slots of other clusters alone, since no write has arrived. */
+            /** Always true. Without it, a worker of 1.0.0-rc.3 takes the slots of other clusters. */
             yields: boolean;
 
             /**
@@ -18663,7 +18663,7 @@ export namespace cache {
                  */
                 registration?: (string|null)|undefined;
 
-                /** Whether `fence` must leave the slots of other clusters alone, since no write has arrived. */
+                /** Always true. Without it, a worker of 1.0.0-rc.3 takes the slots of other clusters. */
                 yields?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -19060,10 +19060,13 @@ export namespace cache {
              */
             registration: string;
 
-            /** Whether parts are outdated because another cluster has taken their slots. */
+            /** Whether the outdated parts are those whose slots another cluster has. */
             isTaken: boolean;
 
-            /** Zero-based indexes of the parts whose fence has yielded some slots. */
+            /**
+             * From a worker of 1.0.0-rc.3: zero-based indexes of the parts whose fence has left some slots to
+             * another cluster.
+             */
             yielded: number[];
 
             /**
@@ -19125,10 +19128,13 @@ export namespace cache {
                  */
                 registration?: (string|null)|undefined;
 
-                /** Whether parts are outdated because another cluster has taken their slots. */
+                /** Whether the outdated parts are those whose slots another cluster has. */
                 isTaken?: (boolean|null)|undefined;
 
-                /** Zero-based indexes of the parts whose fence has yielded some slots. */
+                /**
+                 * From a worker of 1.0.0-rc.3: zero-based indexes of the parts whose fence has left some slots to
+                 * another cluster.
+                 */
                 yielded?: (number[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */

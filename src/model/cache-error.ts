@@ -163,8 +163,8 @@ export const errorTable = {
     meaning:
       "The request timed out waiting for the origin's `origin_concurrency` or `origin_rate` " +
       "limit, and no stale value was available. With `write_policy=write_behind`: too many " +
-      "writes are waiting to be flushed to the origin, or a read cannot load the rest of a " +
-      "partly changed row.",
+      "writes are waiting to be flushed to the origin, another cluster writes to the origin, or " +
+      "a read cannot load the rest of a partly changed row.",
   },
   REQUEST_EXPIRED: {
     ...refusedFinal,

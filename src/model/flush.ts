@@ -53,8 +53,6 @@ export type FlushPart = {
   readonly rows: readonly FlushRow[];
   /** Additional slots whose fence is raised to this batch, beyond the rows' own slots. */
   readonly fence: SlotRange | undefined;
-  /** Whether `fence` leaves the slots of other clusters alone. */
-  readonly yields?: boolean;
   /** The cluster's registration in the origin, as known before the batch began. */
   readonly registration?: string | undefined;
 };
@@ -71,9 +69,9 @@ export type Flushed = {
   readonly altered?: readonly RowPosition[];
   /** The current registration, if the parts are outdated because they had another one. */
   readonly registration?: string;
-  /** Whether parts are outdated because another cluster has taken their slots. */
+  /** Whether the outdated parts are those whose slots another cluster has. */
   readonly isTaken?: boolean;
-  /** Parts whose fence has left some slots to another cluster. */
+  /** From a worker of 1.0.0-rc.3: parts whose fence has left some slots to another cluster. */
   readonly yielded?: readonly number[];
 };
 

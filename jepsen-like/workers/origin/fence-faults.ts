@@ -21,7 +21,7 @@ export function fenceFaults(postgres: TestPostgres): Record<string, WorkerFault>
       return { lastsMs: 1000, isTolerated: true };
     },
     "rival-cluster": async (context) => {
-      await withSecondCluster(context, postgres, (nodes) => takeFence(context, nodes));
+      await withSecondCluster(context, postgres, (rival) => takeFence(context, rival));
       const undo = () => retryCachectl(context.cluster, "origin", "reclaim");
       return { lastsMs: 0, isTolerated: false, undo };
     },
@@ -41,7 +41,7 @@ async function holdsSoon(condition: () => Promise<boolean>): Promise<boolean> {
 async function withSecondCluster(
   { cluster }: FaultContext,
   postgres: TestPostgres,
-  use: (endpoints: readonly string[]) => Promise<void>,
+  use: (second: LiveCluster) => Promise<void>,
 ): Promise<void> {
   const registered = async () => (await postgres.sql("SELECT FROM holdfast.caches")).length;
   const before = await registered();
@@ -58,20 +58,31 @@ async function withSecondCluster(
   if (!(await holdsSoon(async () => (await registered()) > before))) {
     throw new HarnessFailure("the second cluster did not register");
   }
-  await use(endpoints);
+  await use(second);
 }
 
-/** A set whose condition fails takes its shard's slots, but changes no row. */
-async function takeFence({ cluster }: FaultContext, endpoints: readonly string[]): Promise<void> {
-  await using rival = await connect({ endpoints: [...endpoints], shared: false });
-  const isReported = await holdsSoon(async () => {
-    await rival
+/**
+ * A write through the rival must fail and leave the fence alone, until an operator moves it. These
+ * sets have a condition that fails, so they change no row.
+ */
+async function takeFence({ cluster }: FaultContext, rival: LiveCluster): Promise<void> {
+  const rejectsWrites = async (one: LiveCluster): Promise<boolean> => {
+    const endpoints = [...one.clientAddresses().values()];
+    await using cache = await connect({ endpoints, shared: false });
+    const error = await cache
       .namespace("items")
       .set("absent", "{}", { ifPresent: true })
-      .catch(() => undefined);
-    return (await cluster.operator.cachectl("health")).output.includes("origin reclaim");
-  });
-  demand(isReported, "health", () => "health does not name the command that takes the fence back");
+      .catch(String);
+    return typeof error === "string" && error.includes("origin reclaim");
+  };
+  const isReported = async (one: LiveCluster): Promise<boolean> =>
+    (await one.operator.cachectl("health")).output.includes("origin reclaim");
+  const isStopped = async (one: LiveCluster) => (await rejectsWrites(one)) && isReported(one);
+  demand(await holdsSoon(() => isStopped(rival)), "health", () => "the rival takes writes");
+  demand(!(await isReported(cluster)), "health", () => "a write has taken the fence");
+  await retryCachectl(rival, "origin", "reclaim");
+  const isNamed = await holdsSoon(() => isReported(cluster));
+  demand(isNamed, "health", () => "health does not name the command that takes the fence back");
 }
 
 /** The tables vanish while a frozen worker holds batches that its successor has overtaken. */

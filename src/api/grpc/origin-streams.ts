@@ -251,8 +251,8 @@ function taskMessage({
 }
 
 function partMessage(part: FlushPart): cache.v1.FlushPart.$Properties {
-  const { batch, rows, fence = null, registration = null, yields = false } = part;
-  return { batch, rows: rows.map(rowMessage), fence, registration, yields };
+  const { batch, rows, fence = null, registration = null } = part;
+  return { batch, rows: rows.map(rowMessage), fence, registration, yields: true };
 }
 
 function rowMessage({ key, value, carried = [], stage = 0 }: FlushRow): cache.v1.WriteTask.$Shape {

@@ -9,6 +9,7 @@ import {
   FlushQueue,
 } from "../../core/control/origin/flush-queue.js";
 import type { Replica } from "../../core/replication/replica.js";
+import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { RejectedWritesReply, RejectedWritesRequest } from "../../model/data-request.js";
 import { type FlushPart, type FlushRow, flushBytesOf, flushStages } from "../../model/flush.js";
@@ -28,6 +29,8 @@ export type ReadyFlush = FlushPart & {
   readonly namespace: string;
   /** The slots of its shard. */
   readonly slots: SlotRange;
+  /** Whether a write waits for its fence, or was rejected for lack of it. */
+  readonly isAwaited: boolean;
   /** Reports the outcome of the flush. Call it exactly once. */
   readonly onComplete: (outcome: FlushOutcome, now: Instant) => void;
 };
@@ -123,6 +126,23 @@ export class ShardFlushes {
     if (id !== undefined && !store.isFenced(id)) this.#queueOf(id).isFenceNeeded = true;
   }
 
+  /** Why a write must be rejected: it could never be flushed. */
+  blocker(namespace: string): CacheError | undefined {
+    const queue = this.#existingQueueOf(namespace);
+    if (queue?.isTaken !== true) return undefined;
+    queue.isFenceNeeded = true;
+    const text =
+      `another cluster has the write-behind of namespace ${namespace} in its database; ` +
+      'to take it from that cluster, run "cachectl origin reclaim" on this one';
+    return new CacheError("ORIGIN_BUSY", text);
+  }
+
+  /** Call this when the whole namespace is invalidated, as `origin reclaim` does last. */
+  onNamespaceInvalidated(namespace: string): void {
+    const queue = this.#existingQueueOf(namespace);
+    if (queue !== undefined) queue.mayBeReclaimed = true;
+  }
+
   /**
    * Lists and resolves the reported writes, or the rejected one with this key. Returns the sequence
    * that the response depends on.
@@ -195,6 +215,11 @@ export class ShardFlushes {
     return item === undefined ? [] : [item];
   }
 
+  #existingQueueOf(namespace: string): FlushQueue | undefined {
+    const id = this.#options.store.resolve(namespace)?.id;
+    return id === undefined ? undefined : this.#queues.get(id);
+  }
+
   #queueOf(id: NamespaceId): FlushQueue {
     return getOrCreate(this.#queues, id, () => new FlushQueue());
   }
@@ -204,18 +229,21 @@ export class ShardFlushes {
     const queue = this.#queueOf(id);
     const namespace = store.configOf(id)?.name;
     if (namespace === undefined) return;
-    const isFenced = store.isFenced(id) || !isWriteBehind;
+    // The other cluster has changed rows, so reclaimed slots need a new fence.
+    const isFenced = (store.isFenced(id) && !queue.isTaken) || !isWriteBehind;
     const { items, rows } = this.#nextBatch(id, queue, now);
+    // A spare cluster that kept asking would get the slots if the origin lost its fence.
     // ⚑ idle-shard-yields
-    const yields = rows.length === 0 && !queue.isFenceNeeded;
-    if (rows.length === 0 && (isFenced || (yields && queue.hasYielded))) return;
+    const isSpare = queue.isTaken && !queue.isFenceNeeded && !queue.mayBeReclaimed;
+    if (rows.length === 0 && (isFenced || isSpare)) return;
+    queue.mayBeReclaimed = false;
     queue.begin(append([{ kind: "flush" }], now), items);
     this.#ready.set(queue, {
       namespace,
       rows,
       slots: slots(),
       fence: isFenced ? undefined : slots(),
-      yields,
+      isAwaited: queue.isFenceNeeded,
       // Taken now, and not when it is sent: by then, another primary may have overtaken the batch.
       // ⚑ batch-has-registration
       registration: known?.get(namespace)?.registration ?? "",
@@ -275,6 +303,10 @@ export class ShardFlushes {
     const { id, queue, batch, isFence, rows } = flush;
     const dropped = queue.droppedItems();
     const clean = queue.end(batch, outcome, now);
+    if (outcome.kind === "written" || outcome.kind === "taken") {
+      queue.isTaken = outcome.kind === "taken" || outcome.hasYielded === true;
+      queue.isFenceNeeded = false;
+    } else if (queue.isTaken) queue.mayBeReclaimed = true;
     // If the primary has changed, the new one resends the items.
     if (this.#queues.get(id) !== queue || !this.#options.mayServe()) return;
     const records: DataRecord[] = [];
@@ -295,12 +327,8 @@ export class ShardFlushes {
     }
     // ⚑ fence-after-origin-ack
     if (isFence && outcome.kind === "written") {
-      queue.hasYielded = outcome.hasYielded === true;
       // ⚑ yielded-is-not-fenced
-      if (!queue.hasYielded) {
-        queue.isFenceNeeded = false;
-        records.push({ kind: "fence", namespace: id });
-      }
+      if (!queue.isTaken) records.push({ kind: "fence", namespace: id });
     }
     if (records.length > 0) this.#options.append(records, now);
   }

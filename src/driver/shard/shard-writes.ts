@@ -74,7 +74,7 @@ type ShardWritesDeps = {
   readonly requirements: ReplicaRequirements;
   readonly loads: ShardLoads;
   readonly waits: ShardWaits;
-  readonly flushes: Pick<ShardFlushes, "onBaseNeeded">;
+  readonly flushes: Pick<ShardFlushes, "onBaseNeeded" | "blocker" | "onNamespaceInvalidated">;
   /** Reports that there are effects to carry out. */
   readonly markDirty: () => void;
   readonly append: (records: readonly DataRecord[], now: Instant, cause?: WriteCause) => Sequence;
@@ -139,8 +139,16 @@ export class ShardWrites {
         return true;
       }
     }
-    if (evaluation.kind === "answer" && evaluation.status === "UNREAD") {
-      this.#deps.flushes.onBaseNeeded(request.namespace);
+    const { flushes } = this.#deps;
+    const needsBase = evaluation.kind === "answer" && evaluation.status === "UNREAD";
+    if (request.kind === "behind" && (needsBase || evaluation.kind === "apply")) {
+      const blocker = flushes.blocker(request.namespace);
+      // ⚑ taken-shard-rejects-writes
+      if (blocker !== undefined) return refuse(call, blocker);
+    }
+    if (needsBase) flushes.onBaseNeeded(request.namespace);
+    if (request.kind === "invalidate" && request.tags.length === 0) {
+      flushes.onNamespaceInvalidated(request.namespace);
     }
     return this.#accept(request, evaluation, call);
   }

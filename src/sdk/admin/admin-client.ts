@@ -572,7 +572,7 @@ export class AdminClient {
   /**
    * Takes the origins of all write-behind namespaces back from another cluster that has written to
    * them, and invalidates those namespaces. This cluster's unflushed changes then overwrite the
-   * other's rows, and the other cluster can no longer flush.
+   * other's rows, and the other cluster rejects write-behind changes.
    */
   async reclaimOrigins(options: AdminOptions = {}): Promise<readonly ReclaimedView[]> {
     const { pool, settings } = this.#deps;

@@ -64,8 +64,8 @@ const gatherMs = 200;
 const flushTimeoutMs = 30_000;
 
 const takenText =
-  "another cluster has taken over the origin's tables; if that was a mistake, stop its workers " +
-  'and run "cachectl origin reclaim" on this cluster, ' +
+  "another cluster has the origin's tables; if this cluster should write them, stop the writes " +
+  'to the other and run "cachectl origin reclaim" on this one, ' +
   "whose unflushed changes then overwrite the other's rows";
 
 export class Flushes {
@@ -157,7 +157,7 @@ export class Flushes {
         // These batches may have been overtaken. New ones get the new registration.
         for (const part of parts) part.onComplete({ kind: "again" }, clock.now());
       } else {
-        this.#report(namespace, queue, errorOf(outcome));
+        if (!isSpare(parts, outcome)) this.#report(namespace, queue, errorOf(outcome));
         this.#complete(queue, parts, outcome);
       }
     });
@@ -194,7 +194,7 @@ export class Flushes {
 function isDue({ waiting, nextAt }: FlushQueue, now: Instant): boolean {
   if (now >= nextAt) return waiting.length > 0;
   // A client's write waits for such a fence.
-  return waiting.some(({ rows, yields }) => rows.length === 0 && !yields);
+  return waiting.some(({ rows, isAwaited }) => rows.length === 0 && isAwaited);
 }
 
 /**
@@ -219,6 +219,12 @@ function batchesWithinLimit(waiting: readonly ReadyFlush[]): readonly ReadyFlush
   return count < 0 ? waiting : waiting.slice(0, Math.max(1, count));
 }
 
+/** Whether another cluster has the slots only of shards that have nothing to write. */
+function isSpare(parts: readonly ReadyFlush[], outcome: TaskOutcome): boolean {
+  if (outcome.kind !== "flushed" || !outcome.isTaken) return false;
+  return outcome.outdated.every((at) => parts[at]?.rows.length === 0 && !parts[at].isAwaited);
+}
+
 /** Why the flush wrote nothing; undefined if it succeeded. */
 function errorOf(outcome: TaskOutcome): string | undefined {
   if (outcome.kind === "failed") return outcome.error.message;
@@ -230,7 +236,8 @@ function errorOf(outcome: TaskOutcome): string | undefined {
 
 /** Derives one batch's outcome from the transaction's outcome. */
 function outcomeOf(outcome: TaskOutcome, part: number): FlushOutcome {
-  if (outcome.kind !== "flushed" || outcome.outdated.includes(part)) return { kind: "failed" };
+  if (outcome.kind !== "flushed") return { kind: "failed" };
+  if (outcome.outdated.includes(part)) return { kind: outcome.isTaken ? "taken" : "failed" };
   // Another batch was outdated, so nothing was written.
   if (outcome.outdated.length > 0) return { kind: "again" };
   const refused = outcome.refused.filter((one) => one.part === part);

@@ -1,5 +1,5 @@
-// `cachectl origin reclaim`: makes this cluster again the one whose write-behind changes the
-// database accepts, after another cluster has taken that right (PROTOCOL §14).
+// `cachectl origin reclaim`: makes this cluster the one whose write-behind changes the database
+// accepts, in place of another cluster (PROTOCOL §14).
 
 import type { Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";

@@ -181,26 +181,24 @@ export class OriginTasks {
   }
 }
 
-function flushPartOf({ batch, rows, fence, yields, registration }: cache.v1.FlushPart): FlushPart {
+function flushPartOf({ batch, rows, fence, registration }: cache.v1.FlushPart): FlushPart {
   return {
     batch,
     rows: rows.map(({ key, value, carried, stage }) => {
       return { key, value: value ?? undefined, carried, stage };
     }),
     fence: fence ? { lo: slot(fence.lo), hi: slot(fence.hi) } : undefined,
-    yields,
     registration: registration ?? undefined,
   };
 }
 
-function flushResultOf(flushed: Flushed): cache.v1.FlushResult.$Properties {
-  const { outdated, refused, delayed, altered = [], yielded = [], ...rest } = flushed;
+function flushResultOf(flushed: Omit<Flushed, "yielded">): cache.v1.FlushResult.$Properties {
+  const { outdated, refused, delayed, altered = [], ...rest } = flushed;
   return {
     outdated: [...outdated],
     refused: [...refused],
     delayed: [...delayed],
     altered: [...altered],
-    yielded: [...yielded],
     ...rest,
   };
 }

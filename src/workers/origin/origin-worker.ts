@@ -17,7 +17,7 @@ import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import { checkHint, Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
-import { probeWhileUsed } from "../postgres/primary-probe.js";
+import { primaryFinder, probeWhileUsed } from "../postgres/primary-probe.js";
 import { ServerRole } from "../postgres/server-role.js";
 import { FlushGuard, FlushRefused, withoutNamespaces } from "./cdc/flush-guard.js";
 import { Invalidations } from "./cdc/invalidations.js";
@@ -239,7 +239,8 @@ export class OriginWorker implements AsyncDisposable {
             replicas: replicas.map((url) => openDatabase(url, 1)),
           };
     const rows = pg && postgres ? { pg, database: openDatabase(postgres, connections) } : undefined;
-    const fence = rows && new Fence(rows.database, () => cache.map.clusterId);
+    const findPrimary = postgres === undefined ? undefined : primaryFinder(postgres, role);
+    const fence = rows && new Fence(rows.database, () => cache.map.clusterId, findPrimary);
     const sources = sourcesOf(settings, rows && fence && { ...rows, fence });
     const close = () => Promise.all(open.map((one) => one[Symbol.asyncDispose]()));
     const { dial } = clusterOf(cache);

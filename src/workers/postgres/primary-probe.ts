@@ -3,11 +3,13 @@
 
 import { connectionConfig } from "./database.js";
 import { loadPg } from "./packages.js";
+import { sqlStateOf } from "./server-errors.js";
 import type { ServerRole } from "./server-role.js";
 
 export const probeEveryMs = 5000;
 /** How long probes continue after a use, since the name may lag behind a failover. */
 const afterUseMs = 60_000;
+const tooManyConnections = "53300";
 
 /** Probes until the signal is aborted, but not when idle: a serverless database may suspend. */
 export function probeWhileUsed(
@@ -25,16 +27,48 @@ export function probeWhileUsed(
   signal.addEventListener("abort", () => clearInterval(timer));
 }
 
-/** Opens a connection, and reports to `role` which primary it has reached, if any. */
-export async function probePrimary(url: string, role: ServerRole): Promise<void> {
+/**
+ * Returns a function after which the pools of `role` use only the primary that the URL leads to
+ * now. It rejects if that cannot be determined.
+ */
+export function primaryFinder(url: string, role: ServerRole): () => Promise<void> {
+  return shared(async () => {
+    const server = await probePrimary(url, role).catch((error: unknown) => {
+      // A full server must not stall the connections that it has.
+      if (sqlStateOf(error) === tooManyConnections) return undefined;
+      throw error;
+    });
+    if (server !== undefined) role.leaveOthers(server);
+  });
+}
+
+/** Concurrent calls share one run, but never one that began before them. */
+export function shared(run: () => Promise<void>): () => Promise<void> {
+  let previous: Promise<unknown> = Promise.resolve();
+  let next: Promise<void> | undefined;
+  return () => {
+    next ??= previous.then(() => {
+      next = undefined;
+      return run();
+    });
+    previous = next.catch(() => undefined);
+    return next;
+  };
+}
+
+/** Opens a connection. If it reaches a primary, reports that to `role` and returns it. */
+export async function probePrimary(url: string, role: ServerRole): Promise<string | undefined> {
   const pg = await loadPg();
   const client = new pg.Client({ ...connectionConfig(url), query_timeout: probeEveryMs });
   client.on("error", () => undefined);
   try {
     await client.connect();
     const reached = await role.inspect(client);
-    if (!reached.isStandby && !role.isDemoted(reached)) role.admit(reached);
+    if (reached.isStandby || role.isDemoted(reached)) return undefined;
+    role.admit(reached);
+    return reached.server;
   } finally {
-    await client.end();
+    // A silent server would never confirm the end.
+    void client.end().catch(() => undefined);
   }
 }

@@ -25,6 +25,8 @@ export class ServerRole {
   #primary: Reached | undefined;
   /** Whether connections have reached two running primaries since the latest WAL stream began. */
   #hasSwitched = false;
+  /** The primary that the latest flush has found, and when. */
+  #found: { readonly server: string; readonly at: number } | undefined;
   readonly #known = new KnownPrimaries();
   readonly #events = new EventTarget();
 
@@ -105,10 +107,16 @@ export class ServerRole {
     this.#hasSwitched = false;
   }
 
+  /** Supersedes the open connections to other servers even before the WAL stream moves. */
+  leaveOthers(server: string): void {
+    this.#found = this.#known.isBalanced ? undefined : { server, at: performance.now() };
+  }
+
   /** Whether a connection leads to a server that the worker has left since it was opened. */
   isSuperseded({ isStandby, server }: Reached, openedAt: number): boolean {
     if (isStandby) return this.isPrimary;
-    const stream = this.#stream;
+    const [stream, found] = [this.#stream, this.#found];
+    if (found !== undefined && found.server !== server && openedAt < found.at) return true;
     if (stream !== undefined) return stream.server !== server && openedAt < stream.since;
     return !this.#known.isBalanced && this.#primary?.server !== server;
   }

@@ -49,7 +49,6 @@ describe("the dirty items of a shard", () => {
     expect(flush).toMatchObject({
       namespace: "loose",
       fence: { lo: 0, hi: 16_383 },
-      yields: false,
     });
     expect(flush?.rows.map(({ value }) => value && fromUtf8(value))).toEqual(["v"]);
     expect(driver.takeFlushes(writeBehindIds, instant(60))).toEqual([]);
@@ -78,21 +77,41 @@ describe("the dirty items of a shard", () => {
     expect(flush?.rows).toHaveLength(rows);
   });
 
-  it("leave the fence to another cluster until an increment arrives", () => {
-    const { driver, send } = primary();
-    driver.takeFlushes(writeBehindIds, instant(10));
-    driver.configure(shard(6, [self]), state, instant(20));
-    const [idle] = driver.takeFlushes(writeBehindIds, instant(20));
-    expect(idle).toMatchObject({ rows: [], yields: true });
-    idle?.onComplete({ kind: "written", refused: new Map(), hasYielded: true }, instant(30));
-    expect(driver.takeFlushes(writeBehindIds, instant(40))).toEqual([]);
-    expect(driver.store.isFenced(id)).toBe(false);
+  describe.each<FlushOutcome>([
+    { kind: "taken" },
+    { kind: "written", refused: new Map(), hasYielded: true },
+  ])("whose slots another cluster has (%j)", (answer) => {
+    function withTakenSlots() {
+      const fixture = primary();
+      const take = (at: number) => fixture.driver.takeFlushes(writeBehindIds, instant(at))[0];
+      take(10);
+      fixture.driver.configure(shard(6, [self]), state, instant(20));
+      take(20)?.onComplete(answer, instant(30));
+      return { ...fixture, take };
+    }
 
-    send({ ...write, change: { kind: "increment", delta: 1, initial: 0 } });
-    const [taking] = driver.takeFlushes(writeBehindIds, instant(60));
-    expect(taking).toMatchObject({ fence: { lo: 0, hi: 16_383 }, yields: false });
-    taking?.onComplete({ kind: "written", refused: new Map() }, instant(70));
-    expect(driver.store.isFenced(id)).toBe(true);
+    it("reject writes, and ask the origin again only after one", () => {
+      const { driver, responses, send, take } = withTakenSlots();
+      expect([take(5000), driver.store.isFenced(id)]).toEqual([undefined, false]);
+      send(write, 5000, 6000);
+      send({ ...write, change: { kind: "increment", delta: 1, initial: 0 } }, 5000, 6000);
+      const message = expect.stringContaining("cachectl origin reclaim");
+      const refusal = { ok: false, error: { code: "ORIGIN_BUSY", message } };
+      expect(responses).toMatchObject([refusal, refusal]);
+      expect(take(5010)).toMatchObject({ rows: [], isAwaited: true });
+    });
+
+    it("accept writes again once the slots are reclaimed", () => {
+      const { driver, responses, send, take } = withTakenSlots();
+      const whole = { slots: { lo: slot(0), hi: slot(16_383) }, tags: [] };
+      send({ kind: "invalidate", namespace: "loose", wait: "PRIMARY", ...whole }, 5000, 6000);
+      take(5010)?.onComplete({ kind: "again" }, instant(5020));
+      take(5030)?.onComplete({ kind: "written", refused: new Map() }, instant(5040));
+      expect(driver.store.isFenced(id)).toBe(true);
+      send(write, 5050, 6000);
+      // This primary has no backup.
+      expect(responses.at(-1)).toMatchObject({ error: { code: "NOT_ENOUGH_REPLICAS" } });
+    });
   });
 
   it("keep the registration under which their batch began", () => {

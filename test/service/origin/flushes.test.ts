@@ -2,16 +2,17 @@
 import { expect, it, vi } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { type Instant, instant } from "../../../src/base/time.js";
+import type { ReadyFlush } from "../../../src/driver/shard/shard-flushes.js";
 import { type Flushed, flushStages } from "../../../src/model/flush.js";
 import { namespaceId, slot } from "../../../src/model/ids.js";
 import { Flushes, type FlushesDeps } from "../../../src/service/origin/flushes.js";
 
 /** Sends one batch of two rows. */
-function flush(result: Partial<Flushed>) {
+function flush(result: Partial<Flushed>, batch: Partial<ReadyFlush> = {}) {
   const [onComplete, raise] = [vi.fn(), vi.fn()];
   const rows = ["a", "b"].map((key) => ({ key: utf8(key), value: utf8("1") }));
   const slots = { lo: slot(0), hi: slot(9) };
-  const ready = { namespace: "carts", batch: 1, rows, slots, onComplete };
+  const ready = { namespace: "carts", batch: 1, rows, slots, onComplete, ...batch };
   const takeFlushes = vi.fn().mockReturnValue([]).mockReturnValueOnce([ready]);
   const flushStats = () => [{ namespace: "carts", waiting: 9, refused: 0, oldestMs: 0 }];
   const config = { writePolicy: "write_behind" } as const;
@@ -50,9 +51,15 @@ it("begins the batches again under a new registration", () => {
 
 it("warns, and names the command, only if another cluster has taken the origin", () => {
   const { outcome, warning } = flush({ outdated: [0], isTaken: true });
-  expect([outcome, warning.kind]).toEqual([{ kind: "failed" }, "origin_taken"]);
-  expect(warning.text).toMatch(/namespace carts .*mistake.*cachectl origin reclaim.*overwrite/);
+  expect([outcome, warning.kind]).toEqual([{ kind: "taken" }, "origin_taken"]);
+  expect(warning.text).toMatch(/namespace carts .*cachectl origin reclaim.*overwrite/);
   expect(flush({ outdated: [0] }).warning).toBeUndefined();
+});
+
+it("does not warn in a spare cluster until it gets a write", () => {
+  const warningOf = (isAwaited: boolean): unknown =>
+    flush({ outdated: [0], isTaken: true }, { rows: [], isAwaited }).warning?.kind;
+  expect([warningOf(false), warningOf(true)]).toEqual([undefined, "origin_taken"]);
 });
 
 it("tells the shard which rows were rejected, and which were not reached", () => {

@@ -59,7 +59,7 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
   const count = async (id: string) =>
     (await postgres.sql<{ n: string }>("SELECT n FROM counters WHERE id = $1", [id]))[0]?.n;
 
-  it("rejects stale batches and all batches from an earlier cluster", async () => {
+  it("rejects stale batches and all batches from a replaced cluster", async () => {
     const pg = await loadPg();
     await using database = new Database(pg, postgres.url, 2);
     const sourceOf = (cache: string) => {
@@ -78,15 +78,15 @@ describe.skipIf(isPostgresMissing)("the fence in a database", () => {
     const mixed = [part(5, put("a", "2")), part(10, put("b", "2"))];
     expect(await first.flush("c", mixed, signal)).toMatchObject({ outdated: [0], refused: [] });
     expect([await count("a"), await count("b")]).toEqual(["1", "1"]);
-    // A new cache restarts its batch numbers, but its writes still win.
-    expect(await sourceOf("second cache").flush("c", [part(1, put("a", "7"))], signal)).toEqual(
-      written,
-    );
+    // A new cache restarts its batch numbers.
+    await sourceOf("second cache").reclaim("c", signal);
+    const second = sourceOf("second cache");
+    expect(await second.flush("c", [part(1, put("a", "7"))], signal)).toEqual(written);
     expect(await first.flush("c", [part(1000, put("a", "8"))], signal)).toMatchObject({
       outdated: [0],
     });
     expect(await count("a")).toBe("7");
-    expect(await first.flush("c", [part(1001, put("b", undefined))], signal)).toEqual(written);
+    expect(await second.flush("c", [part(2, put("b", undefined))], signal)).toEqual(written);
     expect(await count("b")).toBeUndefined();
   });
 

@@ -26,9 +26,11 @@ export type FlushOutcome =
       readonly postponed?: ReadonlyMap<number, number>;
       /** Items that the origin stored with other values. */
       readonly altered?: readonly number[];
-      /** Whether the batch's fence has left some slots to another cluster. */
+      /** Whether a worker of 1.0.0-rc.3 has left some of the fence to another cluster. */
       readonly hasYielded?: boolean;
     }
+  /** Nothing was written, because another cluster has slots of the batch. */
+  | { readonly kind: "taken" }
   /** Nothing was written, for a reason unrelated to this batch. */
   | { readonly kind: "again" }
   /** Nothing was written, or the outcome is unknown. */
@@ -61,6 +63,8 @@ type StageEntry = { readonly stage: number; readonly version: Sequence };
 const backoffMs = { first: 100, max: 10_000 };
 /** The retry delay for an item that the origin could not accept. */
 const delayMs = 2000;
+/** The pause between the batches of a shard whose slots another cluster has. */
+const takenMs = 1000;
 /** The pauses between the attempts of a rejected item. Each divides the next. */
 const retryMs = { first: 60_000 / 64, max: 60_000 };
 /** How long a key is rejected before it is reported. */
@@ -69,10 +73,12 @@ const reportMs = 60_000;
 const othersPerRetry = 16;
 
 export class FlushQueue {
-  /** Whether an idle fence has left slots to another cluster. It is not repeated. */
-  hasYielded = false;
-  /** Whether a write waits for the fence, which may then take another cluster's slots. */
+  /** Whether another cluster has the shard's slots, according to the origin's last answer. */
+  isTaken = false;
+  /** Whether a write has needed the fence since that answer. */
   isFenceNeeded = false;
+  /** Whether the slots may have been reclaimed since that answer. */
+  mayBeReclaimed = false;
   #batch: Batch | undefined;
   #backoffUntil: Instant = distantPast;
   readonly #backoff = new Backoff(backoffMs);
@@ -156,6 +162,10 @@ export class FlushQueue {
     if (batch?.name !== name) return [];
     this.#batch = undefined;
     if (outcome.kind === "again") return [];
+    if (outcome.kind === "taken") {
+      this.#backoffUntil = after(now, takenMs);
+      return [];
+    }
     if (outcome.kind === "failed") {
       this.#backoffUntil = after(now, this.#backoff.next());
       return [];

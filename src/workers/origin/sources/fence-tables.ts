@@ -3,7 +3,7 @@
 
 import type { Database } from "../../postgres/database.js";
 
-/** The fencing tables. A cache that was set up later has a higher generation. */
+/** The fencing tables. A generation identifies the cluster that has a slot. */
 export const fenceTablesSql = `CREATE SCHEMA IF NOT EXISTS holdfast;
 CREATE TABLE IF NOT EXISTS holdfast.caches (
   id text PRIMARY KEY, generation bigint GENERATED ALWAYS AS IDENTITY);

@@ -3,6 +3,9 @@
 //
 // Invariant: a batch is written only under the registration that its node knew before the batch
 // began. Whatever erases or reassigns the recorded batches also changes the registration.
+//
+// Only `reclaim` moves a slot from one cluster to another. A slot without a fence is free, except
+// to a cluster that has none in a namespace that another one uses.
 
 import type { PoolClient } from "pg";
 import type { Flushed, FlushPart } from "../../../model/flush.js";
@@ -19,21 +22,23 @@ const raiseSql = `
   WITH own AS (${registrationSql}), raised AS (
     INSERT INTO holdfast.fence AS f (namespace, slot, generation, batch)
     SELECT $2, s.slot, own.generation, s.batch
-    FROM unnest($3::int[], $4::bigint[]) AS s (slot, batch), own ORDER BY s.slot
+    FROM unnest($3::int[], $4::bigint[]) AS s (slot, batch), own
+    WHERE EXISTS (SELECT FROM holdfast.fence WHERE namespace = $2 AND generation = own.generation)
+      OR NOT EXISTS (SELECT FROM holdfast.fence WHERE namespace = $2)
+    ORDER BY s.slot
     ON CONFLICT (namespace, slot) DO UPDATE
-    SET generation = EXCLUDED.generation, batch = EXCLUDED.batch
-    WHERE (f.generation, f.batch) < (EXCLUDED.generation, EXCLUDED.batch)
-      AND (f.generation = EXCLUDED.generation OR f.slot <> ALL ($5::int[]))
+    SET batch = EXCLUDED.batch WHERE f.generation = EXCLUDED.generation AND f.batch < EXCLUDED.batch
     RETURNING slot)
   SELECT registration, ARRAY(SELECT slot FROM raised) AS slots FROM own`;
 
-/** Some parts of a transaction were superseded by newer batches for their slots. */
+/** Some parts of a transaction were superseded, or have another cluster's slots. */
 class OutdatedParts extends Error {
   override readonly name = "OutdatedParts";
   readonly result: Flushed;
 
-  constructor(outdated: readonly number[], isTaken: boolean) {
+  constructor(marks: readonly Mark[], isTaken: boolean) {
     super("a newer write-behind batch was already written");
+    const outdated = [...new Set(marks.map(({ part }) => part))].sort((a, b) => a - b);
     this.result = { outdated, refused: [], delayed: [], isTaken };
   }
 }
@@ -43,18 +48,23 @@ class StaleRegistration extends Error {
   override readonly name = "StaleRegistration";
 }
 
-/** The slots of a namespace that have a fence. */
-type Owners = { readonly own: ReadonlySet<number>; readonly hasOthers: boolean };
+/** The batch that a part records for a slot. */
+type Mark = { readonly batch: number; readonly part: number };
 
 type RowWriter = (client: PoolClient) => Promise<Omit<Flushed, "outdated">>;
 
 export class Fence {
   readonly #database: Database;
   readonly #cacheId: () => string;
+  readonly #findPrimary: (() => Promise<void>) | undefined;
   #known: { readonly id: string; readonly registration: string } | undefined;
 
-  /** @param cacheId the cluster id */
-  constructor(database: Database, cacheId: () => string) {
+  /**
+   * @param cacheId the cluster id
+   * @param findPrimary keeps the transactions that follow it away from a former primary
+   */
+  constructor(database: Database, cacheId: () => string, findPrimary?: () => Promise<void>) {
+    this.#findPrimary = findPrimary;
     this.#database = database;
     this.#cacheId = cacheId;
   }
@@ -78,11 +88,13 @@ export class Fence {
     signal: AbortSignal,
     prepareRows: () => Promise<RowWriter>,
   ): Promise<Flushed> {
+    // ⚑ flush-finds-primary
+    await this.#findPrimary?.();
     await this.prepare();
     const writeRows = await prepareRows();
     const work = async (client: PoolClient): Promise<Flushed> => {
-      const yielded = await this.#raise(client, namespace, parts).catch(asStale);
-      return { outdated: [], ...(await writeRows(client)), ...(yielded.length > 0 && { yielded }) };
+      await this.#raise(client, namespace, parts).catch(asStale);
+      return { outdated: [], ...(await writeRows(client)) };
     };
     try {
       return await this.#database.transaction(work, commitError, signal);
@@ -96,10 +108,11 @@ export class Fence {
   }
 
   /**
-   * Gives this cluster the highest generation, and all slots of the namespace that others have.
-   * Returns their number.
+   * Gives this cluster all slots of the namespace that others have, and returns their number. It
+   * also gets the highest generation, since a worker of 1.0.0-rc.3 takes the slots of lower ones.
    */
   async reclaim(namespace: string, signal: AbortSignal): Promise<number> {
+    await this.#findPrimary?.();
     this.#known = undefined;
     await this.prepare();
     const id = this.#cacheId();
@@ -128,23 +141,16 @@ export class Fence {
   }
 
   /**
-   * Returns the parts that have yielded slots. After an error, the caller must roll back.
-   * @throws {OutdatedParts} when a slot has the same batch or a higher one
+   * After an error, the caller must roll back.
+   * @throws {OutdatedParts} when a slot has the same batch, a higher one, or another cluster
    * @throws {StaleRegistration}
    */
-  async #raise(
-    client: PoolClient,
-    namespace: string,
-    parts: readonly FlushPart[],
-  ): Promise<readonly number[]> {
-    const mayYield = parts.some(({ yields, fence }) => yields && fence);
-    const owners = mayYield ? await this.#ownersOf(client, namespace) : undefined;
-    const { slots, yielded } = slotsOf(parts, owners);
-    const yielding = [...slots].flatMap(([slot, { part }]) => (parts[part]?.yields ? slot : []));
+  async #raise(client: PoolClient, namespace: string, parts: readonly FlushPart[]): Promise<void> {
+    const slots = slotsOf(parts);
     const batches = Array.from(slots.values(), ({ batch }) => `${batch}`);
     const { rows } = await client.query<{ registration: string; slots: readonly number[] }>(
       raiseSql,
-      [this.#cacheId(), namespace, [...slots.keys()], batches, yielding],
+      [this.#cacheId(), namespace, [...slots.keys()], batches],
     );
     const [raised] = rows;
     if (raised === undefined) throw new StaleRegistration(staleText);
@@ -152,36 +158,21 @@ export class Fence {
     if (parts.some(({ registration }) => registration !== raised.registration))
       throw new StaleRegistration(staleText);
     for (const slot of raised.slots) slots.delete(slot);
-    const outdated = new Set(Array.from(slots.values(), ({ part }) => part));
     // ⚑ newest-batch-only
-    if (outdated.size > 0) {
-      const isTaken = await this.#isTaken(client, namespace, [...slots.keys()]);
-      throw new OutdatedParts(
-        [...outdated].sort((a, b) => a - b),
-        isTaken,
-      );
+    if (slots.size > 0) {
+      const own = await this.#ownSlots(client, namespace);
+      const taken = [...slots].flatMap(([slot, mark]) => (own.has(slot) ? [] : mark));
+      throw new OutdatedParts(taken.length > 0 ? taken : [...slots.values()], taken.length > 0);
     }
-    return yielded;
   }
 
-  async #ownersOf(client: PoolClient, namespace: string): Promise<Owners> {
-    const { rows } = await client.query<{ own: number[] | null; others: boolean | null }>(
-      `SELECT array_agg(slot) FILTER (WHERE f.generation = c.generation) AS own,
-         bool_or(f.generation <> c.generation) AS others
-       FROM holdfast.fence f, holdfast.caches c WHERE c.id = $1 AND namespace = $2`,
+  async #ownSlots(client: PoolClient, namespace: string): Promise<ReadonlySet<number>> {
+    const { rows } = await client.query<{ slots: number[] | null }>(
+      `SELECT array_agg(slot) AS slots FROM holdfast.fence JOIN holdfast.caches USING (generation)
+       WHERE id = $1 AND namespace = $2`,
       [this.#cacheId(), namespace],
     );
-    return { own: new Set(rows[0]?.own), hasOthers: rows[0]?.others === true };
-  }
-
-  async #isTaken(client: PoolClient, namespace: string, slots: number[]): Promise<boolean> {
-    const { rows } = await client.query(
-      `SELECT FROM holdfast.fence f, holdfast.caches c
-       WHERE c.id = $1 AND namespace = $2 AND slot = ANY ($3) AND f.generation > c.generation
-       LIMIT 1`,
-      [this.#cacheId(), namespace, slots],
-    );
-    return rows.length > 0;
+    return new Set(rows[0]?.slots);
   }
 }
 
@@ -193,20 +184,12 @@ function asStale(error: unknown): never {
   throw isMissing ? new StaleRegistration(staleText, { cause: error }) : error;
 }
 
-/**
- * The batch for each slot, and the parts that yield some. While another cluster uses the namespace,
- * even a slot without a fence may be one that it is about to write.
- */
-function slotsOf(parts: readonly FlushPart[], owners: Owners | undefined) {
-  const slots = new Map<number, { readonly batch: number; readonly part: number }>();
-  const yielded = new Set<number>();
-  for (const [part, { batch, rows, fence, yields }] of parts.entries()) {
+function slotsOf(parts: readonly FlushPart[]): Map<number, Mark> {
+  const slots = new Map<number, Mark>();
+  for (const [part, { batch, rows, fence }] of parts.entries()) {
     const mark = { batch, part };
-    for (let slot = fence?.lo ?? 0; fence && slot <= fence.hi; slot++) {
-      if (yields && owners?.hasOthers && !owners.own.has(slot)) yielded.add(part);
-      else slots.set(slot, mark);
-    }
+    for (let slot = fence?.lo ?? 0; fence && slot <= fence.hi; slot++) slots.set(slot, mark);
     for (const { key } of rows) slots.set(slotOf(key), mark);
   }
-  return { slots, yielded: [...yielded] };
+  return slots;
 }

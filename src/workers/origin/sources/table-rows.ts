@@ -57,6 +57,8 @@ export class RowNotDeletedError extends RangeError {
   }
 }
 
+export class MissingTableError extends Error {}
+
 export class TableRows {
   readonly #database: Database;
   readonly #options: RowsOptions;
@@ -452,7 +454,7 @@ export class TableRows {
     const requestedAt = performance.now();
     const columns = await columnsOf(this.#database, this.#options.mapped);
     // A migration may rename the table for a while. That is no fault of the row being written.
-    if (columns.size === 0) throw new Error(`table ${this.#table} does not exist`);
+    if (columns.size === 0) throw new MissingTableError(`table ${this.#table} does not exist`);
     if (this.#columns.size === 0 || this.#refusal !== undefined) {
       this.#refusal = deleteAmbiguityOf(this.#options, [...columns.keys()]);
     }

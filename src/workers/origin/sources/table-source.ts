@@ -19,7 +19,7 @@ import {
   type SourceItem,
   type Written,
 } from "./source.js";
-import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
+import { type LoadedRow, MissingTableError, type RowsOptions, TableRows } from "./table-rows.js";
 
 /** SQLSTATE class 22: the key is not a valid value of its column, so no such row exists. */
 const dataException = /^22/;
@@ -167,15 +167,37 @@ export class TableSource implements Source {
 
   flush(namespace: string, parts: readonly FlushPart[], signal: AbortSignal): Promise<Flushed> {
     return this.#fence.commit(namespace, parts, signal, async () => {
-      await this.prepare();
-      const { rows, refused } = await pendingRowsOf(parts, (key) =>
-        requireUnambiguous(this.#tableOf(key)),
-      );
+      const problems = await this.#unusableTables();
+      const { rows, refused } = await pendingRowsOf(parts, (key) => {
+        const table = this.#tableOf(key);
+        // As rejected rows, they are retried after those of the other tables.
+        if (problems.has(table)) throw new RangeError(problems.get(table));
+        return table;
+      });
       return async (client) => {
         const flushed = await new RowBatch(client, rows, signal).write();
         return { ...flushed, refused: [...refused, ...flushed.refused] };
       };
     });
+  }
+
+  /**
+   * The tables that can take no row, with the reason.
+   * @throws {Error} if there is no other, so that all changes wait
+   */
+  async #unusableTables(): Promise<ReadonlyMap<TableRows, string>> {
+    const problems = new Map<TableRows, string>();
+    for (const table of this.#tables) {
+      try {
+        await table.prepare();
+        if (table.refusal !== undefined) problems.set(table, table.refusal);
+      } catch (error) {
+        if (!(error instanceof MissingTableError)) throw error;
+        problems.set(table, error.message);
+      }
+    }
+    if (problems.size === this.#tables.length) throw new Error(problems.get(this.#tables[0]));
+    return problems;
   }
 
   reclaim(namespace: string, signal: AbortSignal): Promise<number> {

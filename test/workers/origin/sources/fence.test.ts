@@ -3,6 +3,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import type { Flushed, FlushPart } from "../../../../src/model/flush.js";
 import { slot } from "../../../../src/model/ids.js";
 import { slotCount } from "../../../../src/model/slot.js";
+import { Template } from "../../../../src/model/template.js";
+import { Fence } from "../../../../src/workers/origin/sources/fence.js";
 import { Database } from "../../../../src/workers/postgres/database.js";
 import { loadPg } from "../../../../src/workers/postgres/packages.js";
 import { deadlineSignal } from "../../../../src/workers/postgres/pooled-cancel.js";
@@ -13,7 +15,7 @@ import {
 } from "../../../../src/workers/postgres/server-errors.js";
 import { pgbouncerPath, startPgbouncer } from "../own-pgbouncer.js";
 import { postgresBinDir, TestPostgres } from "../own-postgres.js";
-import { change, tableSource } from "./flush-fixture.js";
+import { change, RegisteredSource, tableSource } from "./flush-fixture.js";
 
 const { signal } = new AbortController();
 const allSlots = { lo: slot(0), hi: slot(slotCount - 1) };
@@ -41,8 +43,8 @@ describe.skipIf(postgresBinDir() === undefined)("the fence", () => {
   const set = (batch: number, n: number): FlushPart => {
     return { batch, rows: [change("a", { n })], fence: undefined };
   };
-  const fence = (batch: number, yields: boolean): FlushPart => {
-    return { batch, rows: [], fence: allSlots, yields };
+  const fence = (batch: number): FlushPart => {
+    return { batch, rows: [], fence: allSlots };
   };
 
   /** A cluster with one node, which learns its registration as a real one does. */
@@ -60,41 +62,76 @@ describe.skipIf(postgresBinDir() === undefined)("the fence", () => {
     return { source, send, begin, flush };
   }
 
-  it("stays with its cluster while another one is idle", async () => {
+  const taken = { outdated: [0], isTaken: true };
+
+  it("stays with its cluster, whether another one is idle or writes", async () => {
     const [live, spare] = [await clusterOf("live"), await clusterOf("spare")];
     // Most slots have no fence, as after a restore.
     await live.flush(set(1, 1));
-    expect(await spare.flush(fence(1, true))).toMatchObject({ outdated: [], yielded: [0] });
-    expect(await live.flush(fence(2, true))).not.toHaveProperty("yielded");
+    const other = { batch: 3, rows: [change("b")], fence: undefined };
+    for (const part of [fence(1), set(2, 2), other]) {
+      expect(await spare.flush(part)).toMatchObject(taken);
+    }
+    expect(await live.flush(fence(2))).toMatchObject({ outdated: [] });
     expect(await live.send(live.begin(set(2, 9)))).toMatchObject({ outdated: [0], isTaken: false });
     expect(await live.flush(set(3, 3))).toMatchObject({ outdated: [] });
     expect(await stored()).toBe(3);
   });
 
-  it("is raised in an idle cluster's own slots, even if another one has some", async () => {
-    const [live, other] = [await clusterOf("live"), await clusterOf("other")];
-    await live.flush(fence(1, true));
-    await other.flush({ batch: 1, rows: [change("b")], fence: undefined });
-    expect(await live.flush(fence(9, true))).toMatchObject({ outdated: [], yielded: [0] });
-    expect(await live.flush(set(8, 1))).toMatchObject({ outdated: [0], isTaken: false });
+  it("names only the parts that another cluster has, if it has some slots", async () => {
+    const live = await clusterOf("live");
+    await live.flush(fence(5));
+    await postgres.sql("UPDATE holdfast.fence SET generation = 0 WHERE slot = 7");
+    const seventh = { batch: 6, rows: [], fence: { lo: slot(7), hi: slot(7) } };
+    const parts = [set(5, 5), seventh].map(live.begin);
+    expect(await live.source.flush("carts", parts, signal)).toMatchObject({
+      ...taken,
+      outdated: [1],
+    });
+    expect(await live.flush(set(6, 6))).toMatchObject({ outdated: [] });
   });
 
-  it("is taken by a write, and returns only when it is reclaimed", async () => {
+  it("moves only when it is reclaimed", async () => {
     const [live, other] = [await clusterOf("live"), await clusterOf("other")];
-    await live.flush(fence(1, true), "untouched");
-    await live.flush(set(1, 1));
+    await live.flush(fence(1), "untouched");
+    await live.flush({ ...set(1, 1), fence: allSlots });
     const delayed = live.begin(set(2, 2));
+    expect(await other.source.reclaim("carts", signal)).toBe(slotCount);
     await other.flush({ ...set(500, 500), fence: allSlots });
-    expect(await live.flush(set(3, 3))).toMatchObject({ outdated: [0], isTaken: true });
+    expect(await live.flush(set(3, 3))).toMatchObject(taken);
 
     expect(await live.source.reclaim("carts", signal)).toBe(slotCount);
     expect(await live.send(delayed)).toMatchObject({ outdated: [0] });
-    expect(await other.flush(set(501, 501))).toMatchObject({ outdated: [0], isTaken: true });
+    expect(await other.flush(set(501, 501))).toMatchObject(taken);
     expect(await stored()).toBe(500);
     expect(await live.flush(set(4, 4))).toMatchObject({ outdated: [] });
     expect(await stored()).toBe(4);
-    expect(await live.flush(fence(5, true), "untouched")).not.toHaveProperty("yielded");
+    expect(await live.flush(fence(5), "untouched")).toMatchObject({ outdated: [] });
     expect(await live.source.reclaim("carts", signal)).toBe(0);
+  });
+
+  it("flushes nothing until it knows the primary", async () => {
+    const findPrimary = () => Promise.reject(new Error("unreachable"));
+    const prepareRows = async () => async () => ({ refused: [], delayed: [] });
+    const unsure = new Fence(database, () => "live", findPrimary);
+    await expect(unsure.commit("carts", [fence(1)], signal, prepareRows)).rejects.toThrow(
+      "unreachable",
+    );
+  });
+
+  it("lets a table's rows pass while another table is missing", async () => {
+    const parts = { database, fence: new Fence(database, () => "live"), pg: await loadPg() };
+    const optionsOf = (table: string, key: string) => {
+      const mapped = { schema: "public", table, mappings: [] };
+      return { ...parts, mapped, key: new Template(key), value: undefined };
+    };
+    const source = new RegisteredSource(optionsOf("gone", "g:{id}"), [
+      optionsOf("carts", "c:{id}"),
+    ]);
+    const rows = [change("g:a", { n: 1 }), change("c:a", { n: 2 })];
+    const { refused } = await source.flush("two", [{ batch: 1, rows, fence: undefined }], signal);
+    expect(refused).toMatchObject([{ row: 0, message: expect.stringContaining("does not exist") }]);
+    expect(await stored()).toBe(2);
   });
 
   it.each([
