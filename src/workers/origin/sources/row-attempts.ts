@@ -5,6 +5,7 @@ import type { PoolClient } from "pg";
 import type { RowPosition } from "../../../model/flush.js";
 import { isCancelledStatement, isLockTimeout, isRowError } from "../../postgres/server-errors.js";
 import type { PendingRow } from "./pending-rows.js";
+import { type RowsQuery, tryEachRow, watchFailures } from "./row-trials.js";
 import { type LoadedRow, RowNotDeletedError } from "./table-rows.js";
 
 const nonCanonicalKey = "the key is not in the canonical form that the table's mapping produces";
@@ -31,6 +32,8 @@ export class RowAttempts {
   readonly altered: RowPosition[] = [];
   readonly #signal: AbortSignal;
   #savepoints = 0;
+  /** The statement at which the last attempt has failed. */
+  #failed: RowsQuery | undefined;
   /** The statements that the table is known to accept. */
   readonly #accepted = new Set<string>();
 
@@ -54,6 +57,19 @@ export class RowAttempts {
   /** Returns the error if the rows were not written. */
   write(rows: Statement): Promise<Error | undefined> {
     return this.#attempt(() => this.#run(rows));
+  }
+
+  /** After a failed `write`: those of its rows that are found within `ms` to fail alone too. */
+  async culpritsOf(rows: Statement, ms: number): Promise<ReadonlyMap<PendingRow, Error>> {
+    if (this.#failed === undefined) return new Map();
+    const culprits = await tryEachRow(this.client, this.#failed, rows, ms).catch((error) => {
+      // The role may lack PL/pgSQL, or a trial may have timed out.
+      if (!isRowError(error) && !isCancelledStatement(error)) throw error;
+      return new Map<PendingRow, Error>();
+    });
+    this.#signal.throwIfAborted();
+    await this.#undo();
+    return culprits;
   }
 
   /** Writes statements under one savepoint while `mayGoOn`. Returns them, or none on an error. */
@@ -148,11 +164,15 @@ export class RowAttempts {
   async #run(rows: Statement): Promise<PendingRow[]> {
     const [{ table }] = rows as [PendingRow];
     const sets = rows.flatMap(({ key, fields }) => (fields === undefined ? [] : { key, fields }));
+    this.#failed = undefined;
+    const client = watchFailures(this.client, (query) => {
+      this.#failed = query;
+    });
     const results: readonly LoadedRow[] =
       sets.length > 0
-        ? await table.upsert(this.client, sets)
+        ? await table.upsert(client, sets)
         : await table.delete(
-            this.client,
+            client,
             rows.map(({ values }) => values),
           );
     const stored = new Map(results.map((row) => [table.keyOf(row) ?? "", row]));

@@ -18,8 +18,9 @@ const retriesMax = 3;
 const retriedRowsMax = 32;
 /** More statements than this first share a savepoint, since a transaction has few. */
 const separateStatementsMax = 16;
-/** After this many rejected rows, a statement's other rows are tried from their newest end. */
+/** After this many rejected rows, a statement's other rows count as a flood. */
 const rejectionsMax = 8;
+const firstFloodSize = 16;
 /** The lock timeout in milliseconds: initially, and after `lockWaitsMax` waits. */
 const lockMs = { first: 200, last: 1 };
 const lockWaitsMax = 10;
@@ -101,8 +102,40 @@ export class RowBatch {
     for (const statement of statements.values()) {
       const rest = await this.#writeInPieces(statement, firstSize, rejectionsMax);
       // A flood of bad rows must not hold up the changes that came after it.
-      await this.#writeInPieces(newestFirst(rest), 1, Number.POSITIVE_INFINITY);
+      const flood = newestFirst(rest);
+      await this.#writeFlood(flood);
+      await this.#writeInPieces(flood, 1, Number.POSITIVE_INFINITY);
     }
+  }
+
+  /** Rejects many rows at once. Those that need an attempt of their own stay open. */
+  async #writeFlood(rows: Statement): Promise<void> {
+    const { attempts, outcomes, budget } = this.#state;
+    for (let [from, size] = [0, firstFloodSize]; from < rows.length && !this.#isStageOver(); ) {
+      const startedAt = performance.now();
+      let piece = rows.slice(from, from + size).filter((row) => this.#isOpen(row));
+      from += size;
+      while (piece.length > 0 && !this.#isStageOver()) {
+        const error = await attempts.write(piece);
+        if (error === undefined) {
+          outcomes.setWritten(piece);
+          break;
+        }
+        if (isLockTimeout(error) || isCancelledStatement(error)) return;
+        const culprits = await attempts.culpritsOf(piece, budget.stageMsLeft);
+        if (culprits.size === 0) return;
+        for (const [row, cause] of culprits) await this.#rejectInFlood(row, cause);
+        piece = piece.filter((row) => !culprits.has(row));
+      }
+      if (2 * (performance.now() - startedAt) < budget.stageMsLeft) size *= 2;
+    }
+  }
+
+  /** Looking for the rows that it depends on is slow, and so is left to the row's retries. */
+  async #rejectInFlood(row: PendingRow, error: Error): Promise<void> {
+    if (row.stage === flushStages.failed && (await this.#dependencies.mayResolve(row, error)))
+      return;
+    await this.#state.outcomes.fail(row, error);
   }
 
   /** Stops after this many rejected rows, and then returns the remaining ones. */

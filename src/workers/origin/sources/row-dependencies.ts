@@ -3,12 +3,13 @@
 // rows that it depends on are written first, or with it.
 
 import { appendTo } from "../../../base/maps.js";
+import { sqlStateOf } from "../../postgres/server-errors.js";
 import type { FlushBudget } from "./flush-budget.js";
 import type { PendingRow } from "./pending-rows.js";
 import type { RowAttempts } from "./row-attempts.js";
 import type { RowOutcomes } from "./row-outcomes.js";
 import { isReferenceError, RowReferences } from "./row-references.js";
-import { RowSwaps, swapProblemOf, type UniqueConflict } from "./row-swaps.js";
+import { RowSwaps, swapProblemOf, type UniqueConflict, uniqueViolation } from "./row-swaps.js";
 
 /** A row that has failed, and waits for the next one on a path. */
 type Waiting = {
@@ -34,6 +35,12 @@ export class RowDependencies {
     this.#rows = new Map(rows.map((row) => [row.key, row]));
     this.#swaps = new RowSwaps(state.attempts);
     this.#references = new RowReferences(state.attempts.client, this.#rows);
+  }
+
+  /** Whether other rows of the batch may resolve the error. */
+  async mayResolve(row: PendingRow, error: Error): Promise<boolean> {
+    if (isReferenceError(error)) return (await this.#references.neededBy(row)).length > 0;
+    return sqlStateOf(error) === uniqueViolation;
   }
 
   /** Gives the row an outcome, unless the time runs out. */

@@ -7,7 +7,7 @@ import type { RowAttempts } from "./row-attempts.js";
 import type { NewRow } from "./table-rows.js";
 
 /** PostgreSQL's unique_violation error code. */
-const uniqueViolation = "23505";
+export const uniqueViolation = "23505";
 
 type Index = {
   readonly name: string;

@@ -1,5 +1,5 @@
 // Write-behind batches that must be split, because rows are rejected or the time runs out.
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Flushed, type FlushRow, flushStages } from "../../../../src/model/flush.js";
 import { Database } from "../../../../src/workers/postgres/database.js";
 import { loadPg } from "../../../../src/workers/postgres/packages.js";
@@ -54,29 +54,21 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     expect(await textOf("SELECT id::text FROM public.carts")).toBe("0");
   });
 
-  it("commits before its savepoints overflow the server's cache of 64", async () => {
-    await postgres.sql("CREATE TABLE public.mixed (id int PRIMARY KEY, n int CHECK (n > 0))");
-    const rows = range(300).map((id) => change(id, { n: id % 3 }));
-    const { refused, delayed } = await flush("mixed", rows);
-    const [{ written = 0, savepoints = 0 } = {}] = await postgres.sql<Record<string, number>>(`
-      SELECT count(*)::int AS written, count(DISTINCT xmin::text)::int AS savepoints
-      FROM public.mixed`);
-    expect(savepoints).toBeGreaterThan(50);
-    expect(savepoints).toBeLessThan(64);
-    expect(written + refused.length + delayed.length).toBe(rows.length);
-  });
-
-  it("writes more kinds of partial rows than it has savepoints", async () => {
-    const columns = [..."abcdefg"];
-    await postgres.sql(
-      `CREATE TABLE public.wide (id int PRIMARY KEY, ${columns.join(" int, ")} int)`,
-    );
+  it.each([
+    ["shares a savepoint between many kinds of new rows", flushStages.fresh, 128, 1],
+    ["commits before its savepoints overflow the cache of 64", flushStages.postponed, 60, 60],
+  ])("%s", async (_name, stage, written, savepoints) => {
+    const [table, columns] = [`public.wide_${stage}`, [..."abcdefg"]];
+    await postgres.sql(`CREATE TABLE ${table} (id int PRIMARY KEY, ${columns.join(" int, ")} int)`);
     const rows = range(128).map((id) => {
       const given = columns.filter((_, bit) => id & (1 << bit));
-      return change(id, Object.fromEntries(given.map((name) => [name, id])));
+      return change(id, Object.fromEntries(given.map((name) => [name, id])), stage);
     });
-    expect(await flush("wide", rows, 30_000)).toMatchObject({ refused: [], delayed: [] });
-    expect(await textOf("SELECT count(*)::text FROM public.wide")).toBe("128");
+    const { refused, delayed } = await flush(`wide_${stage}`, rows);
+    expect([refused.length, delayed.length]).toEqual([0, rows.length - written]);
+    const counts = await postgres.sql(`SELECT count(*)::int AS written,
+      count(DISTINCT xmin::text)::int AS savepoints FROM ${table}`);
+    expect(counts).toEqual([{ written, savepoints }]);
   });
 
   it("commits before its timeout, with new changes first, and postpones the rest", async () => {
@@ -119,6 +111,38 @@ describe.skipIf(postgresBinDir() === undefined)("a batch", () => {
     await flush("flood", [...bad, change("valid", { n: 1 })]);
     expect(await textOf("SELECT id FROM public.flood WHERE attempt < 50")).toBe("valid");
   });
+
+  it.each([flushStages.fresh, flushStages.failed])(
+    "finds the valid rows in a flood of stage %i with few round trips",
+    async (stage) => {
+      const table = `flooded_${stage}`;
+      await postgres.sql(`CREATE TABLE public.${table} (id int PRIMARY KEY, n int CHECK (n > 0),
+          next int REFERENCES public.${table});
+        INSERT INTO public.${table} SELECT i, 1 FROM generate_series(0, 99) i`);
+      const invalid = [{ n: 0 }, { n: "text" }, { next: -1 }];
+      const rows = range(1000).map((id) =>
+        change(id, { n: 2, next: null, ...(id % 100 === 50 ? {} : invalid[id % 3]) }, stage),
+      );
+      const ring = [1000, 1001].map((id) => change(id, { n: 2, next: 2001 - id }, stage));
+      const query = vi.spyOn((await loadPg()).Client.prototype, "query");
+      onTestFinished(() => query.mockRestore());
+      const { refused, delayed } = await flush(table, [...rows, ...ring]);
+      expect(query.mock.calls.length).toBeLessThan(200);
+      // A new row in a flood gets its dependencies only when it is retried.
+      const written = stage === flushStages.failed ? 12 : 10;
+      expect([refused.length, delayed]).toEqual([1002 - written, []]);
+      expect(await textOf(`SELECT count(*)::text FROM public.${table} WHERE n = 2`)).toBe(
+        `${written}`,
+      );
+      expect(refused.slice(900, 903).map(({ message }) => message)).toEqual(
+        expect.arrayContaining(
+          ["check constraint", "invalid input", "foreign key"].map((one) =>
+            expect.stringContaining(one),
+          ),
+        ),
+      );
+    },
+  );
 
   it("passes a row that takes too long, and does not reject it", async () => {
     await createSlowTable("stuck");
