@@ -46,6 +46,7 @@ const bench = {
     file: "test/bench/failures/run.ts",
     summary: "Items kept and errors under pauses and cut links; needs root",
   },
+  flush: { file: "test/bench/flush.ts", summary: "Rows per second that write-behind flushes" },
   grpc: { file: "test/bench/grpc/run.ts", summary: "Latency of unary gRPC reads from Go" },
   "hit-ratio": {
     file: "test/bench/hit-ratio.ts",
