@@ -2,6 +2,7 @@
 // client has one codec.
 
 import { fromUtf8, utf8 } from "../base/bytes.js";
+import { quoteRounded } from "../base/exact-numbers.js";
 import { assertValid, textProblem } from "../model/argument-check.js";
 import { invalid } from "../model/cache-error.js";
 
@@ -38,7 +39,10 @@ export const text: Codec<string> = {
   decodeRange: (frame, from, to) => frame.toString("utf8", from, to),
 };
 
-/** Returns a codec that stores values as UTF-8 JSON. `null` is allowed, `undefined` is not. */
+/**
+ * Returns a codec that stores values as UTF-8 JSON. `null` is allowed, `undefined` is not. In a
+ * namespace with an origin, a number that JavaScript would round is read as a string.
+ */
 export function json<Value>(): Codec<Value> {
   // Always the same object: the near cache distinguishes codecs by identity.
   return anyJson as Codec<Value>;
@@ -60,3 +64,13 @@ const anyJson: Codec<unknown> = {
   decode: (stored): unknown => JSON.parse(fromUtf8(stored)),
   decodeRange: (frame, from, to): unknown => JSON.parse(frame.toString("utf8", from, to)),
 };
+
+const exactJson: Codec<unknown> = {
+  encode: anyJson.encode,
+  decode: (stored): unknown => JSON.parse(quoteRounded(fromUtf8(stored))),
+  decodeRange: (frame, from, to): unknown =>
+    JSON.parse(quoteRounded(frame.toString("utf8", from, to))),
+};
+
+/** For each codec that can round numbers, one that does not. Both have `decodeRange`. */
+export const exactVariants: WeakMap<object, Codec<unknown>> = new WeakMap([[anyJson, exactJson]]);

@@ -5,7 +5,7 @@
 
 import * as zlib from "node:zlib";
 import { CacheError, invalid } from "../model/cache-error.js";
-import type { Codec } from "./codec.js";
+import { type Codec, exactVariants } from "./codec.js";
 
 /** A compression algorithm. `zstd` requires Node.js 22.15 or newer in all readers and writers. */
 export type CompressionAlgorithm = "brotli" | "deflate" | "zstd";
@@ -90,7 +90,7 @@ export function compressed<Value>(
   }
   if (algorithm === "zstd") zstd("zstdCompressSync");
   const method = methods[algorithm];
-  return {
+  const wrapper: Codec<Value> = {
     encode(value) {
       const plain = codec.encode(value);
       // The caller reports results that are not bytes.
@@ -116,6 +116,9 @@ export function compressed<Value>(
       return codec.decode(new Uint8Array(frame.subarray(from, to)));
     },
   };
+  const exact = exactVariants.get(codec);
+  if (exact !== undefined) exactVariants.set(wrapper, compressed(exact, options));
+  return wrapper;
 }
 
 function hasMagic(bytes: Uint8Array, from: number, to: number): boolean {

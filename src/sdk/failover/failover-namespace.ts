@@ -29,6 +29,7 @@ import type {
   NamespaceClient,
   TouchResult,
 } from "../namespace-client.js";
+import { codecFor } from "../origin-codecs.js";
 import type { Receipt } from "../receipt.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
@@ -71,8 +72,9 @@ export function namespaceClient<Value>(
   seen?: SeenSlots,
 ): NamespaceClient<Value> {
   const { failover } = deps;
-  if (failover === undefined) return new WatchedNamespace(name, codec, deps, seen);
-  return new FailoverNamespace(name, codec, { parts: deps, failover }, seen);
+  const own = codecFor(name, codec, deps.router);
+  if (failover === undefined) return new WatchedNamespace(name, own, deps, seen);
+  return new FailoverNamespace(name, own, { parts: deps, failover }, seen);
 }
 
 type Call<Result> = Pick<

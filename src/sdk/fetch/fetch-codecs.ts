@@ -1,5 +1,6 @@
 // The `bytes`, `text` and `json` codecs of `holdfast/fetch`, written without Node.js modules.
 
+import { quoteRounded } from "../../base/exact-numbers.js";
 import type { Codec } from "../codec.js";
 import { invalid } from "./fetch-error.js";
 import { checkWellFormed } from "./fetch-fields.js";
@@ -23,7 +24,10 @@ export const text: Codec<string> = {
   decode: (stored) => decoder.decode(stored),
 };
 
-/** Returns a codec that stores values as UTF-8 JSON. `null` is allowed, `undefined` is not. */
+/**
+ * Returns a codec that stores values as UTF-8 JSON. `null` is allowed, `undefined` is not. A number
+ * that JavaScript would round, as in a database row, is read as a string.
+ */
 export function json<Value>(): Codec<Value> {
   return {
     encode: (value) => {
@@ -31,7 +35,7 @@ export function json<Value>(): Codec<Value> {
       if (serialized !== undefined) return encoder.encode(serialized);
       throw invalid(`cannot serialize ${typeof value} as JSON`);
     },
-    decode: (stored) => JSON.parse(new TextDecoder().decode(stored)) as Value,
+    decode: (stored) => JSON.parse(quoteRounded(new TextDecoder().decode(stored))) as Value,
   };
 }
 
