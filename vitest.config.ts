@@ -56,7 +56,7 @@ const longFiles = {
     "test/docs/{examples,guides}.test.ts",
     "test/workers/origin/{write-behind,check,connections,follow,regions,restart,edge-cases,tables}.test.ts",
     "test/workers/origin/read-write-through.test.ts",
-    "test/workers/origin/{source-tables,unevictable,sources/fence,sources/row-batch}.test.ts",
+    "test/workers/origin/{source-tables,unevictable,rewritten-rows,sources/fence,sources/row-batch}.test.ts",
     "test/workers/purge/purge.test.ts",
     "test/adapters/next/invalidation.test.ts",
     "test/adapters/query/query-layers.test.ts",

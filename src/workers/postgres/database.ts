@@ -16,6 +16,7 @@ import type { ServerRole } from "./server-role.js";
 import {
   backendPidOf,
   beginWithSettingsSql,
+  databaseZoneSql,
   inspectSession,
   type SessionFacts,
   sessionSettingsSql,
@@ -272,7 +273,7 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Runs `work` in a transaction, and rolls it back if `work` fails.
+   * Runs `work` in a transaction in the database's time zone, and rolls it back if `work` fails.
    * @param commitError maps the error of a failed commit
    * @param signal cancels the work's statements, except a commit, whose outcome would be unknown
    */
@@ -282,7 +283,7 @@ export class Database implements AsyncDisposable {
     signal?: AbortSignal,
   ): Promise<Result> {
     return this.#withConnection(signal, (client, checkout) =>
-      transact(client, checkout, { work, commitError, signal }),
+      transact(client, checkout, { work, commitError, signal, settings: [databaseZoneSql] }),
     );
   }
 
@@ -387,18 +388,20 @@ type Transaction<Result> = {
   readonly work: (client: PoolClient) => Promise<Result>;
   readonly commitError?: (error: unknown) => unknown;
   readonly signal: AbortSignal | undefined;
+  /** Commands that override the session's settings. */
+  readonly settings?: readonly string[];
 };
 
 /** See {@link Database.transaction}. */
 async function transact<Result>(
   client: PoolClient,
   checkout: Checkout,
-  { work, commitError = (error) => error, signal }: Transaction<Result>,
+  { work, commitError = (error) => error, signal, settings = [] }: Transaction<Result>,
 ): Promise<Result> {
   let result: Result;
   try {
     const begin = checkout.isPooled ? beginWithSettingsSql(timeoutSetting(signal)) : "BEGIN";
-    await client.query(`${begin}; ${abandonmentSql(signal)}`);
+    await client.query([begin, ...settings, abandonmentSql(signal)].join("; "));
     // A pooler may have queued the statement.
     signal?.throwIfAborted();
     result = await work(client);

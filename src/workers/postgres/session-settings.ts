@@ -30,6 +30,18 @@ export function beginWithSettingsSql(timeout: string): string {
   return [`BEGIN ISOLATION LEVEL ${isolation}`, ...local].join("; ");
 }
 
+/** Defaults and triggers depend on the time zone, so a transaction that writes uses the usual one. */
+export const databaseZoneSql = "SET LOCAL TimeZone TO DEFAULT";
+
+/**
+ * Has such a transaction format a select list in UTC, which saves a second statement. PostgreSQL
+ * evaluates a list from left to right, and runs no trigger meanwhile.
+ */
+export function inUtcSql(selectList: string): string {
+  const zone = (value: string): string => `set_config('TimeZone', ${value}, true)`;
+  return `${zone("'UTC'")} AS utc, ${selectList}, ${zone("NULL")} AS zone`;
+}
+
 /** All that can be set behind a PgBouncer that allows no transactions. */
 export const trackedSettingsSql = tracked.map((setting) => `SET ${setting}`).join("; ");
 

@@ -26,7 +26,10 @@ function secondsOf(hours?: string, minutes?: string, seconds?: string): bigint {
   return 3600n * scaled(hours) + 60n * scaled(minutes) + scaled(seconds);
 }
 
-/** An instant or a time of day. Without a zone it is in UTC, as in the worker's sessions. */
+/**
+ * An instant or a time of day. Without a zone it is in UTC, so it differs from the instant that a
+ * database in another zone makes of it.
+ */
 export function exactTime(text: string): string | undefined {
   if (text.length > lengthMax) return undefined;
   const [, year, month, day, time = year === undefined ? text : "00:00"] = date.exec(text) ?? [];

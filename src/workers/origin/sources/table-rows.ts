@@ -6,15 +6,19 @@ import { isUtf8 } from "node:buffer";
 import type { PoolClient } from "pg";
 import { fromUtf8, utf8 } from "../../../base/bytes.js";
 import { jsonParts } from "../../../base/json-parts.js";
+import { appendTo } from "../../../base/maps.js";
 import type { TableMapping } from "../../../model/flush.js";
 import { limits } from "../../../model/limits.js";
 import type { Template } from "../../../model/template.js";
 import type { Database } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
+import { inUtcSql } from "../../postgres/session-settings.js";
 import type { MappedTable } from "../origin-options.js";
+import { inputOf, textInput } from "./column-input.js";
 import { deleteAmbiguityOf, lacksDeleteRule } from "./source-tables.js";
 import { isStoredAsGiven } from "./stored-values.js";
 import { type Column, columnsOf } from "./table-columns.js";
+import { changeOf, needsStoredValue, newValueSql } from "./unchanged-values.js";
 
 /** An item's value, and the columns of its key as text. */
 export type LoadedRow = {
@@ -29,7 +33,12 @@ type KeyValues = readonly string[];
 export type RowFields = ReadonlyMap<string, string>;
 
 /** A row to write under its item's key. */
-export type NewRow = { readonly key: string; readonly fields: RowFields };
+export type NewRow = {
+  readonly key: string;
+  readonly fields: RowFields;
+  /** By column, the dimensions of the arrays that it replaces, if they were read. */
+  readonly dimensions?: ReadonlyMap<string, number | undefined>;
+};
 
 export type RowsOptions = {
   readonly pg: Pg;
@@ -40,6 +49,9 @@ export type RowsOptions = {
   /** What deleting an item does. Without it, only a row that has no other columns is deleted. */
   readonly onDelete?: "row" | "clear" | undefined;
 };
+
+/** A column's JSON, and its dimensions if it is an array with elements. */
+type StoredValue = { readonly json: string; readonly ndims: number | null };
 
 /** The columns of a foreign key from a table to itself. */
 export type SelfReference = { readonly from: readonly string[]; readonly to: readonly string[] };
@@ -105,9 +117,24 @@ export class TableRows {
 
   /** The SELECT statement for one row, with the key's values as parameters. */
   get selectSql(): string {
+    return `SELECT ${this.#itemSql()} ${this.#byKeySql()}`;
+  }
+
+  /** A statement that only parses the same parameters. */
+  get keyTestSql(): string {
+    return `SELECT ${this.#byKeySql()} LIMIT 0`;
+  }
+
+  #byKeySql(): string {
     const { columns } = this.#options.key;
     const where = columns.map((name, at) => `t.${this.#quote(name)} = $${at + 1}`).join(" AND ");
-    return `SELECT ${this.#selectList()} FROM ${this.#table} AS t WHERE ${where}`;
+    return `FROM ${this.#table} AS t WHERE ${where}`;
+  }
+
+  /** Reads a row, and keeps other transactions from changing it. */
+  async lock(client: PoolClient, key: KeyValues): Promise<LoadedRow | undefined> {
+    const text = `SELECT ${this.#selectList()} ${this.#byKeySql()} FOR NO KEY UPDATE`;
+    return (await client.query<LoadedRow>(text, [...key])).rows[0];
   }
 
   /**
@@ -139,7 +166,7 @@ export class TableRows {
     if (metadata.isComputed)
       throw new RangeError(`column ${column} is generated and cannot be written`);
     return new Map([
-      [column, metadata.isJson ? validateJson(text) : JSON.stringify(text)],
+      [column, metadata.isJson ? validateJson(text) : textInput(metadata, text)],
       ...keys,
     ]);
   }
@@ -154,7 +181,11 @@ export class TableRows {
     const { key } = this.#options;
     const given = [...(rows[0]?.fields.keys() ?? [])];
     const sets = given.filter((name) => isWritable(name) && !key.columns.includes(name));
-    const changed = await this.#update(client, rows, sets);
+    const changed: LoadedRow[] = [];
+    for (const group of await this.#withoutUnchanged(client, rows, sets)) {
+      const remaining = sets.filter((name) => group[0]?.fields.has(name));
+      changed.push(...(await this.#update(client, group, remaining)));
+    }
     const done = new Set(changed.map((row) => this.keyOf(row)));
     const rest = rows.filter((row) => !done.has(row.key));
     if (rest.length === 0) return changed;
@@ -169,12 +200,68 @@ export class TableRows {
     return [...changed, ...added];
   }
 
+  /**
+   * Removes the values that rows already have, where the UPDATE cannot tell that itself. Returns
+   * groups of rows that share a column list.
+   */
+  async #withoutUnchanged(
+    client: PoolClient,
+    rows: readonly NewRow[],
+    sets: readonly string[],
+  ): Promise<readonly (readonly NewRow[])[]> {
+    const names = sets.filter((name) => {
+      const column = this.#columns.get(name);
+      return rows.some(({ fields }) => needsStoredValue(column, fields.get(name) as string));
+    });
+    if (names.length === 0) return [rows];
+    const stored = await this.#lockValues(client, rows, names);
+    const groups = new Map<string, NewRow[]>();
+    for (const { key, fields: given } of rows) {
+      const fields = new Map(given);
+      const dimensions = new Map<string, number | undefined>();
+      for (const [at, name] of names.entries()) {
+        const { json, ndims } = stored.get(key)?.[at] ?? {};
+        const change = json && changeOf(given.get(name) as string, json);
+        if (change !== undefined) fields.set(name, change);
+        else if (json !== undefined) fields.delete(name);
+        dimensions.set(name, ndims ?? undefined);
+      }
+      appendTo(groups, names.map((name) => fields.has(name)).join(), { key, fields, dimensions });
+    }
+    return [...groups.values()];
+  }
+
+  /** Locks the rows that exist, and returns their values in these columns by key. */
+  async #lockValues(
+    client: PoolClient,
+    rows: readonly NewRow[],
+    names: readonly string[],
+  ): Promise<ReadonlyMap<unknown, readonly StoredValue[]>> {
+    const values = names.map((name) => {
+      const column = `t.${this.#quote(name)}`;
+      const ndims = this.#columns.get(name)?.dimensions ? `array_ndims(${column})` : "NULL";
+      const json = `COALESCE(to_json(${column})::text, 'null')`;
+      return `json_build_object('json', ${json}, 'ndims', ${ndims})`;
+    });
+    const text = `
+      SELECT ${inUtcSql(`${this.#keySql()}, ARRAY[${values.join(", ")}] AS stored`)}
+      FROM ${this.#table} AS t, ${this.#inputRowsSql()}
+      WHERE ${this.#isSame("given")} FOR NO KEY UPDATE OF t`;
+    const keys = this.#jsonOf(rows.map((row) => this.#narrow(row, [])));
+    type Locked = LoadedRow & { readonly stored: readonly StoredValue[] };
+    const locked = await client.query<Locked>(text, [keys]);
+    return new Map(locked.rows.map((row) => [this.keyOf(row), row.stored]));
+  }
+
   async #update(
     client: PoolClient,
     rows: readonly NewRow[],
     sets: readonly string[],
   ): Promise<readonly LoadedRow[]> {
-    const changes = sets.map((name) => `${this.#quote(name)} = given.${this.#quote(name)}`);
+    const changes = sets.map((name) => {
+      const column = this.#quote(name);
+      return `${column} = ${newValueSql(this.#columns.get(name), `t.${column}`, `given.${column}`)}`;
+    });
     const matches = this.#isSame("given");
     const given = this.#inputRowsSql(rows[0]);
     const text =
@@ -182,7 +269,7 @@ export class TableRows {
         ? `SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${given} WHERE ${matches}`
         : `UPDATE ${this.#table} AS t SET ${changes.join(", ")}
            FROM ${given} WHERE ${matches} RETURNING ${this.#selectList()}`;
-    return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
+    return (await client.query<LoadedRow>(text, [this.#jsonOf(rows)])).rows;
   }
 
   async #insert(
@@ -202,7 +289,7 @@ export class TableRows {
       SELECT ${names} FROM ${this.#inputRowsSql(rows[0])} ON CONFLICT (${keys})
       DO ${sets.length === 0 ? "NOTHING" : `UPDATE SET ${sets.join(", ")}`}
       RETURNING ${this.#selectList()}`;
-    return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
+    return (await client.query<LoadedRow>(text, [this.#jsonOf(rows)])).rows;
   }
 
   /** Loads or refreshes column metadata, so that a transaction does not have to. */
@@ -354,9 +441,10 @@ export class TableRows {
   /** Returns the key of the row that currently holds a new row's values in these columns. */
   async findConflictingKey(
     client: PoolClient,
-    row: NewRow,
+    whole: NewRow,
     columns: readonly string[],
   ): Promise<string | null | undefined> {
+    const row = this.#narrow(whole, columns);
     const same = columns.map((column) => {
       const name = this.#quote(column);
       const own = `SELECT o.${name} FROM ${this.#table} AS o WHERE ${this.#isSame("given", "o")}`;
@@ -365,7 +453,7 @@ export class TableRows {
     const text = `
       SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${this.#inputRowsSql(row)}
       WHERE ${same.join(" AND ")} LIMIT 1`;
-    const [holder] = (await client.query<LoadedRow>(text, [jsonOf([row])])).rows;
+    const [holder] = (await client.query<LoadedRow>(text, [this.#jsonOf([row])])).rows;
     return holder && this.keyOf(holder);
   }
 
@@ -373,8 +461,8 @@ export class TableRows {
   async setNull(client: PoolClient, row: NewRow, column: string): Promise<void> {
     const text = `
       UPDATE ${this.#table} AS t SET ${this.#quote(column)} = NULL
-      FROM ${this.#inputRowsSql(row)} WHERE ${this.#isSame("given")}`;
-    await client.query(text, [jsonOf([row])]);
+      FROM ${this.#inputRowsSql()} WHERE ${this.#isSame("given")}`;
+    await client.query(text, [this.#jsonOf([this.#narrow(row, [])])]);
   }
 
   /**
@@ -398,13 +486,23 @@ export class TableRows {
     return key.of(Object.fromEntries(key.columns.map((name, at) => [name, texts[at] ?? null])));
   }
 
-  /** The select list for a row. In text form, columns are formatted as in the WAL. */
+  /** The select list for a row in a transaction. */
   #selectList(): string {
-    const { key, value } = this.#options;
-    const texts = key.columns.map((name) => this.#asTextSql(name));
+    const isZoned = [...this.#columns.values()].some((column) => column.isZoned);
+    return isZoned ? inUtcSql(this.#itemSql()) : this.#itemSql();
+  }
+
+  /** The select list for a row. In text form, columns are formatted as in the WAL. */
+  #itemSql(): string {
+    const { value } = this.#options;
     // Without the star, this could refer to a column with the same name.
     const item = value === undefined ? "row_to_json(t.*)::text" : this.#asTextSql(value);
-    return `${item} AS value, ARRAY[${texts.join(", ")}]::text[] AS texts`;
+    return `${item} AS value, ${this.#keySql()}`;
+  }
+
+  #keySql(): string {
+    const texts = this.#options.key.columns.map((name) => this.#asTextSql(name));
+    return `ARRAY[${texts.join(", ")}]::text[] AS texts`;
   }
 
   #asTextSql(name: string): string {
@@ -435,6 +533,23 @@ export class TableRows {
     return names.map((name) => `${one}.${name} = ${other}.${name}`).join(" AND ");
   }
 
+  /** The row with only its key and these columns. */
+  #narrow({ key, fields }: NewRow, names: readonly string[]): NewRow {
+    const kept = [...this.#options.key.columns, ...names];
+    return { key, fields: new Map([...fields].filter(([name]) => kept.includes(name))) };
+  }
+
+  #jsonOf(rows: readonly NewRow[]): string {
+    const texts = rows.map(({ fields, dimensions }) => {
+      const members = Array.from(fields, ([name, json]) => {
+        const input = inputOf(this.#columns.get(name), json, dimensions?.get(name));
+        return `${JSON.stringify(name)}:${input}`;
+      });
+      return `{${members.join()}}`;
+    });
+    return `[${texts.join()}]`;
+  }
+
   /** Encodes rows that have only key columns. */
   #keysJson(keys: readonly KeyValues[]): string {
     const { columns } = this.#options.key;
@@ -461,14 +576,6 @@ export class TableRows {
     this.#columns = columns;
     this.#columnsReadAt = requestedAt;
   }
-}
-
-function jsonOf(rows: readonly NewRow[]): string {
-  const texts = rows.map(({ fields }) => {
-    const members = Array.from(fields, ([name, value]) => `${JSON.stringify(name)}:${value}`);
-    return `{${members.join()}}`;
-  });
-  return `[${texts.join()}]`;
 }
 
 /**

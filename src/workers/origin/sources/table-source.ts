@@ -21,8 +21,6 @@ import {
 } from "./source.js";
 import { type LoadedRow, MissingTableError, type RowsOptions, TableRows } from "./table-rows.js";
 
-/** SQLSTATE class 22: the key is not a valid value of its column, so no such row exists. */
-const dataException = /^22/;
 /** How long the row visibility check is cached. */
 const visibilityTtlMs = 10_000;
 
@@ -84,11 +82,26 @@ export class TableSource implements Source {
         if (item !== undefined) return item;
         if (row === undefined) isCertain = false;
       } catch (error) {
-        if (!dataException.test(sqlStateOf(error) ?? "")) throw error;
+        if (!isDataException(error) || (await this.#isValidKey(table, values, signal))) throw error;
       }
     }
     if (!isCertain) await this.#requireRowVisibility(table);
     return undefined;
+  }
+
+  /** No row has a key that its columns cannot hold. Reading a row can raise the same errors. */
+  async #isValidKey(
+    table: TableRows,
+    values: readonly string[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    try {
+      await this.#database.rows(table.keyTestSql, values, signal);
+      return true;
+    } catch (error) {
+      if (isDataException(error)) return false;
+      throw error;
+    }
   }
 
   /** @throws {Error} when a row that was not found may exist anyway */
@@ -158,8 +171,7 @@ export class TableSource implements Source {
     { value }: WriteCondition,
   ): Promise<void> {
     const table = this.#tableOf(key);
-    const select = `${table.selectSql} FOR NO KEY UPDATE`;
-    const item = itemOf(table, (await client.query<LoadedRow>(select, [...values])).rows[0], key);
+    const item = itemOf(table, await table.lock(client, values), key);
     if (item === undefined || (value !== undefined && !bytesEqual(value, item.value))) {
       throw new ConditionNotMet();
     }
@@ -209,6 +221,10 @@ export class TableSource implements Source {
 function requireUnambiguous(table: TableRows): TableRows {
   if (table.refusal !== undefined) throw new Error(table.refusal);
   return table;
+}
+
+function isDataException(error: unknown): boolean {
+  return sqlStateOf(error)?.startsWith("22") === true;
 }
 
 function itemOf(table: TableRows, row: LoadedRow | undefined, key: string): SourceItem | undefined {
