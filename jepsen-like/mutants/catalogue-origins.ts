@@ -53,6 +53,20 @@ export const originMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "cdc-flushes-unevictable",
+    rule: "PROTOCOL §14 a worker flushes no namespace whose items may exist nowhere else",
+    at: "cdc-spares-unevictable",
+    change: alwaysTrue,
+    test: "test/workers/origin/cdc/flush-guard.test.ts",
+  },
+  {
+    name: "refusal-shares-slot",
+    rule: "PROTOCOL §14 a stream that leaves out a namespace has its own slot",
+    at: "refusal-has-own-slot",
+    change: valued('""'),
+    test: "test/workers/origin/cdc/flush-guard.test.ts",
+  },
+  {
     name: "keeps-a-lost-slot",
     rule: "PROTOCOL §14 after a lost slot, a new one is made and the namespaces are invalidated",
     at: "lost-slot-is-dropped",

@@ -5,7 +5,7 @@
 const longNumber = /(?:^|[\s:,[])-?\d(?:[\d.]{15}|[\d.]*[eE][+-]?\d{3})/;
 const longQuotedNumber = /"-?\d(?:[\d.]{15}|[\d.]*[eE][+-]?\d{3})[\d.eE+-]*"/;
 const number = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
-/** A name includes its colon. Without the optional quote, invalid JSON would take quadratic time. */
+/** A name includes its colon. The optional quote keeps the time linear for invalid JSON. */
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"?(?:\s*:)?|-?\d[\d.eE+-]*/g;
 
 /** Whether the text is a JSON number that has another value once it is parsed and printed. */

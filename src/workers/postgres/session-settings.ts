@@ -30,7 +30,7 @@ export function beginWithSettingsSql(timeout: string): string {
   return [`BEGIN ISOLATION LEVEL ${isolation}`, ...local].join("; ");
 }
 
-/** Defaults and triggers depend on the time zone, so a transaction that writes uses the usual one. */
+/** Defaults and triggers depend on the time zone, so writes run in the database's own. */
 export const databaseZoneSql = "SET LOCAL TimeZone TO DEFAULT";
 
 /**

@@ -180,7 +180,11 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     await using pooled = new Database(await loadPg(), pooler.url, 1);
     const expected = (await direct.transaction((client) => client.query(show), String)).rows;
     expect(expected).not.toEqual(before);
-    expect(await pooled.rows(show)).toEqual(expected);
+    expect(expected).toContainEqual({ name: "TimeZone", setting: "Asia/Tokyo" });
+    const inUtc = expected.map((one) =>
+      one.name === "TimeZone" ? { ...one, setting: "UTC" } : one,
+    );
+    expect(await pooled.rows(show)).toEqual(inUtc);
     const inTransaction = await pooled.transaction((client) => client.query(show), String);
     expect(inTransaction.rows).toEqual(expected);
     await expect(pooled.rows("SELECT 1 / 0")).rejects.toThrow("division by zero");

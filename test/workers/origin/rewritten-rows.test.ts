@@ -6,15 +6,19 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { quoteRounded } from "../../../src/base/exact-numbers.js";
 import { jsonParts } from "../../../src/base/json-parts.js";
 import { Random } from "../../../src/base/random.js";
+import { slot } from "../../../src/model/ids.js";
 import { mergeRows, parseRow } from "../../../src/model/row-value.js";
 import * as edge from "../../../src/sdk/fetch.js";
 import { compressed, json } from "../../../src/sdk/index.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
+import { Database } from "../../../src/workers/postgres/database.js";
+import { loadPg } from "../../../src/workers/postgres/packages.js";
 import { eventually } from "../../eventually.js";
 import { repetitions } from "../../support/repetitions.js";
 import { startTwoNodes, type TwoNodes } from "../../support/two-nodes.js";
 import { arraysOf, type Sample, scalars, typesSql } from "./extreme-values.js";
 import { crashTolerantPool, postgresBinDir, TestPostgres } from "./own-postgres.js";
+import { change, tableSource } from "./sources/flush-fixture.js";
 
 type Row = Record<string, unknown>;
 type Table = { readonly name: string; readonly columns: readonly Sample[] };
@@ -205,6 +209,26 @@ describe.skipIf(postgresBinDir() === undefined)("a row that is read and written 
       });
       expect(await nodes.run(`origin failed ${name}`)).not.toContain(":1");
     });
+  });
+
+  it("is cached in UTC, under a key in UTC, although triggers run in local time", async () => {
+    await postgres.sql(`CREATE TABLE slots (id timestamptz PRIMARY KEY, changed timestamp);
+      CREATE TRIGGER stamp BEFORE INSERT OR UPDATE ON slots FOR EACH ROW EXECUTE FUNCTION stamp()`);
+    await using database = new Database(await loadPg(), postgres.url, 1);
+    const source = await tableSource(database, "slots");
+    const keys = ["2031-01-01 00:00:00+00", "2031-01-02 00:00:00+00"];
+    const { signal } = new AbortController();
+    const part = { batch: 1, rows: keys.map((key) => change(key, {})) };
+    const fence = { lo: slot(0), hi: slot(0) };
+    expect(await source.flush("slots", [{ ...part, fence }], signal)).toMatchObject({
+      refused: [],
+    });
+    const [key = ""] = keys;
+    const { value } = (await source.load(key, signal)) ?? {};
+    const { item } = await source.write(key, value, signal, { value });
+    const row = '{"id":"2031-01-01T00:00:00+00:00","changed":"2031-01-02T01:45:00"}';
+    expect([value, item?.value]).toEqual([utf8(row), utf8(row)]);
+    expect(await postgres.sql("SELECT DISTINCT changed::text FROM slots")).toHaveLength(1);
   });
 
   it("fails to load if it cannot be read, unlike a row with an impossible key", async () => {

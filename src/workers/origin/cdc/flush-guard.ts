@@ -65,6 +65,7 @@ export class FlushGuard {
   async requireFlushable(namespace: string, options: CallOptions): Promise<void> {
     if (this.#declared.has(namespace)) return;
     const { config } = await this.#cache.admin.namespace(namespace, options);
+    // ⚑ cdc-spares-unevictable
     if (config.writePolicy !== "cache" || !isUnevictable(config)) return;
     throw new FlushRefused(refusalText(namespace, config.eviction));
   }
@@ -85,6 +86,7 @@ export function withoutNamespaces(
     return { ...table, mappings: mappings.filter(({ namespace }) => !names.includes(namespace)) };
   });
   // This stream skips their changes, so no worker that follows them may continue from its slot.
+  // ⚑ refusal-has-own-slot
   const suffix = ` without ${names.toSorted().join(" ")}`;
   return { ...settings, tables, mappingTexts: settings.mappingTexts.map((text) => text + suffix) };
 }

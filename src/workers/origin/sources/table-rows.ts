@@ -260,7 +260,8 @@ export class TableRows {
   ): Promise<readonly LoadedRow[]> {
     const changes = sets.map((name) => {
       const column = this.#quote(name);
-      return `${column} = ${newValueSql(this.#columns.get(name), `t.${column}`, `given.${column}`)}`;
+      const value = newValueSql(this.#columns.get(name), `t.${column}`, `given.${column}`);
+      return `${column} = ${value}`;
     });
     const matches = this.#isSame("given");
     const given = this.#inputRowsSql(rows[0]);
