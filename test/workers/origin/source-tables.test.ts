@@ -162,10 +162,12 @@ describe.skipIf(postgresBinDir() === undefined)("the tables of a namespace", () 
       await eventually(() => expect(worker.status().failures).toBeGreaterThan(0));
       await expectRows("articles", "(1,title,5) (2,title,5) (3,title,5)");
     }
-    await using worker = await start(optionsOf({ articles: { ...articles, on_delete: "clear" } }));
+    const slots = () => postgres.sql("SELECT slot_name FROM pg_replication_slots ORDER BY 1");
+    const before = await slots();
+    await using _worker = await start(optionsOf({ articles: { ...articles, on_delete: "clear" } }));
     await expectRows("articles", "(1,title,) (2,title,5) (3,title,5)");
-    expect(await items.get("3")).toBe("5");
-    expect(worker.status().loads).toBe(0);
+    // A worker flushes only if it finds no slot.
+    expect(await slots()).toEqual(before);
   });
 
   it("reject only deletes once they have gained a column besides the value", async () => {
