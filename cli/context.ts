@@ -6,6 +6,7 @@ import {
   type AdminOptions,
   type AsOf,
   CacheClient,
+  CacheError,
   type ConnectOptions,
   type NamespaceClient,
 } from "../src/sdk/index.js";
@@ -197,13 +198,27 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Asks an interactive user for confirmation. Scripts continue without a prompt.
+   * Asks an interactive user for confirmation. Scripts continue without a prompt, so a question
+   * that protects data needs {@link confirmLoss}.
    * @throws {UsageError} when the user declines
    */
   async confirm(prompt: string): Promise<void> {
     const { ask } = this.terminal;
     if (ask === undefined || (await ask(prompt))) return;
     throw new UsageError("cancelled; nothing was changed");
+  }
+
+  /**
+   * Asks an interactive user to accept a loss of data, and stops a script.
+   * @param loss describes it, as in an error message
+   * @throws {CacheError} LOSS_NOT_ACCEPTED if nobody can be asked
+   * @throws {UsageError} when the user declines
+   */
+  async confirmLoss(loss: string, { mayAsk = true } = {}): Promise<void> {
+    if (this.terminal.ask === undefined || !mayAsk) {
+      throw new CacheError("LOSS_NOT_ACCEPTED", `${loss}. To proceed anyway, add --yes`);
+    }
+    await this.confirm(`warning: ${loss}.\nProceed anyway?`);
   }
 
   /** Writes a line to stderr. */

@@ -10,6 +10,7 @@ import {
 } from "../../src/model/cluster-settings.js";
 import { canonicalName } from "../../src/model/namespace-schema.js";
 import type { ClusterSettingsView, VersionView } from "../../src/sdk/index.js";
+import { withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
 import { committedText } from "../output/changes.js";
@@ -17,7 +18,7 @@ import { helpSection } from "../output/help.js";
 import { bytesText, durationText, propertyTable } from "../output/table.js";
 import { OutputError } from "../terminal.js";
 import { argument, type RegisterVerb } from "../verb.js";
-import { regionTexts } from "./region.js";
+import { changeSettings, regionTexts } from "./region.js";
 import { plannedChange, showSettingsPlan } from "./settings-plan.js";
 
 export function addCluster(program: Command, register: RegisterVerb): void {
@@ -49,15 +50,12 @@ function addSet(cluster: Command, register: RegisterVerb): void {
     .argument("<setting=value...>", "settings to change")
     .addHelpText("after", () => helpSection("Settings:", Object.entries(clusterSettingHelp)))
     .option("--dry-run", "show the changes without applying them");
-  register<{ readonly dryRun?: boolean }>(set, async (context, call) => {
+  register<YesOption & { readonly dryRun?: boolean }>(withYesOption(set), async (context, call) => {
     const settings = parseAssignments(call.args);
     const { dryRun } = call.options;
     const showsChange = !dryRun && context.options.output === "table";
     const change = showsChange ? await plannedChange(context, settings) : undefined;
-    await context.change(
-      "changing settings",
-      context.client.admin.setCluster(settings, { dryRun }),
-    );
+    await changeSettings(context, settings, { what: "changing settings", ...call.options });
     const view = await fetchSettings(context);
     if (dryRun) return showSettingsPlan(context, settings, clusterRecord(view));
     return context.emit(clusterRecord(view), () => (change ? committedText(change) : ""));

@@ -25,6 +25,7 @@ import {
   notCutOverError,
   slotWarning,
 } from "../../src/workers/importer/index.js";
+import { withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context, DurationArgument } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
 import type { ProgressBar } from "../output/progress.js";
@@ -41,10 +42,11 @@ type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly allowIncomplete?: boolean;
 };
 type ForceOption = { readonly force?: boolean };
-type PhaseOptions = ForceOption & {
-  readonly maxPause?: DurationArgument;
-  readonly acceptLoss?: boolean;
-};
+type PhaseOptions = ForceOption &
+  YesOption & {
+    readonly maxPause?: DurationArgument;
+    readonly acceptLoss?: boolean;
+  };
 
 const inNamespace = { namespace: true };
 /** How often progress output repeats a state in which only the numbers have changed. */
@@ -92,7 +94,7 @@ export function addImport(program: Command, register: RegisterVerb): void {
     command.option("--force", `proceed even if ${condition}`);
     if (turn === "back") {
       command.option("--accept-loss", "also overwrite the source where Holdfast has lost data");
-    }
+    } else command.option("--yes", "cut over even if keys without a TTL become evictable");
     command.option(
       "--max-pause <duration>",
       "how long requests may wait for the final changes (default: 3s)",
@@ -108,7 +110,11 @@ export function addImport(program: Command, register: RegisterVerb): void {
     .command("finish")
     .description("stop replicating to the source server after the cutover; irreversible")
     .option("--force", "before the cutover: abort the migration and empty the namespace");
-  register<ForceOption>(finish, (context, { options }) => finishAll(context, options), inNamespace);
+  register<ForceOption & YesOption>(
+    withYesOption(finish),
+    (context, { options }) => finishAll(context, options),
+    inNamespace,
+  );
 }
 
 function databaseList(text: string): readonly number[] {
@@ -365,15 +371,18 @@ function warnOfEviction(context: Context, views: readonly ImportView[]): void {
   }
 }
 
-/** @throws {UsageError} if the user declines to expose permanent keys to eviction */
-async function confirmEviction(context: Context): Promise<void> {
+/** After the cutover, an eviction also deletes the key from the source. */
+async function confirmEviction(context: Context, yes: boolean | undefined): Promise<void> {
   const views = await listImports(context.client, context.options.namespace);
   warnOfEviction(context, views);
   const keys = views
     .filter(({ phase, evictionWarning }) => phase === "following" && evictionWarning)
     .reduce((sum, { status }) => sum + (status?.sourceEviction?.keysWithoutTtl ?? 0), 0);
-  if (keys === 0) return;
-  await context.confirm(`The source has ${countText(keys, "key")} without a TTL. Cut over anyway?`);
+  if (keys === 0 || yes) return;
+  await context.confirmLoss(
+    `the source has ${countText(keys, "key")} without a TTL, which could be evicted from both ` +
+      "sides after the cutover; give the namespace the source's eviction policy",
+  );
 }
 
 /** @throws {NotFoundError} if no migration is in progress */
@@ -393,7 +402,7 @@ async function acceptLostSlots(context: Context, namespace: NamespaceView): Prom
 async function setAllPhases(
   context: Context,
   turn: "switch" | "back",
-  { force = false, maxPause, acceptLoss = false }: PhaseOptions,
+  { force = false, maxPause, acceptLoss = false, yes }: PhaseOptions,
 ) {
   if (force && acceptLoss) {
     throw new UsageError(
@@ -402,7 +411,7 @@ async function setAllPhases(
   }
   const maxPauseMs = maxPause && context.toMillis("--max-pause", maxPause);
   const namespaces = await namespacesInProgress(context);
-  if (turn === "switch") await confirmEviction(context);
+  if (turn === "switch") await confirmEviction(context, yes);
   const outcome =
     turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
   for (const [index, namespace] of namespaces.entries()) {
@@ -441,7 +450,10 @@ async function setAllPhases(
   return context.emit({ namespaces, phase }, () => `${namespaces.join(", ")}: ${outcome}`);
 }
 
-async function finishAll(context: Context, { force = false }: ForceOption): Promise<ExitCode> {
+async function finishAll(
+  context: Context,
+  { force = false, yes }: ForceOption & YesOption,
+): Promise<ExitCode> {
   const namespaces = await namespacesInProgress(context);
   // Finishing cannot be undone, so a refusal must come before the first namespace is changed.
   const views = await listImports(context.client, context.options.namespace);
@@ -451,9 +463,16 @@ async function finishAll(context: Context, { force = false }: ForceOption): Prom
     if (lostSlots) context.note(`warning: ${importLossProblem(namespace, lostSlots)}`);
   }
   const loss = aborted.length > 0 ? `, and empty ${aborted.join(", ")}` : "";
-  await context.confirm(
-    `Permanently stop replicating ${namespaces.join(", ")} to the source server${loss}?`,
-  );
+  const incomplete = views.flatMap(({ namespace, lostSlots }) => (lostSlots ? namespace : []));
+  if (incomplete.length > 0 && !yes && !force) {
+    await context.confirmLoss(
+      `finishing would give up the keys of ${incomplete.join(", ")} that only the source still has`,
+    );
+  } else if (!yes) {
+    await context.confirm(
+      `Permanently stop replicating ${namespaces.join(", ")} to the source server${loss}?`,
+    );
+  }
   const lines: string[] = [];
   for (const namespace of namespaces) {
     const work = finishImport(context.client, namespace, force);

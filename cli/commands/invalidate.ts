@@ -3,10 +3,11 @@
 
 import type { Command } from "commander";
 import { rangesText } from "../../src/model/id-ranges.js";
+import { flushRisk } from "../../src/model/item-loss.js";
 import { limits } from "../../src/model/limits.js";
 import type { InvalidationTrace, Key, ReachedView, Receipt } from "../../src/sdk/index.js";
 import { totalExisted } from "../../src/sdk/receipt.js";
-import { confirmRemoval } from "../confirm-removal.js";
+import { estimateLoss, withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
 import { hasPattern, noteTagList } from "../hints.js";
@@ -23,13 +24,14 @@ import { argument, type Call, choiceOption, collect, type RegisterVerb } from ".
 
 const waitLevels = ["primary", "in-sync", "region", "all"] as const;
 
-type Flags = KeyListFlags & {
-  tag?: readonly string[];
-  all?: boolean;
-  allNamespaces?: boolean;
-  soft?: boolean;
-  wait?: (typeof waitLevels)[number];
-};
+type Flags = KeyListFlags &
+  YesOption & {
+    tag?: readonly string[];
+    all?: boolean;
+    allNamespaces?: boolean;
+    soft?: boolean;
+    wait?: (typeof waitLevels)[number];
+  };
 
 export function addInvalidate(program: Command, register: RegisterVerb): void {
   const invalidate = program
@@ -46,7 +48,9 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
       choiceOption(waitLevels),
     )
     .option("--key-file", keyFileHelp);
-  register<Flags>(withKeyListOptions(invalidate), runInvalidate, { namespace: true });
+  register<Flags>(withYesOption(withKeyListOptions(invalidate)), runInvalidate, {
+    namespace: true,
+  });
   const trace = program
     .command("invalidation")
     .description("inspect past invalidations")
@@ -68,7 +72,7 @@ async function runInvalidate(context: Context, call: Call<Flags>): Promise<ExitC
   if (allNamespaces) checkAllNamespaces(context, tag);
   const keys = await readKeyList(context, call);
   const client = await context.connected();
-  if (all) await confirmRemoval(context, "Flush", context.namespace);
+  if (all && !call.options.yes) await confirmFlush(context);
   noteTagList(context, tag);
   const items = client.namespace(context.namespace);
   const options = { wait, soft };
@@ -91,6 +95,12 @@ async function runInvalidate(context: Context, call: Call<Flags>): Promise<ExitC
     const found = existed === undefined ? "" : `, of which ${existed || "none"} existed`;
     return `${result}${found}; ${receiptText(receipt)}`;
   });
+}
+
+/** The cluster does not refuse this request, since applications send it too. */
+async function confirmFlush(context: Context): Promise<void> {
+  const loss = await estimateLoss(context, context.namespace, flushRisk);
+  if (loss !== undefined) await context.confirmLoss(loss);
 }
 
 /** The last batch's receipt, with the shards of all batches and their fewest replicas. */

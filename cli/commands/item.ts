@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { limits } from "../../src/model/limits.js";
-import type { NamespaceConfig } from "../../src/model/namespace-config.js";
+import { isUnevictable, type NamespaceConfig } from "../../src/model/namespace-config.js";
 import { parseDuration } from "../../src/model/quantity.js";
 import type { SetOptions } from "../../src/sdk/index.js";
 import type { Context, DurationArgument } from "../context.js";
@@ -153,7 +153,10 @@ function addDelete(program: Command, register: RegisterVerb): void {
     .description("delete items, and with a write policy also their rows in the origin database")
     .argument("[key...]")
     .option("--key-file", keyFileHelp);
-  withKeyListOptions(remove).option("--yes", "confirm that --keys-from may delete database rows");
+  withKeyListOptions(remove).option(
+    "--yes",
+    "skip the questions about --keys-from and suspicious keys",
+  );
   register<DeleteFlags>(remove, runDelete, inNamespace);
 }
 
@@ -168,7 +171,7 @@ async function runDelete(context: Context, call: Call<DeleteFlags>): Promise<Exi
     throw new UsageError("missing required argument 'key', or --keys-from");
   }
   const requested = await readKeyList(context, call);
-  if (!keyFile) await confirmIfResource(context, call.args);
+  if (!keyFile && !yes) await confirmIfResource(context, call.args);
   const items = await context.items();
   // A delete does not fail for lack of the settings.
   const view = context.client.admin.namespace(context.namespace).catch(() => undefined);
@@ -193,7 +196,7 @@ async function runDelete(context: Context, call: Call<DeleteFlags>): Promise<Exi
   return exitCodes.ok;
 }
 
-/** Unlike other prompts, this one also stops a script: one pipeline could empty a table. */
+/** This also stops a script: one pipeline could empty a table. */
 async function confirmRows(
   context: Context,
   count: number,
@@ -217,7 +220,13 @@ async function confirmIfResource(context: Context, keys: readonly string[]): Pro
   if (keys.length < 2 || !isResourceWord(keys[0] ?? "")) return;
   const hint = resourceHint("delete", keys) ?? "`delete` acts on keys.";
   const names = keys.map((key) => `"${keyText(Buffer.from(key))}"`).join(", ");
-  await context.confirm(`${hint}\nDelete the keys ${names} in namespace ${context.namespace}?`);
+  const target = `the keys ${names} in namespace ${context.namespace}`;
+  if (context.terminal.ask === undefined) {
+    const { config } = await context.client.admin.namespace(context.namespace);
+    if (!isUnevictable(config) && config.writePolicy === "cache") return;
+    throw new UsageError(`${hint}\nTo delete ${target}, add --yes`);
+  }
+  await context.confirm(`${hint}\nDelete ${target}?`);
 }
 
 /** An origin does not report whether it had the row. */

@@ -4,7 +4,9 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
+import { deletionRisk, flushRisk, settingsRisk } from "../../src/model/item-loss.js";
 import {
+  isUnevictable,
   type NamespaceConfig,
   type NamespaceSetting,
   newNamespaceConfig,
@@ -21,7 +23,7 @@ import {
 import { fieldChanges, type PolicyChange } from "../../src/model/policy.js";
 import { parseDuration } from "../../src/model/quantity.js";
 import { CacheError, type ChangeView, type NamespaceView } from "../../src/sdk/index.js";
-import { confirmRemoval } from "../confirm-removal.js";
+import { estimateLoss, sendAccepting, withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
 import { committedText, dryRunText } from "../output/changes.js";
@@ -85,7 +87,7 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     const config = checkedConfig(assignments, newNamespaceConfig);
     const { dryRun } = call.options;
     const { admin } = context.client;
-    await warnOfBareNumbers(context, assignments);
+    await warnOfBareNumbers(context, assignments, config);
     const work = admin.createNamespace(name, parseFields(assignments), { dryRun });
     const change = await context.change(`creating ${name}`, work);
     await warnOfFewItems(context, name, config);
@@ -103,7 +105,7 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     .addHelpText("after", settingsHelp)
     .option("--wait", "wait until every shard has applied the change")
     .option("--dry-run", "show the changes without applying them");
-  register<ChangeOption>(set, async (context, call) => {
+  register<ChangeOption & YesOption>(withYesOption(set), async (context, call) => {
     const name = checkedName(argument(call, 0));
     const assignments = call.args.slice(1);
     const problems = assignmentProblems(assignments);
@@ -112,9 +114,15 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     const before = await admin.namespace(name);
     const config = checkedConfig(assignments, before.config);
     const { dryRun } = call.options;
-    await warnOfBareNumbers(context, assignments);
-    const work = admin.setNamespace(name, parseFields(assignments), { dryRun });
-    const change = await context.change(`changing ${name}`, work);
+    await warnOfBareNumbers(context, assignments, config);
+    const change = await sendAccepting(context, {
+      ...call.options,
+      send: (acceptLoss) => {
+        const work = admin.setNamespace(name, parseFields(assignments), { dryRun, acceptLoss });
+        return context.change(`changing ${name}`, work);
+      },
+      estimate: () => estimateLoss(context, name, (current) => settingsRisk(current, config)),
+    });
     await warnOfFewItems(context, name, config);
     if (dryRun) return showPlan(context, name, config, before.config);
     return showCommitted(context, {
@@ -132,14 +140,28 @@ function addFlush(namespace: Command, register: RegisterVerb): void {
     .description("remove all items from a namespace; waits for every shard")
     .argument("<name>")
     .option("--wait", "has no effect: a flush always waits");
-  register<WaitOption>(flush, async (context, call) => {
+  register<YesOption>(withYesOption(flush), async (context, call) => {
     const name = checkedName(argument(call, 0));
-    await confirmRemoval(context, "Flush", name);
-    const work = context.client.admin.flushNamespace(name, { wait: false });
-    const change = await context.change(`flushing ${name}`, work);
+    const change = await startFlush(context, name, call.options);
     await awaitEffective(context, name, change);
     const flushed = await awaitApplied(context, name, change);
     return context.emit(namespaceRecord(flushed), () => `flushed namespace ${name}`);
+  });
+}
+
+/** Resolves once the flush is committed. */
+export function startFlush(
+  context: Context,
+  name: string,
+  { yes }: YesOption,
+): Promise<ChangeView> {
+  return sendAccepting(context, {
+    yes,
+    send: (acceptLoss) => {
+      const work = context.client.admin.flushNamespace(name, { wait: false, acceptLoss });
+      return context.change(`flushing ${name}`, work);
+    },
+    estimate: () => estimateLoss(context, name, flushRisk),
   });
 }
 
@@ -149,11 +171,15 @@ function addDelete(namespace: Command, register: RegisterVerb): void {
     .description("delete a namespace and its items")
     .argument("<name>")
     .option("--wait", "wait until every shard has applied the change");
-  register<WaitOption>(remove, async (context, call) => {
+  register<WaitOption & YesOption>(withYesOption(remove), async (context, call) => {
     const name = checkedName(argument(call, 0));
-    await confirmRemoval(context, "Delete", name);
-    const work = context.client.admin.deleteNamespace(name);
-    const change = await context.change(`deleting ${name}`, work);
+    const { admin } = context.client;
+    const change = await sendAccepting(context, {
+      yes: call.options.yes,
+      send: (acceptLoss) =>
+        context.change(`deleting ${name}`, admin.deleteNamespace(name, { acceptLoss })),
+      estimate: () => estimateLoss(context, name, deletionRisk),
+    });
     if (call.options.wait) await awaitEffective(context, name, change);
     return context.emit(
       { name, deleted: true, index: change.index },
@@ -296,8 +322,14 @@ function configText(config: NamespaceConfig): string {
   );
 }
 
+const lifetimes: readonly string[] = ["ttl_default", "ttl_max", "trusted_outage"];
+
 /** Explains how durations without a unit are interpreted, and asks for confirmation. */
-async function warnOfBareNumbers(context: Context, assignments: readonly string[]): Promise<void> {
+async function warnOfBareNumbers(
+  context: Context,
+  assignments: readonly string[],
+  config: NamespaceConfig,
+): Promise<void> {
   for (const [name, text] of Object.entries(parseFields(assignments))) {
     const isDuration = settingRows.some(([, { kind, name: rowName }]) => {
       return kind === "ms" && rowName === name && !name.endsWith("_ms");
@@ -306,7 +338,11 @@ async function warnOfBareNumbers(context: Context, assignments: readonly string[
     if (ms === undefined) continue;
     const isBare = context.isBareNumber(text);
     context.toMillis(`${name}=`, { ms, text });
-    if (isBare) await context.confirm(`Set ${name} to ${durationText(ms)}?`);
+    if (!isBare) continue;
+    if (isUnevictable(config) && lifetimes.includes(name) && context.terminal.ask === undefined) {
+      throw new UsageError(`${name} needs a unit, since it ends items that cannot be loaded again`);
+    }
+    await context.confirm(`Set ${name} to ${durationText(ms)}?`);
   }
 }
 

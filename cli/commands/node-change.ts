@@ -3,7 +3,8 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
-import { CacheError, type NodeView } from "../../src/sdk/index.js";
+import { CacheError, type ChangeView, type NodeView } from "../../src/sdk/index.js";
+import { mayHoldOnlyCopies, sendAccepting, withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
 import { NotFoundError } from "../exit-code.js";
 import { awaitSpareVote, queryVoteNeed } from "../needed-vote.js";
@@ -41,16 +42,18 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
   addRemove(node, register);
 }
 
+type RemoveOptions = YesOption & { readonly reason?: string };
+
 function addRemove(node: Command, register: RegisterVerb): void {
   const remove = node.command("remove").description("drain a node and remove it permanently");
   withDefaultWait(remove).option("--reason <text>", "reason to record in the history");
-  register<{ reason?: string }>(withName(remove), async (context, call) => {
+  register<RemoveOptions>(withName(withYesOption(remove)), async (context, call) => {
     const name = argument(call, 0);
     // The topology supplies other addresses, in case the only endpoint is the node that leaves.
     const { admin } = await context.connected();
-    const { reason } = call.options;
+    const { reason, yes } = call.options;
     const target = await findNode(context, name);
-    if (target.pid !== null && target.state === "ACTIVE") {
+    if (target.pid !== null && target.state === "ACTIVE" && !yes) {
       await context.confirm(`${name} is healthy. Remove it from the cluster permanently?`);
     }
     if (target.state === "ACTIVE" || target.state === "DRAINING") {
@@ -61,10 +64,8 @@ function addRemove(node: Command, register: RegisterVerb): void {
         nextStep: `; ${name} is not removed yet: run \`node remove\` again to finish`,
       });
     }
-    await confirmLoss(context, name);
     const { awaitedNodes = [] } = await admin.status();
-    const work = admin.setNodeState({ node: name, state: "GONE", reason });
-    const { index } = await context.change(`removing ${name}`, work);
+    const { index } = await removeNode(context, name, call.options);
     if (awaitedNodes.some(({ node, hasNewStore }) => node === name && hasNewStore)) {
       const result = { node: name, removed: true, index, canStop: false, rejoins: true };
       return context.emit(result, () => rejoinText(name));
@@ -92,11 +93,23 @@ function rejoinText(name: string): string {
 }
 
 /** Call this after the drain, during which the node or its peers may have failed. */
-async function confirmLoss(context: Context, name: string): Promise<void> {
-  const { removalWarning } = await findNode(context, name);
-  if (removalWarning === undefined) return;
-  context.note(`warning: ${removalWarning}`);
-  await context.confirm(`Remove ${name} anyway?`);
+async function removeNode(
+  context: Context,
+  node: string,
+  { reason, yes }: RemoveOptions,
+): Promise<ChangeView> {
+  const { admin } = context.client;
+  const { removalWarning } = await findNode(context, node);
+  const change = await sendAccepting(context, {
+    yes,
+    send: (acceptLoss) => {
+      const work = admin.setNodeState({ node, state: "GONE", reason }, { acceptLoss });
+      return context.change(`removing ${node}`, work);
+    },
+    estimate: async () => ((await mayHoldOnlyCopies(context)) ? removalWarning : undefined),
+  });
+  if (removalWarning !== undefined) context.note(`warning: ${removalWarning}`);
+  return change;
 }
 
 function addDrain(node: Command, register: RegisterVerb): void {

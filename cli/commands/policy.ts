@@ -2,7 +2,11 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { CacheError } from "../../src/model/cache-error.js";
+import { settingsRisk } from "../../src/model/item-loss.js";
+import { configFromApi } from "../../src/model/namespace-schema.js";
 import type { Policy, PolicyChange } from "../../src/model/policy.js";
+import type { PolicyOptions } from "../../src/sdk/admin/policy-admin.js";
+import { estimateLoss, sendAccepting, withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
 import { changesText, dryRunText } from "../output/changes.js";
@@ -11,7 +15,11 @@ import type { Call, RegisterVerb } from "../verb.js";
 import { addExportRdb } from "./export-rdb.js";
 import { warnOfChangedItemLimit } from "./few-items-warning.js";
 
-type FileFlags = { readonly file: string; readonly prune?: boolean; readonly force?: boolean };
+type FileFlags = YesOption & {
+  readonly file: string;
+  readonly prune?: boolean;
+  readonly force?: boolean;
+};
 type ApplyFlags = FileFlags & { readonly dryRun?: boolean; readonly wait?: boolean };
 
 export function addPolicyVerbs(program: Command, register: RegisterVerb): void {
@@ -32,10 +40,10 @@ export function addPolicyVerbs(program: Command, register: RegisterVerb): void {
 }
 
 function withFileFlags(command: Command): Command {
-  return command
+  return withYesOption(command)
     .requiredOption("-f, --file <path>", "policy file; `-` reads stdin", singleFile)
     .option("--prune", "delete namespaces and users that the file does not list")
-    .option("--force", "reset omitted settings, and prune namespaces, even if that loses data");
+    .option("--force", "like --yes, and reset omitted settings even if that can lose data");
 }
 
 /**
@@ -62,20 +70,20 @@ async function exportPolicy(context: Context): Promise<ExitCode> {
 }
 
 async function diffPolicy(context: Context, { options }: Call<FileFlags>): Promise<ExitCode> {
-  const { changes } = await preview(context, options);
+  const { changes } = await preview(context, { ...options, dryRun: true });
   const isSame = changes.length === 0;
   context.emit({ changes }, () => (isSame ? "" : changesText(context.colours, changes)));
   return isSame ? exitCodes.ok : exitCodes.failed;
 }
 
 async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Promise<ExitCode> {
-  const { policy, changes } = await preview(context, options);
+  const { policy, changes, acceptLoss } = await preview(context, options);
   const { colours, client } = context;
   for (const change of changes) await warnOfChangedItemLimit(context, change);
   if (options.dryRun) {
     return context.emit({ dryRun: true, changes }, () => dryRunText(colours, changes));
   }
-  const confirmed = { ...options, preview: changes };
+  const confirmed = { ...options, acceptLoss, preview: changes };
   const applied =
     changes.length === 0
       ? undefined
@@ -99,21 +107,53 @@ async function awaitEffective({ client: { admin }, waitMs }: Context): Promise<v
   if (newest) await admin.waitEffective(newest.name, newest.configVersion, { timeoutMs: waitMs });
 }
 
-async function preview(
-  context: Context,
-  { file: path, prune, force }: FileFlags,
-): Promise<{ policy: Policy; changes: readonly PolicyChange[] }> {
+type Preview = {
+  readonly policy: Policy;
+  readonly changes: readonly PolicyChange[];
+  readonly acceptLoss: boolean;
+};
+
+async function preview(context: Context, flags: ApplyFlags): Promise<Preview> {
+  const { file: path, prune, force, yes, dryRun } = flags;
   const { PolicyFile } = await import("../policy-file.js");
   const text = await readText(context.terminal, path);
   const file = new PolicyFile({ name: path === "-" ? "stdin" : path, text });
   const { policy } = file;
+  const onWarning = (text: string): void => context.note(`cachectl: ${file.locate(text)}`);
+  const diff = (options: PolicyOptions): Promise<readonly PolicyChange[]> => {
+    const work = context.client.admin.policy.diff(policy, { prune, force, ...options });
+    return context.withProgress("comparing the policy", work);
+  };
   try {
-    const onWarning = (text: string): void => context.note(`cachectl: ${file.locate(text)}`);
-    const diff = context.client.admin.policy.diff(policy, { prune, force, onWarning });
-    return { policy, changes: await context.withProgress("comparing the policy", diff) };
+    return await sendAccepting(context, {
+      yes: yes || force,
+      // The answer cannot be read from a stdin that has supplied the file.
+      dryRun: dryRun || path === "-",
+      send: async (acceptLoss) => {
+        return { policy, acceptLoss, changes: await diff({ acceptLoss, onWarning }) };
+      },
+      estimate: async () => estimateChanges(context, await diff({ acceptLoss: true })),
+    });
   } catch (error) {
     if (!(error instanceof CacheError)) throw error;
     // A preview changes nothing, even if it times out.
     throw new CacheError(error.code, file.locate(error.message), { outcome: "refused" });
   }
+}
+
+/** Nodes of the previous release check pruned namespaces, but not changed settings. */
+async function estimateChanges(
+  context: Context,
+  changes: readonly PolicyChange[],
+): Promise<string | undefined> {
+  for (const { kind, action, name, fields } of changes) {
+    if (kind !== "namespace" || action !== "update") continue;
+    const values = Object.fromEntries(fields.map((field) => [field.name, field.to]));
+    const loss = await estimateLoss(context, name, (current) => {
+      const next = configFromApi(values, current.config);
+      return next.ok ? settingsRisk(current, next.config) : undefined;
+    });
+    if (loss !== undefined) return loss;
+  }
+  return undefined;
 }

@@ -2,12 +2,16 @@
 // failures acknowledged writes survive.
 
 import type { Command } from "commander";
-import type { RegionSettingsView, RegionsView } from "../../src/sdk/index.js";
+import { liveRegionText } from "../../src/model/item-loss.js";
+import type { ChangeView, RegionSettingsView, RegionsView } from "../../src/sdk/index.js";
+import { mayHoldOnlyCopies, sendAccepting, withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
 import { durationText, propertyTable, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
 import { showSettingsPlan } from "./settings-plan.js";
+
+type ChangeFlags = YesOption & { readonly dryRun?: boolean | undefined };
 
 export function addRegion(program: Command, register: RegisterVerb): void {
   const region = program
@@ -26,27 +30,24 @@ function addHome(region: Command, register: RegisterVerb): void {
     .argument("<region>", "region name, or `none` to spread replicas over all regions")
     .option("--lost", "declare the current home permanently lost; promote the read replicas")
     .option("--dry-run", "show the changes without applying them");
-  register<{ readonly lost?: boolean; readonly dryRun?: boolean }>(home, async (context, call) => {
-    const { lost = false, dryRun } = call.options;
-    const target = argument(call, 0);
-    const settings: Record<string, string> = { home: target };
-    if (lost) {
-      const { home: current, regions } = await fetchRegions(context);
-      if (current === null || current === target) {
-        throw new UsageError(
-          `--lost requires a region other than the current home (${current ?? "none"})`,
-        );
+  register<ChangeFlags & { readonly lost?: boolean }>(
+    withYesOption(home),
+    async (context, call) => {
+      const { lost = false } = call.options;
+      const target = argument(call, 0);
+      const settings: Record<string, string> = { home: target };
+      if (lost) {
+        const { home: current } = await fetchRegions(context);
+        if (current === null || current === target) {
+          throw new UsageError(
+            `--lost requires a region other than the current home (${current ?? "none"})`,
+          );
+        }
+        settings["lost_region"] = current;
       }
-      const responding = regions.find(({ name }) => name === current)?.answering ?? [];
-      if (responding.length > 0 && !dryRun) {
-        const verb = responding.length === 1 ? "still responds" : "still respond";
-        const text = `Region ${current} is not lost: ${responding.join(", ")} ${verb}`;
-        await context.confirm(`${text}. Discard the data that exists only in ${current}?`);
-      }
-      settings["lost_region"] = current;
-    }
-    return applySettings(context, settings, dryRun);
-  });
+      return applySettings(context, settings, call.options);
+    },
+  );
 }
 
 function addSurvive(region: Command, register: RegisterVerb): void {
@@ -65,21 +66,39 @@ function addSurvive(region: Command, register: RegisterVerb): void {
     if (home === null)
       throw new UsageError("set a home region first: `cachectl region home <region>`");
     const next = call.options.in === undefined ? {} : { next_region: call.options.in };
-    return applySettings(context, { survive: target, ...next }, call.options.dryRun);
+    return applySettings(context, { survive: target, ...next }, call.options);
   });
 }
 
 async function applySettings(
   context: Context,
   settings: Readonly<Record<string, string>>,
-  dryRun: boolean | undefined,
+  { dryRun, yes }: ChangeFlags,
 ): Promise<ExitCode> {
-  const work = context.client.admin.setCluster(settings, { dryRun });
-  await context.change("changing region settings", work);
+  await changeSettings(context, settings, { what: "changing region settings", dryRun, yes });
   const view = await fetchRegions(context);
   if (dryRun) return showSettingsPlan(context, settings, { ...view, asOf: undefined });
   const assignments = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
   return show(context, view, `set ${assignments.join(" ")}; replicas move in the background`);
+}
+
+/** Only `lost_region` can lose data. */
+export function changeSettings(
+  context: Context,
+  settings: Readonly<Record<string, string>>,
+  { what, dryRun, yes }: ChangeFlags & { readonly what: string },
+): Promise<ChangeView> {
+  const send = (acceptLoss: boolean): Promise<ChangeView> =>
+    context.change(what, context.client.admin.setCluster(settings, { dryRun, acceptLoss }));
+  const lost = settings["lost_region"];
+  if (lost === undefined) return send(false);
+  const estimate = async (): Promise<string | undefined> => {
+    const { regions } = await fetchRegions(context);
+    const live = regions.find(({ name }) => name === lost)?.answering ?? [];
+    const isAtRisk = live.length > 0 && (await mayHoldOnlyCopies(context));
+    return isAtRisk ? liveRegionText(lost, live) : undefined;
+  };
+  return sendAccepting(context, { yes: yes || dryRun, send, estimate });
 }
 
 function fetchRegions(context: Context): Promise<RegionsView> {

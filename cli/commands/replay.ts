@@ -4,7 +4,7 @@
 import type { Command } from "commander";
 import { limits } from "../../src/model/limits.js";
 import { CacheError } from "../../src/sdk/index.js";
-import { confirmRemoval } from "../confirm-removal.js";
+import { withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { Replay } from "../load/cache-aside.js";
@@ -23,14 +23,16 @@ import { defaultTimeoutMs } from "../load/persistent.js";
 import { TraceReader } from "../load/trace-reader.js";
 import { propertyTable } from "../output/table.js";
 import { argument, choiceOption, integerOption, type RegisterVerb, sizeOption } from "../verb.js";
+import { startFlush } from "./namespace.js";
 
-type Flags = WriteOriginFlag & {
-  create?: boolean;
-  eviction?: string;
-  items?: number;
-  valueBytes: number;
-  concurrency: number;
-};
+type Flags = YesOption &
+  WriteOriginFlag & {
+    create?: boolean;
+    eviction?: string;
+    items?: number;
+    valueBytes: number;
+    concurrency: number;
+  };
 
 const evictions = ["lru", "lfu", "tinylfu", "s3fifo", "adaptive", "none"] as const;
 
@@ -50,7 +52,7 @@ export function addReplay(program: Command, register: RegisterVerb): void {
     .option("--concurrency <n>", "concurrent requests", integerOption(1, 65_536), 256)
     .option("--write-origin", writeOriginHelp);
   register<Flags>(
-    replay,
+    withYesOption(replay),
     async (context, call): Promise<ExitCode> => {
       const { options } = call;
       checkFlags(context, options);
@@ -167,11 +169,12 @@ async function prepareNamespace(context: Context, flags: Flags): Promise<void> {
   let index = created?.index ?? 0;
   if (created === undefined) {
     await existingTarget(context, flags);
-    await confirmRemoval(context, "Flush", name);
+    // A change that would fail must not cost the items.
+    await admin.setNamespace(name, config, { dryRun: true, acceptLoss: true });
     if (context.isInterrupted) return;
+    await startFlush(context, name, flags);
     context.note(`cachectl: namespace ${name} exists; reconfiguring and flushing it`);
-    await admin.setNamespace(name, config);
-    index = (await admin.flushNamespace(name, { wait: false })).index;
+    index = (await admin.setNamespace(name, config, { acceptLoss: true })).index;
   }
   await context.withProgress(
     `waiting for every shard to apply the settings of namespace ${name}`,

@@ -37,6 +37,20 @@ export const controlPlaneMutants: readonly Mutant[] = [
     test: "test/core/control/commands/apply-policy.test.ts",
   },
   {
+    name: "loss-goes-unasked",
+    rule: "§8 a request that would lose irreplaceable data must accept the loss",
+    at: "loss-needs-acceptance",
+    change: replaced("[risk]", "[]"),
+    test: "test/service/admin/loss-check.test.ts",
+  },
+  {
+    name: "silent-shard-counts-as-empty",
+    rule: "§8 a shard that cannot be examined may hold irreplaceable data",
+    at: "unexamined-shard-may-hold-data",
+    change: alwaysFalse,
+    test: "test/service/admin/loss-check.test.ts",
+  },
+  {
     name: "namespace-id-repeats",
     rule: "§8 a namespace id is never reused, also after one entry has created several",
     at: "namespace-ids-never-repeat",

@@ -215,7 +215,7 @@ export class Load {
     const change = { ...this.workload.policy(random), expectVersion: 0 };
     running.process.run("client", () => {
       const deadline = after(running.clock.now(), flipMs);
-      const options = { requestId: "", basisIndex: 0, deadline };
+      const options = { requestId: "", basisIndex: 0, deadline, acceptLoss: true };
       running.admin.setNamespace(change, options, () => undefined);
     });
   }

@@ -74,11 +74,12 @@ function Buttons({
 
 /** Runs one action at a time and exposes its error. */
 function useAction(act: SendAction) {
-  const [state, setState] = useState({ isBusy: false, error: "" });
+  const [state, setState] = useState({ isBusy: false, error: "", isLoss: false });
   const run = async (request: ActionRequest): Promise<boolean> => {
-    setState({ isBusy: true, error: "" });
+    setState({ isBusy: true, error: "", isLoss: false });
     const { error } = await act(withRequestId(request));
-    setState({ isBusy: false, error: error?.message ?? "" });
+    const isLoss = error?.code === "LOSS_NOT_ACCEPTED";
+    setState({ isBusy: false, error: error?.message ?? "", isLoss });
     return error === undefined;
   };
   return { ...state, run };
@@ -123,18 +124,23 @@ export function PolicyForm({
   // The initial values and version, so that a concurrent change is not silently overwritten.
   const [base] = useState({ config, version });
   const [edits, setEdits] = useState<Readonly<Record<string, string>>>({});
-  const [isReviewing, setIsReviewing] = useState(false);
-  const { isBusy, error, run } = useAction(act);
+  const [isValid, setIsValid] = useState(false);
+  const { isBusy, error, isLoss, run } = useAction(act);
+  // The review shows the loss, so that it is accepted for exactly these changes.
+  const isReviewing = isValid || isLoss;
   const changes = Object.entries(edits).filter(([key, value]) => value !== base.config[key]);
   const request = { kind: "set-policy", namespace: name, version: base.version } as const;
+  const verb = isReviewing ? "Apply" : "Review…";
   const submit = async (): Promise<void> => {
+    if (isLoss) setIsValid(true);
     const isDone = await run({
       ...request,
+      acceptLoss: isLoss,
       config: Object.fromEntries(changes),
       isTrial: !isReviewing,
     });
     if (isDone && isReviewing) onClose();
-    else if (isDone) setIsReviewing(true);
+    else if (isDone) setIsValid(true);
   };
   return (
     <Dialog
@@ -163,7 +169,7 @@ export function PolicyForm({
       )}
       {error !== "" && <p role="alert">{error}</p>}
       <Buttons
-        verb={isReviewing ? "Apply" : "Review…"}
+        verb={isLoss ? "Accept the loss" : verb}
         isBusy={isBusy}
         isIdle={changes.length === 0}
         onClose={onClose}

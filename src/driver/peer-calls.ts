@@ -105,6 +105,7 @@ export const methods = [
   "ordered-10",
   "near-read-10",
   "client-activity",
+  "holdings",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -1396,6 +1396,9 @@ export namespace cache {
             /** SetNodeStateRequest basisIndex. */
             basisIndex: number;
 
+            /** Removes the node even if it may have the last replica of data that cannot be loaded again. */
+            acceptLoss?: (boolean|null)|undefined;
+
             /**
              * Creates a new SetNodeStateRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -1442,6 +1445,9 @@ export namespace cache {
 
                 /** SetNodeStateRequest basisIndex */
                 basisIndex?: (number|null)|undefined;
+
+                /** Removes the node even if it may have the last replica of data that cannot be loaded again. */
+                acceptLoss?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4366,6 +4372,9 @@ export namespace cache {
             /** SetNamespaceRequest dryRun. */
             dryRun: boolean;
 
+            /** Allows a change that discards unevictable items, or makes them evictable. */
+            acceptLoss?: (boolean|null)|undefined;
+
             /**
              * Creates a new SetNamespaceRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -4416,6 +4425,9 @@ export namespace cache {
                 /** SetNamespaceRequest dryRun */
                 dryRun?: (boolean|null)|undefined;
 
+                /** Allows a change that discards unevictable items, or makes them evictable. */
+                acceptLoss?: (boolean|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -4451,6 +4463,9 @@ export namespace cache {
 
             /** FlushNamespaceRequest basisIndex. */
             basisIndex: number;
+
+            /** Allows discarding unevictable items. */
+            acceptLoss?: (boolean|null)|undefined;
 
             /**
              * Creates a new FlushNamespaceRequest instance using the specified properties.
@@ -4492,6 +4507,9 @@ export namespace cache {
 
                 /** FlushNamespaceRequest basisIndex */
                 basisIndex?: (number|null)|undefined;
+
+                /** Allows discarding unevictable items. */
+                acceptLoss?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4772,6 +4790,9 @@ export namespace cache {
             /** DeleteNamespaceRequest basisIndex. */
             basisIndex: number;
 
+            /** Allows discarding unevictable items and unflushed writes. */
+            acceptLoss?: (boolean|null)|undefined;
+
             /**
              * Creates a new DeleteNamespaceRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -4812,6 +4833,9 @@ export namespace cache {
 
                 /** DeleteNamespaceRequest basisIndex */
                 basisIndex?: (number|null)|undefined;
+
+                /** Allows discarding unevictable items and unflushed writes. */
+                acceptLoss?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -7569,6 +7593,9 @@ export namespace cache {
             /** Validates and responds as usual, but changes nothing. */
             dryRun: boolean;
 
+            /** Allows giving up a `lost_region` whose nodes still respond. */
+            acceptLoss?: (boolean|null)|undefined;
+
             /**
              * Creates a new SetClusterRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -7612,6 +7639,9 @@ export namespace cache {
 
                 /** Validates and responds as usual, but changes nothing. */
                 dryRun?: (boolean|null)|undefined;
+
+                /** Allows giving up a `lost_region` whose nodes still respond. */
+                acceptLoss?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -9857,10 +9887,7 @@ export namespace cache {
             /** Deletes unlisted users, except `admin`, the caller and the last administrators. */
             pruneUsers: boolean;
 
-            /**
-             * Prunes unevictable namespaces even if they hold items, and resets omitted settings even if
-             * that can lose data.
-             */
+            /** Implies accept_loss, and resets omitted settings even if that can lose data. */
             force: boolean;
 
             /** ApplyPolicyRequest requestId. */
@@ -9871,6 +9898,9 @@ export namespace cache {
 
             /** If set, the request fails with CONFLICT instead of pruning anything else. */
             permittedDeletions?: (cache.v1.PolicyDeletions|null)|undefined;
+
+            /** As in DeleteNamespaceRequest and SetNamespaceRequest. */
+            acceptLoss?: (boolean|null)|undefined;
 
             /**
              * Creates a new ApplyPolicyRequest instance using the specified properties.
@@ -9913,10 +9943,7 @@ export namespace cache {
                 /** Deletes unlisted users, except `admin`, the caller and the last administrators. */
                 pruneUsers?: (boolean|null)|undefined;
 
-                /**
-                 * Prunes unevictable namespaces even if they hold items, and resets omitted settings even if
-                 * that can lose data.
-                 */
+                /** Implies accept_loss, and resets omitted settings even if that can lose data. */
                 force?: (boolean|null)|undefined;
 
                 /** ApplyPolicyRequest requestId */
@@ -9927,6 +9954,9 @@ export namespace cache {
 
                 /** If set, the request fails with CONFLICT instead of pruning anything else. */
                 permittedDeletions?: (cache.v1.PolicyDeletions.$Properties|null)|undefined;
+
+                /** As in DeleteNamespaceRequest and SetNamespaceRequest. */
+                acceptLoss?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

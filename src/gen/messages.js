@@ -2101,6 +2101,15 @@ export const cache = $root.cache = (() => {
             SetNodeStateRequest.prototype.reason = "";
             SetNodeStateRequest.prototype.requestId = "";
             SetNodeStateRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            SetNodeStateRequest.prototype.acceptLoss = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(SetNodeStateRequest.prototype, "_acceptLoss", {
+                get: $util.oneOfGetter($oneOfFields = ["acceptLoss"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             SetNodeStateRequest.create = function(properties) {
                 return new SetNodeStateRequest(properties);
@@ -2123,6 +2132,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(34).string(message.requestId);
                 if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
                     writer.uint32(40).uint64(message.basisIndex);
+                if (message.acceptLoss != null && $Object.hasOwnProperty.call(message, "acceptLoss"))
+                    writer.uint32(48).bool(message.acceptLoss);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2199,6 +2210,13 @@ export const cache = $root.cache = (() => {
                                 message.basisIndex = value;
                             else
                                 delete message.basisIndex;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            message.acceptLoss = reader.bool();
+                            message._acceptLoss = "acceptLoss";
                             continue;
                         }
                     }
@@ -6687,6 +6705,15 @@ export const cache = $root.cache = (() => {
             SetNamespaceRequest.prototype.requestId = "";
             SetNamespaceRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             SetNamespaceRequest.prototype.dryRun = false;
+            SetNamespaceRequest.prototype.acceptLoss = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(SetNamespaceRequest.prototype, "_acceptLoss", {
+                get: $util.oneOfGetter($oneOfFields = ["acceptLoss"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             SetNamespaceRequest.create = function(properties) {
                 return new SetNamespaceRequest(properties);
@@ -6712,6 +6739,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(40).uint64(message.basisIndex);
                 if (message.dryRun != null && $Object.hasOwnProperty.call(message, "dryRun") && message.dryRun !== false)
                     writer.uint32(48).bool(message.dryRun);
+                if (message.acceptLoss != null && $Object.hasOwnProperty.call(message, "acceptLoss"))
+                    writer.uint32(56).bool(message.acceptLoss);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6826,6 +6855,13 @@ export const cache = $root.cache = (() => {
                                 delete message.dryRun;
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.acceptLoss = reader.bool();
+                            message._acceptLoss = "acceptLoss";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -6858,6 +6894,15 @@ export const cache = $root.cache = (() => {
             FlushNamespaceRequest.prototype.name = "";
             FlushNamespaceRequest.prototype.requestId = "";
             FlushNamespaceRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            FlushNamespaceRequest.prototype.acceptLoss = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(FlushNamespaceRequest.prototype, "_acceptLoss", {
+                get: $util.oneOfGetter($oneOfFields = ["acceptLoss"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             FlushNamespaceRequest.create = function(properties) {
                 return new FlushNamespaceRequest(properties);
@@ -6876,6 +6921,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(18).string(message.requestId);
                 if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
                     writer.uint32(24).uint64(message.basisIndex);
+                if (message.acceptLoss != null && $Object.hasOwnProperty.call(message, "acceptLoss"))
+                    writer.uint32(32).bool(message.acceptLoss);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6934,6 +6981,13 @@ export const cache = $root.cache = (() => {
                                 message.basisIndex = value;
                             else
                                 delete message.basisIndex;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.acceptLoss = reader.bool();
+                            message._acceptLoss = "acceptLoss";
                             continue;
                         }
                     }
@@ -7322,6 +7376,15 @@ export const cache = $root.cache = (() => {
             DeleteNamespaceRequest.prototype.name = "";
             DeleteNamespaceRequest.prototype.requestId = "";
             DeleteNamespaceRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            DeleteNamespaceRequest.prototype.acceptLoss = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(DeleteNamespaceRequest.prototype, "_acceptLoss", {
+                get: $util.oneOfGetter($oneOfFields = ["acceptLoss"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             DeleteNamespaceRequest.create = function(properties) {
                 return new DeleteNamespaceRequest(properties);
@@ -7340,6 +7403,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(18).string(message.requestId);
                 if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
                     writer.uint32(24).uint64(message.basisIndex);
+                if (message.acceptLoss != null && $Object.hasOwnProperty.call(message, "acceptLoss"))
+                    writer.uint32(32).bool(message.acceptLoss);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7398,6 +7463,13 @@ export const cache = $root.cache = (() => {
                                 message.basisIndex = value;
                             else
                                 delete message.basisIndex;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.acceptLoss = reader.bool();
+                            message._acceptLoss = "acceptLoss";
                             continue;
                         }
                     }
@@ -11501,6 +11573,15 @@ export const cache = $root.cache = (() => {
             SetClusterRequest.prototype.requestId = "";
             SetClusterRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             SetClusterRequest.prototype.dryRun = false;
+            SetClusterRequest.prototype.acceptLoss = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(SetClusterRequest.prototype, "_acceptLoss", {
+                get: $util.oneOfGetter($oneOfFields = ["acceptLoss"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             SetClusterRequest.create = function(properties) {
                 return new SetClusterRequest(properties);
@@ -11522,6 +11603,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(24).uint64(message.basisIndex);
                 if (message.dryRun != null && $Object.hasOwnProperty.call(message, "dryRun") && message.dryRun !== false)
                     writer.uint32(32).bool(message.dryRun);
+                if (message.acceptLoss != null && $Object.hasOwnProperty.call(message, "acceptLoss"))
+                    writer.uint32(40).bool(message.acceptLoss);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11616,6 +11699,13 @@ export const cache = $root.cache = (() => {
                                 message.dryRun = value;
                             else
                                 delete message.dryRun;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.acceptLoss = reader.bool();
+                            message._acceptLoss = "acceptLoss";
                             continue;
                         }
                     }
@@ -14930,6 +15020,15 @@ export const cache = $root.cache = (() => {
             ApplyPolicyRequest.prototype.requestId = "";
             ApplyPolicyRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ApplyPolicyRequest.prototype.permittedDeletions = null;
+            ApplyPolicyRequest.prototype.acceptLoss = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ApplyPolicyRequest.prototype, "_acceptLoss", {
+                get: $util.oneOfGetter($oneOfFields = ["acceptLoss"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             ApplyPolicyRequest.create = function(properties) {
                 return new ApplyPolicyRequest(properties);
@@ -14956,6 +15055,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(48).uint64(message.basisIndex);
                 if (message.permittedDeletions != null && $Object.hasOwnProperty.call(message, "permittedDeletions"))
                     $root.cache.v1.PolicyDeletions.encode(message.permittedDeletions, writer.uint32(58).fork(), _depth + 1).ldelim();
+                if (message.acceptLoss != null && $Object.hasOwnProperty.call(message, "acceptLoss"))
+                    writer.uint32(64).bool(message.acceptLoss);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -15044,6 +15145,13 @@ export const cache = $root.cache = (() => {
                             if (wireType !== 2)
                                 break;
                             message.permittedDeletions = $root.cache.v1.PolicyDeletions.decode(reader, reader.size(), $undefined, _depth + 1, message.permittedDeletions);
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            message.acceptLoss = reader.bool();
+                            message._acceptLoss = "acceptLoss";
                             continue;
                         }
                     }

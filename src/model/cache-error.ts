@@ -204,6 +204,15 @@ export const errorTable = {
     redisPrefix: "TRYAGAIN",
     meaning: "The state that the request depends on has changed. Read it again before retrying.",
   },
+  LOSS_NOT_ACCEPTED: {
+    ...refusedFinal,
+    grpcStatus: failedPrecondition,
+    redisPrefix: "ERR",
+    meaning:
+      "The admin request would lose data that exists only in the cache, or a shard that may " +
+      "have such data is unavailable. Save the data, or repeat the request with `--yes` " +
+      "(`cachectl`), `acceptLoss` (SDK) or `accept_loss` (gRPC).",
+  },
   SHUTTING_DOWN: {
     ...refusedRetry,
     grpcStatus: unavailable,

@@ -20,8 +20,8 @@ export type {
   ReplicaDifference,
   ShardVerification,
 } from "../model/verification.js";
-export type { AdminClient, ChangeOptions } from "./admin/admin-client.js";
-export type { AdminOptions } from "./admin/admin-options.js";
+export type { AdminClient } from "./admin/admin-client.js";
+export type { AdminOptions, ChangeOptions, LossOptions } from "./admin/admin-options.js";
 export type {
   AsOf,
   ChangeView,

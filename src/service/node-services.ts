@@ -12,6 +12,7 @@ import { ChangePropagation } from "./admin/change-propagation.js";
 import { ClusterAdmin } from "./admin/cluster-admin.js";
 import { HotKeyReports } from "./admin/hot-key-reports.js";
 import { HotNodeOffload } from "./admin/hot-node-offload.js";
+import { LossCheck } from "./admin/loss-check.js";
 import { NamespaceStatistics } from "./admin/namespace-statistics.js";
 import { Policies } from "./admin/policies.js";
 import { RegionStatistics } from "./admin/region-statistics.js";
@@ -72,10 +73,11 @@ export function createNodeServices<Worker extends WorkerView>(
     ...outgoingLinks.localStatus().map((link) => ({ isIncoming: false, ...link })),
     ...incomingLinks.health(),
   ];
-  const admin = new AdminService({
+  const admin: AdminService = new AdminService({
     node,
     pid,
     hasKeys: (...request) => hasKeys(keys, ...request),
+    checkLoss: (...request) => backend.losses.check(...request),
     links: linkHealth,
   });
   const shards = new CacheService(dataNode, admin, transport);
@@ -151,11 +153,13 @@ function createAdminServices(node: NodeDriver, admin: AdminService, above: numbe
   new MemoryBalancer({ node, admin, memory });
   new HotNodeOffload({ node, admin, resharding, hotKeys });
   new AutoSplit({ node, admin, resharding, hotKeys, above });
+  const statistics = new NamespaceStatistics({ node, admin });
   return {
     admin,
     resharding,
     verifications: new ShardVerifications({ node, admin }),
-    statistics: new NamespaceStatistics({ node, admin }),
+    statistics,
+    losses: new LossCheck({ node, statistics }),
     regions: new RegionStatistics(node),
     hotKeys,
     memory,

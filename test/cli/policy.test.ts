@@ -108,13 +108,15 @@ it("lets an operator manage everything except users", async () => {
   }
 });
 
-it("deletes only with --prune, and unevictable items only with --force", async () => {
+it("deletes only with --prune, and unevictable items only if accepted", async () => {
   const names = async () => (await secure.admin.admin.namespaces()).map(({ name }) => name);
   const [before, file] = [await names(), "namespaces: {}"];
   expect((await run("diff --prune -f -", file)).out).toContain("- namespace sessions");
   await run("set k v -n sessions");
   expect((await run("apply -f -", file)).out).toBe("no changes\n");
-  expect((await run("apply --prune -f -", file)).err).toMatch(/sessions .*--force/);
+  expect((await run("apply --prune -f -", file)).err).toMatch(
+    /sessions .*1 unevictable item.*--yes/,
+  );
   expect((await run("apply --prune --force -f -", "# nothing\n")).err).toContain("is empty");
   expect((await run("apply --prune --force -f -", "namespaces:\n")).out).toBe("no changes\n");
   expect(await names()).toEqual(before);
@@ -158,9 +160,9 @@ it("prunes unflushed changes only if forced, also after write-behind has ended",
   const behind = "origin=read_through write_policy=write_behind";
   await cluster.run(`namespace create carts ${behind} max_bytes=4mb --wait`);
   await eventually(() => cluster.cache.namespace("carts").delete("k"));
-  await expect(prune(false)).rejects.toThrow("unflushed database writes");
+  await expect(prune(false)).rejects.toThrow("1 unflushed database write");
   await cluster.run("namespace set carts write_policy=cache --wait");
-  await expect(prune(false)).rejects.toThrow("unflushed database writes");
+  await expect(prune(false)).rejects.toThrow("1 unflushed database write");
   await prune(true);
 });
 

@@ -10,6 +10,7 @@ beforeEach(async () => {
   cluster = await FakeCluster.start();
   at = ["--endpoints", cluster.endpoints.join(",")];
   cluster.settings["home"] = "eu";
+  await cachectl([...at, "namespace", "create", "sessions", "eviction=none"]);
 });
 afterEach(() => cluster[Symbol.asyncDispose]());
 
@@ -24,7 +25,14 @@ it("asks for confirmation before abandoning a region with live nodes", async () 
   expect(cluster.settings).toEqual({ home: "us", lost_region: "eu" });
 });
 
-it("does not prompt in non-interactive use", async () => {
+it("stops a script, unless it has --yes", async () => {
+  expect(await cachectl([...at, ...abandonArgs])).toMatchObject({ code: 1 });
+  expect(cluster.settings).toEqual({ home: "eu" });
+  expect((await cachectl([...at, ...abandonArgs, "--yes"])).code).toBe(0);
+});
+
+it("does not prompt for a pure cache", async () => {
+  await cachectl([...at, "namespace", "delete", "sessions", "--yes"]);
   expect((await cachectl([...at, ...abandonArgs])).code).toBe(0);
 });
 

@@ -78,7 +78,7 @@ describe("Ctrl-C", () => {
   it("reports a change as indeterminate, as one value in JSON mode", async () => {
     for (const node of cluster.nodes) node.hung = true;
     const interruption = signalAfterCall("raftStatus");
-    const args = [...at, "namespace", "delete", "default"];
+    const args = [...at, "namespace", "delete", "default", "--yes"];
     const { code, json } = await cachectlJson(args, { interruption });
     expect(code).toBe(130);
     expect(json).toMatchObject({ error: { code: "INTERRUPTED", outcome: "indeterminate" } });

@@ -32,7 +32,7 @@ async function exercise(cluster: ProcessCluster, build: string): Promise<void> {
     await admin.createNamespace(name, { max_bytes: "8mb", ...config });
   }
   await admin.setNamespace("orders", { max_items: "2000" });
-  await admin.flushNamespace("prices");
+  await admin.flushNamespace("prices", { acceptLoss: true });
   await admin.deleteNamespace("passing");
   const [first] = await admin.shards([0]);
   const holders = new Set(first?.record.inSync.map(({ node }) => String(node)));

@@ -62,7 +62,8 @@ async function removeMissing(client: CacheClient, present: readonly NodeProgram[
   await untilStatus(client, "has registered the other nodes", ({ nodes }) =>
     present.every(({ id, pid }) => nodes.some((node) => node.id === id && node.pid === pid)),
   );
-  await eventually(() => client.admin.setNodeState({ node: "n3", state: "GONE" }), 200);
+  const removal = { node: "n3", state: "GONE" } as const;
+  await eventually(() => client.admin.setNodeState(removal, { acceptLoss: true }), 200);
 }
 
 /** Resolves once the cluster is healthy. The folder holds the other files of the archive. */

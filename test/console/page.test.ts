@@ -151,6 +151,25 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
+  it("accepts a loss only after it has shown the refusal", async () => {
+    const source = new SimulatedSource(3, 16);
+    const { url } = await serve(source);
+    const { page } = await open(`${url}/#traffic`);
+    source.refusal = new CacheError("LOSS_NOT_ACCEPTED", "it would evict 20 unevictable items");
+    await page.getByRole("button", { name: "Settings…" }).first().click();
+    await page.getByRole("dialog").getByLabel("eviction").selectOption("lru");
+    await page.getByRole("button", { name: "Review…" }).click();
+    await page.getByText("20 unevictable items").waitFor();
+    source.refusal = undefined;
+    await page.getByRole("button", { name: "Accept the loss" }).click();
+    await page.getByRole("dialog").waitFor({ state: "hidden" });
+    expect(source.actions).toMatchObject([
+      { isTrial: true, acceptLoss: false },
+      { isTrial: false, acceptLoss: true },
+    ]);
+    await page.close();
+  });
+
   it("formats commands as code and notes what the user's roles hide", async () => {
     const source = new SimulatedSource(3, 16);
     source.problems = ["2 of 3 votes are left (`cachectl raft status`)."];

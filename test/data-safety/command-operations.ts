@@ -104,8 +104,12 @@ const verbs = [
     "cachectl origin drop": cli("origin drop NAME --all"),
   }),
   ...wideOperations("invalidate", {
-    "cachectl namespace flush": cli("namespace flush NAME"),
-    "cachectl import from": cli("-n NAME export rdb RDB", "namespace flush NAME", "import RDB"),
+    "cachectl namespace flush": cli("namespace flush NAME --yes"),
+    "cachectl import from": cli(
+      "-n NAME export rdb RDB",
+      "namespace flush NAME --yes",
+      "import RDB",
+    ),
   }),
 ];
 

@@ -96,7 +96,8 @@ describe.skipIf(lacksServers)("the examples", () => {
 
   beforeAll(async () => {
     postgres = await TestPostgres.start();
-    redis = await RedisProcess.start();
+    // The guide needs no further step for a source that is a pure cache.
+    redis = await RedisProcess.start({ flags: ["--maxmemory-policy", "allkeys-lru"] });
     await redis.client().pipeline().mset("a", "1", "b", "2").save().exec();
     await once(proxy.listen(0, "127.0.0.1"), "listening");
   });

@@ -64,7 +64,7 @@ async function setUpCluster(): Promise<void> {
   await admin.createNamespace("orders", { max_items: "1000", eviction: "none" });
   await admin.createNamespace("passing", {});
   await admin.setNamespace("orders", { max_items: "2000" });
-  await admin.flushNamespace("orders");
+  await admin.flushNamespace("orders", { acceptLoss: true });
   await admin.deleteNamespace("passing");
   await admin.waitEffective("users", index, { timeoutMs: 20_000 });
   const items = cluster.client.namespace("users", { codec: text });

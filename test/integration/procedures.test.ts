@@ -145,9 +145,13 @@ it("warns before it removes the last replicas, whose data stays exportable", asy
   const ask = ["node", "remove", "n4", "--endpoints", cluster.addressOf("n1")];
   const declined = await cachectl(ask, { confirms: false });
   expect(declined).toMatchObject({ code: 2, err: expect.stringMatching(loss) });
-  expect(await cluster.run("node remove n4")).toMatch(loss);
+  expect(await cachectl(ask)).toMatchObject({ code: 1, err: expect.stringMatching(loss) });
+  expect(await cluster.run("node remove n4 --yes")).toMatch(loss);
   await using cache = await cluster.connect();
-  expect((await cache.admin.setNodeState({ node: "n5", state: "GONE" })).warning).toMatch(loss);
+  const removal = { node: "n5", state: "GONE" } as const;
+  const refusal = { code: "LOSS_NOT_ACCEPTED" };
+  await expect(cache.admin.setNodeState(removal)).rejects.toMatchObject(refusal);
+  expect((await cache.admin.setNodeState(removal, { acceptLoss: true })).warning).toMatch(loss);
   await cluster.untilHealthy();
   expect((await cluster.valuesOf("orders"))["new"]).toBeLessThan(keys.length);
 

@@ -53,22 +53,61 @@ it("leaves no trace of a load without a namespace", async () => {
 });
 
 it.each([
-  ["none", "eviction=none", "20 unevictable items."],
-  ["volatile", "eviction=volatile-lru", "up to 20 unevictable items."],
-  ["durable", "eviction=none durable=true", "20 durable items."],
-  ["behind", behind, "20 unflushed changes"],
-  ["was-behind", behind, "20 unflushed changes"],
-])("asks before it empties a namespace of kind %s", async (name, settings, count) => {
-  await create(name, settings);
-  if (name === "was-behind") await cluster.run(`namespace set ${name} write_policy=cache --wait`);
-  const replay = `replay ${trace} --create --write-origin -n`;
-  for (const verb of ["namespace delete", "namespace flush", "invalidate --all -n", replay]) {
-    const { code, err } = await cluster.attempt(`${verb} ${name}`, { confirms: false });
-    expect([code, err]).toEqual([2, expect.stringContaining(`${name} has ${count}`)]);
+  ["none", "eviction=none", "20 unevictable items"],
+  ["volatile", "eviction=volatile-lru", "up to 20 unevictable items"],
+  ["durable", "eviction=none durable=true", "20 durable items"],
+  ["behind", behind, "20 unflushed database writes"],
+  ["was-behind", behind, "20 unflushed database writes"],
+])(
+  "asks a user, and stops a script, before it empties a namespace of kind %s",
+  async (name, settings, count) => {
+    await create(name, settings);
+    if (name === "was-behind") await cluster.run(`namespace set ${name} write_policy=cache --wait`);
+    const replay = `replay ${trace} --create --write-origin -n`;
+    const flushes = settings === behind ? [] : ["namespace flush", "invalidate --all -n", replay];
+    for (const verb of ["namespace delete", ...flushes]) {
+      const loss = expect.stringContaining(`${name} would discard ${count}`);
+      const declined = await cluster.attempt(`${verb} ${name}`, { confirms: false });
+      expect(declined).toMatchObject({ code: 2, err: loss });
+      const scripted = await cluster.attempt(`${verb} ${name}`);
+      expect(scripted).toMatchObject({ code: 1, err: loss });
+      expect(scripted.err).toContain("add --yes [LOSS_NOT_ACCEPTED]");
+    }
+    // A flush spares unflushed writes, so it needs no acceptance.
+    if (settings === behind) await cluster.run(`namespace flush ${name}`);
     expect(await valuesIn(name)).toEqual(["value"]);
+    if (name === "none") await cluster.run(`namespace delete ${name} --yes`);
+    else await cluster.run(`namespace delete ${name}`, { confirms: true });
+  },
+);
+
+it("empties an unevictable namespace for write-behind only if that is accepted", async () => {
+  await create("sessions", "eviction=none");
+  const policy = join(folder, "policy.yaml");
+  const settings = "max_bytes: 1mb, origin: read_through, write_policy: write_behind";
+  writeFileSync(policy, `namespaces:\n  sessions: { eviction: none, ${settings} }\n`);
+  const set = `namespace set sessions ${behind} --wait`;
+  for (const line of [set, `${set} --dry-run`, `apply -f ${policy}`]) {
+    const { code, err } = await cluster.attempt(line);
+    expect([code, err]).toEqual([1, expect.stringMatching(/20 unevictable.*export rdb.*--yes/)]);
   }
-  // Both a script and a user who agrees go ahead.
-  await cluster.run(`namespace delete ${name}`, name === "none" ? {} : { confirms: true });
+  expect(await valuesIn("sessions")).toEqual(["value"]);
+  await cluster.run(`apply -f ${policy} --wait`, { confirms: true });
+  expect((await cluster.cache.admin.namespace("sessions")).config.writePolicy).toBe("write_behind");
+});
+
+it("stops a script whose likely mistake would cost unevictable items", async () => {
+  await create("users", "eviction=none", ["namespace"]);
+  for (const [line, advice] of [
+    ["delete -n users namespace users", "add --yes"],
+    ["namespace set users ttl_max=3600", "needs a unit"],
+  ] as const) {
+    expect(await cluster.attempt(line)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining(advice),
+    });
+  }
+  expect(await cluster.run("delete -n users namespace users --yes")).toContain("deleted 1");
 });
 
 it("does not ask if nothing can be lost", async () => {

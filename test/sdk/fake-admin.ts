@@ -83,6 +83,7 @@ export class FakeAdmin {
       getNamespace: withAsOf(({ name }: cache.v1.GetNamespaceRequest) =>
         namespaceMessage(this.#namespace(name)),
       ),
+      getNamespaceStats: withAsOf(() => ({ stats: [] })),
       createNamespace: (request: cache.v1.CreateNamespaceRequest) => this.#create(request),
       setNamespace: (request: cache.v1.SetNamespaceRequest) => this.#set(request),
       flushNamespace: (request: cache.v1.FlushNamespaceRequest) => this.#flush(request),
@@ -100,6 +101,8 @@ export class FakeAdmin {
           return { name, nodes: [id], answering: alive ? [id] : [] };
         }),
       })),
+      // Like a node of that version, the fake ignores accept_loss.
+      getCluster: withAsOf(() => ({ version: 10 })),
       setCluster: ({ settings, requestId }: cache.v1.SetClusterRequest) => {
         const index = this.#cluster.applyChange(requestId, () => {
           Object.assign(this.#cluster.settings, settings);

@@ -67,7 +67,11 @@ export class DataLoad {
     const name = this.#random.pick(this.traffic.namespaces);
     const config = drawPolicy(this.#random, name);
     this.#onLeader((admin, options) => {
-      admin.setNamespace({ name, config, expectVersion: 0 }, options, () => undefined);
+      admin.setNamespace(
+        { name, config, expectVersion: 0 },
+        { ...options, acceptLoss: true },
+        () => undefined,
+      );
     });
   }
 

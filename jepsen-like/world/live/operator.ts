@@ -102,9 +102,11 @@ export class Operator implements Disposable {
 
   /** Deletes a namespace if it exists. @throws {CacheError} if it fails on every node */
   async deleteNamespace(name: string): Promise<void> {
-    await this.#change(admin.deleteNamespace, { name }).catch((error: unknown) => {
-      if (!(error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE")) throw error;
-    });
+    await this.#change(admin.deleteNamespace, { name, acceptLoss: true }).catch(
+      (error: unknown) => {
+        if (!(error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE")) throw error;
+      },
+    );
   }
 
   /** Creates a namespace, and returns its id. @throws {CacheError} if it keeps failing */
@@ -115,7 +117,7 @@ export class Operator implements Disposable {
 
   /** Changes a namespace's policies. @throws {CacheError} if it fails on every node */
   async setNamespace(name: string, config: Readonly<Record<string, string>>): Promise<void> {
-    await this.#change(admin.setNamespace, { name, config: { ...config } });
+    await this.#change(admin.setNamespace, { name, config: { ...config }, acceptLoss: true });
   }
 
   /** Changes cluster settings. @throws {CacheError} if it keeps failing */

@@ -97,7 +97,11 @@ function conditionOf({ action, fromVersion }: Intent): { condition?: cache.v1.Co
 
 /** A flush is done once every primary runs the new generation. */
 async function sendFlush(name: string, target: CallTarget): Promise<Result> {
-  const change = await callUnary(admin.flushNamespace, { name, requestId: randomUUID() }, target);
+  const change = await callUnary(
+    admin.flushNamespace,
+    { name, requestId: randomUUID(), acceptLoss: true },
+    target,
+  );
   const { index: version } = change;
   const { effectiveVersion } = await callUnary(admin.waitEffective, { name, version }, target);
   if (effectiveVersion < version) {

@@ -77,9 +77,12 @@ export function parseAction(fields: Fields): Action {
     case "invalidate-tag":
       return { requestId, kind, namespace: text("namespace"), target: parseTarget(fields) };
     case "set-policy": {
-      const isTrial = fields["isTrial"] === true;
+      const flags = {
+        isTrial: fields["isTrial"] === true,
+        acceptLoss: fields["acceptLoss"] === true,
+      };
       const named = { namespace: text("namespace"), version: integer("version") };
-      return { requestId, kind, ...named, config: parseConfig(fields["config"]), isTrial };
+      return { requestId, kind, ...named, config: parseConfig(fields["config"]), ...flags };
     }
     default:
       throw invalid(`unknown action "${kind}"; valid actions: ${actionKinds}`);

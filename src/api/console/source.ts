@@ -152,7 +152,8 @@ export class NodeConsole implements ConsoleSource {
       case "set-policy": {
         const { namespace: name, config, version: expectVersion } = action;
         const request = { name, config, expectVersion };
-        admin.setNamespace(request, { ...options, dryRun: action.isTrial }, respond);
+        const { isTrial: dryRun, acceptLoss = false } = action;
+        admin.setNamespace(request, { ...options, dryRun, acceptLoss }, respond);
       }
     }
   }

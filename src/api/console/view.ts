@@ -285,6 +285,8 @@ export type Action = { readonly requestId: string } & (
       readonly config: Readonly<Record<string, string>>;
       /** Validate the change without applying it. */
       readonly isTrial: boolean;
+      /** Set once the user has seen the refusal LOSS_NOT_ACCEPTED. */
+      readonly acceptLoss?: boolean;
     }
 );
 

@@ -3,7 +3,12 @@
 
 import type { NamespaceId, ShardTime } from "../../model/ids.js";
 import { ItemRun } from "../../model/item-run.js";
-import { type ItemClass, type ScanChunk, scanEnd } from "../../model/shard-store.js";
+import {
+  type CountQuery,
+  type ItemClass,
+  type ScanChunk,
+  scanEnd,
+} from "../../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
 import { scanMatching } from "./scan.js";
@@ -78,6 +83,32 @@ export function countLive(state: ShardState, max: number, now: ShardTime): numbe
   if (to === scanEnd || live === 0) return live;
   const total = state.namespaces.stats().reduce((sum, { items }) => sum + items, 0);
   return Math.round((total * live) / examined);
+}
+
+export function countAtMost(
+  state: ShardState,
+  id: NamespaceId,
+  { scope, visits }: CountQuery,
+  now: ShardTime,
+): number {
+  const namespace = state.namespaces.get(id);
+  if (namespace === undefined || scope === "none") return 0;
+  // After a split or merge, the counters lack the items that have not moved yet.
+  const isMoving = namespace.waiting?.among.some(({ items }) => items > 0) === true;
+  const { bytes, persistentBytes } = namespace;
+  const scopeBytes = { all: bytes, permanent: persistentBytes, expiring: bytes - persistentBytes };
+  if (scopeBytes[scope] === 0 && !isMoving) return 0;
+  const range: Handle[] = [];
+  let [to, live] = [0, 0];
+  for (let visited = 0; to < scanEnd && visited < visits; visited += Math.max(1, range.length)) {
+    to = state.range(to, range, visits - visited);
+    for (const item of range) {
+      if (state.items.owner(item) !== namespace.owner) continue;
+      const itsScope = state.items.expiresAt(item) === 0 ? "permanent" : "expiring";
+      if ((scope === "all" || scope === itsScope) && state.isLive(namespace, item, now)) live++;
+    }
+  }
+  return to < scanEnd ? Math.max(1, Math.ceil(namespace.heldItems())) : live;
 }
 
 export function countStale(

@@ -11,7 +11,7 @@ import { type BackoffOptions, nextDelay } from "../call/retry-policy.js";
 import { type CallPool, callUnary, checkRoundTrip, type UnaryMethod } from "../call/unary-call.js";
 import { timeoutOf } from "../call-options.js";
 import type { Router } from "../map/router.js";
-import type { AdminOptions } from "./admin-options.js";
+import type { AdminOptions, LossOptions } from "./admin-options.js";
 import { type ChangeView, changeViewOf, clusterStatusOf, freshnessOf } from "./admin-view.js";
 
 /** A responding node, the Raft leader that it knows, and its last applied log index. */
@@ -99,6 +99,15 @@ export class AdminCalls {
   ): Promise<ChangeView> {
     checkRoundTrip(method, { ...request, requestId: "", basisIndex: 0 });
     return this.submit(method, request, options);
+  }
+
+  /** Like {@link change}. It always states `accept_loss`, which older clients omit. */
+  lossyChange<Request extends object>(
+    method: UnaryMethod<Request & { requestId: string; basisIndex: number }, cache.v1.AdminChange>,
+    request: Request,
+    options: LossOptions,
+  ): Promise<ChangeView> {
+    return this.change(method, { ...request, acceptLoss: options.acceptLoss ?? false }, options);
   }
 
   /** Repeats a change with the same request id until its outcome is known. */
@@ -223,6 +232,12 @@ export function checkedTimeout(options: AdminOptions, settings: AdminDeps["setti
   return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
 }
 
+/** The node's description of a loss that it refused, without the advice for the SDK's callers. */
+export function unacceptedLossOf(error: unknown): string | undefined {
+  if (!(error instanceof CacheError) || error.code !== "LOSS_NOT_ACCEPTED") return undefined;
+  return (error.cause instanceof CacheError ? error.cause : error).message;
+}
+
 /** Whether to retry. A CONFLICT returned by a node is for an operator to resolve. */
 function isRetryable(error: CacheError): boolean {
   if (!error.retryable) return false;
@@ -231,6 +246,10 @@ function isRetryable(error: CacheError): boolean {
 
 /** INDETERMINATE once any attempt may have taken effect; otherwise the last error. */
 function finalError(error: CacheError, maybeApplied: boolean): CacheError {
+  if (error.code === "LOSS_NOT_ACCEPTED" && !maybeApplied) {
+    const text = `${error.message}. To accept the loss, pass acceptLoss: true`;
+    return new CacheError(error.code, text, { cause: error, details: error.details });
+  }
   if (!maybeApplied || error.outcome === "indeterminate") return error;
   const text = `the change may or may not have been applied: ${error.message}`;
   return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });

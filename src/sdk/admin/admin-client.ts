@@ -22,7 +22,7 @@ import {
   linkViewOf,
 } from "../receipt.js";
 import { AdminCalls, type AdminDeps, checkedTimeout } from "./admin-calls.js";
-import type { AdminOptions } from "./admin-options.js";
+import type { AdminOptions, ChangeOptions, LossOptions } from "./admin-options.js";
 import {
   type ChangeView,
   type ClusterStatus,
@@ -69,12 +69,7 @@ import { ReplicaAdmin } from "./replica-admin.js";
 import { type SettingValues, settingStrings } from "./setting-values.js";
 import { UserAdmin } from "./user-admin.js";
 
-/** Options of changes that support a dry run. */
-export type ChangeOptions = AdminOptions & {
-  /** Validates the change and responds as usual, but changes nothing. Default: false. */
-  readonly dryRun?: boolean | undefined;
-};
-
+type FlushOptions = LossOptions & { readonly wait?: boolean | undefined };
 type HistoryOptions = AdminOptions & { readonly afterIndex?: number | undefined };
 
 /** Milliseconds for an inspection of an origin. */
@@ -201,11 +196,11 @@ export class AdminClient {
       readonly state: "ACTIVE" | "DRAINING" | "GONE";
       readonly reason?: string | undefined;
     },
-    options: AdminOptions = {},
+    options: LossOptions = {},
   ): Promise<ChangeView> {
     const { node, reason = "" } = change;
     const state = nodeStateNumber(change.state);
-    return this.#calls.change(admin.setNodeState, { node, state, reason }, options);
+    return this.#calls.lossyChange(admin.setNodeState, { node, state, reason }, options);
   }
 
   /** Previews the moves of draining a node with {@link setNodeState}, or rejects as that would. */
@@ -350,11 +345,11 @@ export class AdminClient {
   async setNamespace(
     name: string,
     config: SettingValues,
-    options: ChangeOptions & { readonly expectVersion?: number | undefined } = {},
+    options: ChangeOptions & LossOptions & { readonly expectVersion?: number | undefined } = {},
   ): Promise<ChangeView> {
     const { dryRun = false, expectVersion = 0 } = options;
     const request = { name, config: settingStrings(config), dryRun, expectVersion };
-    return this.#calls.change(admin.setNamespace, request, options);
+    return this.#calls.lossyChange(admin.setNamespace, request, options);
   }
 
   /**
@@ -378,17 +373,11 @@ export class AdminClient {
    * time
    */
   flushNamespace(name: string, options?: AdminOptions): Promise<ChangeView>;
-  flushNamespace(
-    name: string,
-    options?: AdminOptions & { readonly wait?: boolean | undefined },
-  ): Promise<ChangeView>;
-  async flushNamespace(
-    name: string,
-    options: AdminOptions & { readonly wait?: boolean | undefined } = {},
-  ): Promise<ChangeView> {
+  flushNamespace(name: string, options?: FlushOptions): Promise<ChangeView>;
+  async flushNamespace(name: string, options: FlushOptions = {}): Promise<ChangeView> {
     const { now, settings } = this.#deps;
     const deadline = now() + checkedTimeout(options, settings);
-    const change = await this.#calls.change(admin.flushNamespace, { name }, options);
+    const change = await this.#calls.lossyChange(admin.flushNamespace, { name }, options);
     if (options.wait === false) return change;
     try {
       const timeoutMs = Math.max(1, deadline - now());
@@ -403,8 +392,8 @@ export class AdminClient {
   }
 
   /** Deletes a namespace and its items. */
-  async deleteNamespace(name: string, options: AdminOptions = {}): Promise<ChangeView> {
-    return this.#calls.change(admin.deleteNamespace, { name }, options);
+  async deleteNamespace(name: string, options: LossOptions = {}): Promise<ChangeView> {
+    return this.#calls.lossyChange(admin.deleteNamespace, { name }, options);
   }
 
   /**
@@ -637,9 +626,12 @@ export class AdminClient {
    * Updates cluster settings, such as `lease: "2s"`, `copies: "3"` (the replication factor) or
    * `auto_upgrade: "off"`; in a multi-region cluster also `home: "eu"` or `survive: "region"`.
    */
-  async setCluster(settings: SettingValues, options: ChangeOptions = {}): Promise<ChangeView> {
+  async setCluster(
+    settings: SettingValues,
+    options: ChangeOptions & LossOptions = {},
+  ): Promise<ChangeView> {
     const request = { settings: settingStrings(settings), dryRun: options.dryRun ?? false };
-    return this.#calls.change(admin.setCluster, request, options);
+    return this.#calls.lossyChange(admin.setCluster, request, options);
   }
 
   /**

@@ -16,3 +16,18 @@ export type AdminOptions = {
   /** For queries: receives the freshness of the response, if the node reports it. */
   readonly onAnswer?: ((asOf: AsOf) => void) | undefined;
 };
+
+/** Options of changes that support a dry run. */
+export type ChangeOptions = AdminOptions & {
+  /** Validates the change and responds as usual, but changes nothing. Default: false. */
+  readonly dryRun?: boolean | undefined;
+};
+
+/** Options of changes that can lose data. */
+export type LossOptions = AdminOptions & {
+  /**
+   * Allows the loss of unevictable items and unflushed writes. Otherwise such a change rejects with
+   * LOSS_NOT_ACCEPTED, from cluster version 11 on. Default: false.
+   */
+  readonly acceptLoss?: boolean | undefined;
+};

@@ -4,22 +4,19 @@ import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import type { Policy, PolicyChange, PolicyUser } from "../../model/policy.js";
 import type { AdminCalls } from "./admin-calls.js";
-import type { AdminOptions } from "./admin-options.js";
+import type { AdminOptions, LossOptions } from "./admin-options.js";
 import { type ChangeView, policyChangesOf } from "./admin-view.js";
 import { settingStrings } from "./setting-values.js";
 
 /** Options of `diff` and `apply`. */
-export type PolicyOptions = AdminOptions & {
+export type PolicyOptions = LossOptions & {
   /**
    * Deletes the namespaces and users that the policy's sections do not list, except `default`,
    * automatically created namespaces, `admin`, the caller and the last administrators.
    * Default: false.
    */
   readonly prune?: boolean | undefined;
-  /**
-   * Prunes unevictable namespaces even if they hold items, and resets omitted settings even if that
-   * can lose data. Default: false.
-   */
+  /** Implies `acceptLoss`, and resets omitted settings even if that can lose data. */
   readonly force?: boolean | undefined;
   /** A result of `diff`. Rejects with CONFLICT rather than prune anything that it does not show. */
   readonly preview?: readonly PolicyChange[] | undefined;
@@ -69,7 +66,7 @@ export class PolicyAdmin {
 
 function requestOf(
   { cluster = {}, namespaces, users }: Policy,
-  { prune, force, preview }: PolicyOptions,
+  { prune, force, acceptLoss, preview }: PolicyOptions,
 ): cache.v1.ApplyPolicyRequest.$Properties {
   const deletions = preview?.filter(({ action }) => action === "delete") ?? [];
   const namesOf = (kind: PolicyChange["kind"]): string[] =>
@@ -86,6 +83,7 @@ function requestOf(
     pruneNamespaces: prune === true && namespaces !== undefined,
     pruneUsers: prune === true && users !== undefined,
     force: force === true,
+    acceptLoss: acceptLoss === true,
     ...(preview && { permittedDeletions }),
   };
 }

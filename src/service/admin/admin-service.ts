@@ -8,7 +8,13 @@ import {
   budgetSites,
   largestFittingSize,
 } from "../../core/control/commands/budget.js";
-import type { Command, CommandResult, SetNamespace } from "../../core/control/commands/command.js";
+import type {
+  Command,
+  CommandResult,
+  DeleteNamespace,
+  FlushNamespace,
+  SetNamespace,
+} from "../../core/control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import { totalReplicas } from "../../core/control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
@@ -17,6 +23,13 @@ import { unknownNamespace } from "../../driver/shard/refusals.js";
 import { CacheError } from "../../model/cache-error.js";
 import { supportedVersions, versionRequiredError } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
+import {
+  deletionRisk,
+  flushRisk,
+  type Risk,
+  settingsRisk,
+  waivesLoss,
+} from "../../model/item-loss.js";
 import type { LinkHealth } from "../../model/links.js";
 import {
   findUnsupportedSetting,
@@ -52,6 +65,8 @@ export type AdminChangeOptions = {
   readonly by?: string | undefined;
   /** Responds as usual, but changes nothing. The result's index is 0. */
   readonly dryRun?: boolean;
+  /** Whether irreplaceable data may be lost; undefined if the caller does not know this option. */
+  readonly acceptLoss?: boolean | undefined;
 };
 
 /** Fields of a namespace to be set. */
@@ -98,6 +113,12 @@ export type AdminServiceOptions = {
     deadline: Instant,
     respond: (response: boolean | CacheError) => void,
   ) => void;
+  /** If absent, the caller must check that a change loses nothing. */
+  readonly checkLoss?: (
+    risks: readonly Risk[],
+    options: AdminChangeOptions,
+    done: (refusal: CacheError | undefined) => void,
+  ) => void;
 };
 
 /** The timeout for other nodes' reports. */
@@ -108,6 +129,7 @@ export class AdminService {
   readonly #node: NodeDriver;
   readonly #pid: number;
   readonly #hasKeys: AdminServiceOptions["hasKeys"];
+  readonly #checkLoss: AdminServiceOptions["checkLoss"];
   readonly #links: AdminServiceOptions["links"];
   readonly #waiters = new Waiters();
   readonly #reader: ControlReader;
@@ -115,6 +137,7 @@ export class AdminService {
   constructor(options: AdminServiceOptions) {
     this.#node = options.node;
     this.#hasKeys = options.hasKeys;
+    this.#checkLoss = options.checkLoss;
     this.#links = options.links;
     this.#pid = options.pid;
     this.#node.calls.serve("status", ({ reply }) => {
@@ -293,9 +316,9 @@ export class AdminService {
     respond: (changed: ChangeResult) => void,
   ): void {
     const { name, config } = command;
-    const current = this.#node.state.namespaces.get(name)?.config.oneSlot;
-    if (config.oneSlot === (current ?? config.oneSlot) || this.#hasKeys === undefined) {
-      this.change(command, options, respond);
+    const current = this.#node.state.namespaces.get(name);
+    if (config.oneSlot === (current?.config ?? config).oneSlot || this.#hasKeys === undefined) {
+      this.#changeUnlessLoss(command, current && settingsRisk(current, config), options, respond);
       return;
     }
     this.#hasKeys(name, options.deadline, (response) => {
@@ -306,6 +329,50 @@ export class AdminService {
         const advice = `create another one, or delete its keys (cachectl namespace flush ${name})`;
         respond(refusedChange("CONFLICT", `one_slot: ${text}; ${advice}`));
       }
+    });
+  }
+
+  /** Flushes or deletes a namespace, unless that loses data without the caller's acceptance. */
+  emptyNamespace(
+    command: FlushNamespace | DeleteNamespace,
+    options: AdminChangeOptions,
+    respond: (changed: ChangeResult) => void,
+  ): void {
+    if (options.acceptLoss === true) {
+      this.change(command, options, respond);
+      return;
+    }
+    this.read(options.deadline, (state, { confirmed }) => {
+      const previous = earlierResultOf(state, options.requestId);
+      const record = state.namespaces.get(command.name);
+      const riskOf = command.kind === "flush-namespace" ? flushRisk : deletionRisk;
+      if (previous !== undefined) respond(previous);
+      // Outdated settings could make an unevictable namespace look like a cache.
+      else if (!confirmed) respond(refusedChange("NO_LEADER", "no Raft leader is reachable"));
+      else this.#changeUnlessLoss(command, record && riskOf(record), options, respond);
+    });
+  }
+
+  #changeUnlessLoss(
+    command: Command,
+    risk: Risk | undefined,
+    options: AdminChangeOptions,
+    respond: (changed: ChangeResult) => void,
+  ): void {
+    const { state } = this.#node;
+    if (risk === undefined || this.#checkLoss === undefined || waivesLoss(options, state)) {
+      this.change(command, options, respond);
+      return;
+    }
+    // ⚑ loss-needs-acceptance
+    this.#checkLoss([risk], options, (refusal) => {
+      if (refusal === undefined) {
+        this.change(command, options, respond);
+        return;
+      }
+      // Nobody should accept a loss for a request that fails anyway.
+      const trial = dryRunResult(state, command);
+      respond({ ok: false, error: trial instanceof CacheError ? trial : refusal });
     });
   }
 

@@ -9,6 +9,7 @@ import { encodeBackup } from "../../driver/raft/cluster-backup.js";
 import { CacheError } from "../../model/cache-error.js";
 import { parseClusterSettings, type SettingsChange } from "../../model/cluster-settings.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
+import { liveRegionText, lossRefusal, waivesLoss } from "../../model/item-loss.js";
 import {
   type AdminChangeOptions,
   type AdminService,
@@ -16,6 +17,7 @@ import {
   earlierResultOf,
   refusedChange,
 } from "./admin-service.js";
+import { irreplaceableText } from "./removal-loss.js";
 import { VoterPlacementWait } from "./voter-placement-wait.js";
 
 /** The cluster version, as one node sees it. */
@@ -56,7 +58,35 @@ export class ClusterAdmin {
     const parsed = parseClusterSettings(settings);
     if ("problems" in parsed)
       respond(refusedChange("INVALID_ARGUMENT", parsed.problems.join("; ")));
-    else this.change(parsed.change, options, respond);
+    else {
+      this.#requireLost(parsed.change, options, (error) => {
+        if (error !== undefined) respond({ ok: false, error });
+        else this.change(parsed.change, options, respond);
+      });
+    }
+  }
+
+  /** Declaring a region lost accepts the loss of its data, unless the declaration is false. */
+  #requireLost(
+    { givenUp = "" }: SettingsChange,
+    options: AdminChangeOptions,
+    done: (error: CacheError | undefined) => void,
+  ): void {
+    const { state } = this.#node;
+    const isAtRisk =
+      givenUp !== "" &&
+      givenUp !== state.settings.givenUp &&
+      irreplaceableText(state, state.shards) !== "";
+    if (!isAtRisk || waivesLoss(options, state)) {
+      done(undefined);
+      return;
+    }
+    const { acceptLoss } = options;
+    this.#admin.status(({ reports }) => {
+      const live = [...reports.keys()].filter((id) => state.nodes.get(id)?.region === givenUp);
+      const loss = liveRegionText(givenUp, live.sort());
+      done(live.length === 0 ? undefined : lossRefusal(loss, acceptLoss));
+    });
   }
 
   /** Applies settings that have already been validated individually. */

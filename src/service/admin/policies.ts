@@ -10,11 +10,12 @@ import {
   discardedNamespaces,
   prunedNamespaces,
 } from "../../core/control/commands/policy.js";
-import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import { policyChanges, policyOf } from "../../core/control/state/policy-view.js";
 import type { ControlMachine } from "../../driver/raft/control-machine.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";
+import { deletionRisk, type Risk, settingsRisk } from "../../model/item-loss.js";
 import { limits } from "../../model/limits.js";
 import { checkNamespaceConfig } from "../../model/namespace-schema.js";
 import { type Policy, type PolicyChange, parsePolicy } from "../../model/policy.js";
@@ -28,16 +29,16 @@ import {
 } from "./admin-service.js";
 import type { ChangePropagation } from "./change-propagation.js";
 import type { ClusterAdmin } from "./cluster-admin.js";
-import type { NamespaceStatistics } from "./namespace-statistics.js";
+import type { LossCheck } from "./loss-check.js";
 import { keepAccess, keepRiskySettings, ownershipWarnings } from "./policy-safeguards.js";
-import { mayHaveUnflushed } from "./removal-loss.js";
 
 export type PolicyRequest = {
   readonly policy: Policy;
   readonly prunesNamespaces: boolean;
   readonly prunesUsers: boolean;
   readonly permittedDeletions?: ApplyPolicy["permittedDeletions"];
-  /** Prunes unevictable namespaces even if they hold items, and resets all omitted settings. */
+  readonly acceptLoss?: boolean | undefined;
+  /** Accepts any loss, and resets all omitted settings. */
   readonly force: boolean;
   /** Undefined means that the cluster does not authenticate its clients. */
   readonly caller: string | undefined;
@@ -53,6 +54,7 @@ type Plan = PolicyDiff & {
   readonly command: ApplyPolicy;
   /** The cluster settings that change. */
   readonly settings: SettingsChange;
+  readonly after: ControlState["namespaces"];
 };
 
 type Respond<T> = (result: T | CacheError) => void;
@@ -62,7 +64,7 @@ type Parts = {
   readonly cluster: Pick<ClusterAdmin, "prepare">;
   readonly users: Pick<ChangePropagation, "change">;
   readonly machine: Pick<ControlMachine, "policyChangesAt">;
-  readonly statistics: Pick<NamespaceStatistics, "query">;
+  readonly losses: Pick<LossCheck, "check">;
   readonly hasKeys: NonNullable<AdminServiceOptions["hasKeys"]>;
 };
 
@@ -138,68 +140,44 @@ export class Policies {
       else
         this.#parts.cluster.prepare(plan.settings, options, (refusal) => respond(refusal ?? plan));
     };
-    const pruned = request.force ? [] : prunedNamespaces(plan.command, state.namespaces);
-    this.#requireFlushed(pruned.filter(mayHaveUnflushed), deadline, (error) => {
+    const acceptLoss = request.force || request.acceptLoss;
+    this.#requireEmpty(remappedNames(plan.command, state), deadline, (error) => {
       if (error !== undefined) respond(error);
       else
-        this.#requireEmpty(
-          emptinessChecks(plan.command, state, request.force),
-          deadline,
-          prepareSettings,
-        );
+        this.#parts.losses.check(risksOf(plan, state), { deadline, acceptLoss }, prepareSettings);
     });
   }
 
-  /** A check for keys would miss unflushed deletes. */
-  #requireFlushed(
-    namespaces: readonly NamespaceRecord[],
-    deadline: Instant,
-    done: Respond<undefined>,
-  ): void {
-    if (namespaces.length === 0) {
+  #requireEmpty(names: readonly string[], deadline: Instant, done: Respond<undefined>): void {
+    const [name, ...others] = names;
+    if (name === undefined) {
       done(undefined);
       return;
     }
-    this.#parts.statistics.query({ namespace: "", byShard: false }, deadline, (stats) => {
-      if (stats instanceof CacheError) {
-        done(stats);
-        return;
-      }
-      const pending = namespaces.find(
-        ({ name, mayHaveBacklog }) =>
-          (mayHaveBacklog && stats.silent.length > 0) ||
-          stats.rows.some(({ namespace, unflushed = 0 }) => namespace === name && unflushed > 0),
-      );
-      const advice = "let its origin worker flush them, or use --force to discard them";
-      const text = `namespace ${pending?.name} may have unflushed database writes; ${advice}`;
-      done(pending && new CacheError("CONFLICT", text));
-    });
-  }
-
-  #requireEmpty(checks: readonly EmptyCheck[], deadline: Instant, done: Respond<undefined>): void {
-    const [check, ...others] = checks;
-    if (check === undefined) {
-      done(undefined);
-      return;
-    }
-    this.#parts.hasKeys(check.name, deadline, (hasKeys) => {
+    this.#parts.hasKeys(name, deadline, (hasKeys) => {
+      const text = "one_slot: cannot change while the namespace has keys; flush it first";
       if (hasKeys === false) this.#requireEmpty(others, deadline, done);
-      else done(hasKeys === true ? new CacheError("CONFLICT", check.message) : hasKeys);
+      else
+        done(hasKeys === true ? new CacheError("CONFLICT", `namespaces.${name}.${text}`) : hasKeys);
     });
   }
 }
 
-/** A namespace, and the error message if it holds items. */
-type EmptyCheck = { readonly name: string; readonly message: string };
+/** The namespaces whose keys would belong to other slots. */
+function remappedNames(command: ApplyPolicy, { namespaces }: ControlState): string[] {
+  return command.namespaces
+    .filter(({ name, config }) => namespaces.get(name)?.config.oneSlot === !config.oneSlot)
+    .map(({ name }) => name);
+}
 
-function emptinessChecks(command: ApplyPolicy, state: ControlState, force: boolean): EmptyCheck[] {
-  return discardedNamespaces(command, state.namespaces).flatMap(({ name }) => {
-    const isPruned = !command.namespaces.some((declared) => declared.name === name);
-    const message = isPruned
-      ? `namespace ${name} holds items that cannot be evicted; use --force to prune it`
-      : `namespaces.${name}.one_slot: cannot change while the namespace has keys; flush it first`;
-    return isPruned && force ? [] : [{ name, message }];
+function risksOf({ command, after }: Plan, { namespaces }: ControlState): Risk[] {
+  const pruned = prunedNamespaces(command, namespaces).map(deletionRisk);
+  // The result also has the values that the policy does not control, such as those of CONFIG SET.
+  const changed = [...namespaces.values()].map((current) => {
+    const next = after.get(current.name);
+    return next && settingsRisk(current, next.config);
   });
+  return [...pruned, ...changed].filter((risk) => risk !== undefined);
 }
 
 function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError {
@@ -241,7 +219,8 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
     );
   if (conflicts.length > 0) return invalid(conflicts);
   const settings = differingSettings(wanted, state.settings);
-  return { command, settings, warnings, changes: policyChanges(state, after.state) };
+  const changes = policyChanges(state, after.state);
+  return { command, settings, warnings, changes, after: after.state.namespaces };
 }
 
 function invalid(problems: readonly string[]): CacheError {

@@ -10,6 +10,7 @@ import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
 import { isEligible } from "../../core/control/state/registry.js";
 import { rangesText } from "../../model/id-ranges.js";
 import type { NodeId } from "../../model/ids.js";
+import { lossRefusal, mayHaveUnflushed, waivesLoss } from "../../model/item-loss.js";
 import { isUnevictable } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
 
@@ -21,10 +22,6 @@ const irreplaceable: Readonly<Record<string, (namespace: NamespaceRecord) => boo
   "unflushed database writes": mayHaveUnflushed,
   "unevictable items": ({ config }) => isUnevictable(config) && !config.durable,
 };
-
-export function mayHaveUnflushed({ config, mayHaveBacklog }: NamespaceRecord): boolean {
-  return config.writePolicy === "write_behind" || mayHaveBacklog === true;
-}
 
 export function isColdStart({ clean, keptThrough, staleIn }: LossRecord): boolean {
   return !clean && keptThrough === 0 && staleIn === undefined;
@@ -48,11 +45,31 @@ export function irreplaceableText(state: ControlState, shards: readonly Shard[])
 export function removalWarnings(state: ControlState): ReadonlyMap<string, string> {
   const endangered = new Map<NodeId, Shard[]>();
   for (const shard of state.shards) {
-    for (const node of new Set([...lastReplicas(state, shard), ...awaitedJournals(state, shard)])) {
+    for (const node of lastHolders(state, shard)) {
       endangered.set(node, [...(endangered.get(node) ?? []), shard]);
     }
   }
   return new Map(Array.from(endangered, ([id, shards]) => [id, warningText(state, id, shards)]));
+}
+
+/**
+ * The warning about a node's removal; empty if there is none.
+ * @throws {CacheError} LOSS_NOT_ACCEPTED if it may lose more than a pure cache
+ */
+export function acceptedRemoval(
+  state: ControlState,
+  node: NodeId,
+  options: { readonly acceptLoss?: boolean | undefined },
+): string {
+  const endangered = state.shards.filter((shard) => lastHolders(state, shard).has(node));
+  if (endangered.length === 0) return "";
+  const warning = warningText(state, node, endangered);
+  if (irreplaceableText(state, endangered) === "" || waivesLoss(options, state)) return warning;
+  throw lossRefusal(warning, options.acceptLoss);
+}
+
+function lastHolders(state: ControlState, shard: Shard): ReadonlySet<NodeId> {
+  return new Set([...lastReplicas(state, shard), ...awaitedJournals(state, shard)]);
 }
 
 function lastReplicas({ nodes }: ControlState, { primary, inSync }: Shard): NodeId[] {

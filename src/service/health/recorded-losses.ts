@@ -11,8 +11,9 @@ import type {
 import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
 import type { Warning } from "../../driver/node-warnings.js";
 import { rangesText } from "../../model/id-ranges.js";
+import { mayHaveUnflushed } from "../../model/item-loss.js";
 import { isUnevictable } from "../../model/namespace-config.js";
-import { isColdStart, mayHaveUnflushed } from "../admin/removal-loss.js";
+import { isColdStart } from "../admin/removal-loss.js";
 import { namespacesText } from "./job-texts.js";
 
 type Losses = Pick<ControlState, "losses" | "history">;

@@ -4,7 +4,7 @@
 import type { Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
-import { mayHaveUnflushed } from "../admin/removal-loss.js";
+import { mayHaveUnflushed } from "../../model/item-loss.js";
 import type { OriginWorkers } from "./origin-workers.js";
 
 export type ReclaimParts = {

@@ -100,9 +100,9 @@ export async function finishImport(
     return "finished";
   }
   // The first flush hides outdated keys; the second removes keys copied in the meantime.
-  await admin.flushNamespace(namespace);
+  await admin.flushNamespace(namespace, { acceptLoss: true });
   await admin.setNamespace(namespace, { import: "finished" });
-  await admin.flushNamespace(namespace);
+  await admin.flushNamespace(namespace, { acceptLoss: true });
   return "aborted";
 }
 

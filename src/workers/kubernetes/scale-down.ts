@@ -2,17 +2,19 @@
 // preStop hook (ops/docker/leave.mjs) while its replicas and its Raft vote move to other nodes.
 // Scaling up needs no controller.
 
+import { lossChecksSince, lossRefusal } from "../../model/item-loss.js";
+import { unacceptedLossOf } from "../../sdk/admin/admin-calls.js";
 import type { AdminClient, NodeView } from "../../sdk/index.js";
 
 export type ScaleDownOptions = {
   /** The StatefulSet's name: its pods and their nodes are NAME-0, NAME-1, … */
   readonly name: string;
   readonly onStep: (step: "draining" | "removed", node: string) => void;
-  /** Called after a removal that may have abandoned data. */
+  /** Called after a removal that may have abandoned items of a pure cache. */
   readonly onLoss: (node: string, warning: string) => void;
 };
 
-export type ScaleDownAdmin = Pick<AdminClient, "nodes" | "operations" | "setNodeState">;
+export type ScaleDownAdmin = Pick<AdminClient, "cluster" | "nodes" | "operations" | "setNodeState">;
 
 /** The pods that bootstrap the cluster. Fewer replicas mean a shutdown, not a smaller cluster. */
 const bootstrapPods = 3;
@@ -53,7 +55,7 @@ export class ScaleDown {
     const isEmpty = state === "DRAINING" && !isDraining && primaries + backups === 0;
     // An unresponsive node cannot hand over its shards.
     if (isEmpty || state === "FENCED") {
-      await admin.setNodeState({ node: id, state: "GONE", reason });
+      await remove(admin, node);
       if (node.removalWarning !== undefined) this.#options.onLoss(id, node.removalWarning);
       this.#removing.delete(id);
       this.#options.onStep("removed", id);
@@ -70,4 +72,23 @@ export class ScaleDown {
     const rest = id.startsWith(prefix) ? id.slice(prefix.length) : "";
     return /^(?:0|[1-9]\d*)$/.test(rest) ? Number(rest) : -1;
   }
+}
+
+/** @throws {CacheError} LOSS_NOT_ACCEPTED, since only an operator may accept a loss */
+async function remove(admin: ScaleDownAdmin, { id, removalWarning }: NodeView): Promise<void> {
+  // Nodes of the previous release would not refuse.
+  const isUnchecked =
+    removalWarning !== undefined && (await admin.cluster()).version < lossChecksSince;
+  let loss = removalWarning;
+  if (!isUnchecked) {
+    try {
+      await admin.setNodeState({ node: id, state: "GONE", reason });
+      return;
+    } catch (error) {
+      loss = unacceptedLossOf(error);
+      if (loss === undefined) throw error;
+    }
+  }
+  const advice = `Scale up again, or accept the loss with \`cachectl node remove ${id} --yes\``;
+  throw lossRefusal(`${loss}. ${advice}`, false);
 }

@@ -106,9 +106,11 @@ class Migration {
   /** Retries a command until it is accepted, and returns its duration in milliseconds. */
   async changePhase(verb: "switch" | "back"): Promise<number> {
     const startedAt = performance.now();
+    // The demo's namespace evicts, unlike its source.
+    const consent = verb === "switch" ? ["--yes"] : [];
     for (let tries = 1; ; tries++) {
       try {
-        await promisify(execFile)(process.execPath, this.#args(verb));
+        await promisify(execFile)(process.execPath, [...this.#args(verb), ...consent]);
         return Math.round(performance.now() - startedAt);
       } catch (error) {
         if (tries === 10) throw error;

@@ -1,7 +1,7 @@
 // What health and a node's status say about the removal of a shard's last replicas.
 import { expect, it } from "vitest";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
-import { removalWarnings } from "../../../src/service/admin/removal-loss.js";
+import { acceptedRemoval, removalWarnings } from "../../../src/service/admin/removal-loss.js";
 import { shardWaits } from "../../../src/service/admin/shard-waits.js";
 import { World } from "../../core/control/leader/coordinator-world.js";
 
@@ -38,6 +38,22 @@ it("names every kind of data that a removal loses", () => {
   for (const text of [...warnings.values(), shardWaits(state, []).join()]) {
     expect(text).toMatch(/durable items of orders.*writes of carts.*unevictable items of sessions/);
     expect(text).toContain("may restore old or deleted durable items");
+  }
+});
+
+it.each(["orders", "sessions", "carts"] as const)("needs acceptance to abandon %s", (name) => {
+  const { state, failed } = afterFailures(2, [name]);
+  for (const node of failed) {
+    expect(() => acceptedRemoval(state, node, { acceptLoss: false })).toThrow(name);
+    expect(acceptedRemoval(state, node, { acceptLoss: true })).toContain(name);
+  }
+});
+
+it("needs no acceptance for a pure cache, or while another replica serves", () => {
+  for (const { state, failed } of [afterFailures(2, []), afterFailures(1, ["orders"])]) {
+    for (const node of failed) {
+      expect(() => acceptedRemoval(state, node, { acceptLoss: false })).not.toThrow();
+    }
   }
 });
 

@@ -17,7 +17,9 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   let node: RedisNode;
   let cache: CacheClient;
   let holdfast: Redis;
-  const run = (...args: string[]) => cachectl(["import", ...args, "--endpoints", node.endpoint]);
+  /** The namespaces here evict, unlike their sources, so a cutover asks. */
+  const run = (...args: string[]) =>
+    cachectl(["import", ...args, "--endpoints", node.endpoint], { confirms: true });
   const cluster = () => clusterOf(cache);
   const follow = (url: string) => Importer.start({ url }, { ...cluster(), isExplicit: true });
   /** On a busy machine a phase change may be refused, since requests cannot wait for it. */

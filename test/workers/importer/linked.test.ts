@@ -119,7 +119,7 @@ it.skipIf(!hasRedis7())("reports a link's flush that an importing region skips",
   await eu.invalidateAll();
   await expect(eu.invalidateAll({ wait: "all", timeoutMs: 500 })).rejects.toThrow();
   await pair.awaitDelivery();
-  expect((await run("import switch --force")).err).toContain(report);
+  expect((await run("import switch --force --yes")).err).toContain(report);
   expect(await us.getMany(["set", "deleted"])).toEqual(["1", undefined]);
   await eu.invalidateAll({ wait: "all" });
   expect(await us.get("set")).toBeUndefined();

@@ -76,7 +76,7 @@ it.skipIf(!hasRedis7()).each(seeds)(
     const runPhase = async (verb: string) => {
       const args = ["import", verb, "--endpoints", node.endpoint];
       const cutover = eventually(async () =>
-        expect(await cachectl(args)).toMatchObject({ code: 0 }),
+        expect(await cachectl(args, { confirms: true })).toMatchObject({ code: 0 }),
       );
       // The writes are spread over the phase change, but their number does not depend on its
       // duration.

@@ -51,7 +51,7 @@ beforeAll(async () => {
 });
 afterEach(async () => {
   for (const { name } of await cluster.cache.admin.namespaces()) {
-    await run(`namespace ${name === "default" ? "flush" : "delete"} ${name} --wait`);
+    await run(`namespace ${name === "default" ? "flush" : "delete"} ${name} --wait --yes`);
   }
 });
 afterAll(async () => {
@@ -84,7 +84,7 @@ it.each([
   // The second round exports restored items, which must not have lost their marks.
   for (let round = 0; round < 2; round++) {
     await run(`export rdb ${file} -n items`);
-    await run("namespace flush items");
+    await run("namespace flush items --yes");
     const { reports, warnings } = await restoreAfter(hour);
     expect(await present()).toEqual(expected);
     expect(reports).toMatchObject([{ omitted: { stale: all.length - expected.length } }]);
@@ -101,7 +101,7 @@ it("restores a loaded counter that has been incremented since", async () => {
   await itemsOf("items").getOrLoad("views", () => "0");
   await itemsOf("items").increment("views");
   await run(`export rdb ${file} -n items`);
-  await run("namespace flush items");
+  await run("namespace flush items --yes");
   await restoreAfter(hour);
   expect(await itemsOf("items").get("views")).toBe("1");
 });
@@ -152,7 +152,7 @@ it("restores single namespaces of a full export", async () => {
     await itemsOf(name).set("key", name);
   }
   await run(`export rdb ${file}`);
-  await run("namespace delete a --wait");
+  await run("namespace delete a --wait --yes");
   expect(await reportsOf("-n a")).toMatchObject([{ namespace: "a", copied: 1 }]);
   expect(await reportsOf("-n b -n c")).toMatchObject([{ kept: 1 }, { kept: 1 }]);
   await create("other", "eviction=none");
@@ -162,7 +162,7 @@ it("restores single namespaces of a full export", async () => {
   await run(`export rdb ${file} -n c`);
   expect(await run(`import ${file} -n other --replace`)).toContain("keys of c into other");
   // A namespace that was empty does not get the keys of the only one that was not.
-  for (const name of ["a", "b", "other", "default"]) await run(`namespace flush ${name}`);
+  for (const name of ["a", "b", "other", "default"]) await run(`namespace flush ${name} --yes`);
   await run(`export rdb ${file}`);
   expect(await reportsOf("-n a")).toMatchObject([{ namespace: "a", copied: 0 }]);
 });
@@ -178,7 +178,7 @@ describe("a target with an origin", () => {
     await itemsOf("rows").set("changed", "2");
     await itemsOf("rows").delete("deleted");
     expect(await run(`export rdb ${file} -n rows`)).toContain("includes 2 unflushed changes");
-    await run("namespace delete rows --wait");
+    await run("namespace delete rows --wait --yes");
   }
 
   it.each(["origin=read_through", "write_policy=write_through", behind, "import=following"])(

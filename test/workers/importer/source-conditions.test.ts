@@ -40,7 +40,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   afterEach(async () => {
     vi.restoreAllMocks();
     await run("import finish --force");
-    await run("namespace set default eviction=adaptive");
+    await run("namespace set default eviction=adaptive --yes");
     await node.client().flushall();
   });
   afterAll(async () => {
@@ -64,7 +64,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     expect(advice).toEqual([forAdaptive, forVolatile, undefined]);
   });
 
-  it("warns of evictions until the advice is followed, and asks only a terminal", async () => {
+  it("warns of evictions until the advice is followed, and needs consent for a cutover", async () => {
     await using source = await RedisProcess.start({ flags: ["--rename-command", "CONFIG", ""] });
     const advice = "namespace set default eviction=none";
     const warned = { code: 0, err: expect.stringContaining(advice) };
@@ -75,7 +75,9 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     expect(await run("import status")).toMatchObject(warned);
     expect((await run(cutOver, { confirms: false })).err).toContain("1 key without a TTL");
     expect(await phase()).toBe("following");
-    expect(await run(cutOver)).toMatchObject(warned);
+    expect(await run(cutOver)).toMatchObject({ code: 1, err: expect.stringContaining("--yes") });
+    expect(await phase()).toBe("following");
+    expect(await run(`${cutOver} --yes`)).toMatchObject(warned);
     expect(await run(advice)).toMatchObject({ code: 0 });
     expect(await run("import status")).toMatchObject({ code: 0, err: "" });
   });

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { CacheError } from "../../../src/model/cache-error.js";
 import { formatStore } from "../../../src/platform/level-log-store.js";
 import type { NodeView } from "../../../src/sdk/index.js";
 import { issue, makeAuthority } from "../../../src/server/certificates/authority.js";
@@ -155,7 +156,7 @@ describe("a rolling update", () => {
 });
 
 /** Active nodes with replicas. Requests are recorded, and change the nodes as in a real cluster. */
-function cluster(ids: readonly string[]) {
+function cluster(ids: readonly string[], version = 11) {
   const nodes = new Map(ids.map((id) => [id, { id, state: "ACTIVE", primaries: 1, backups: 1 }]));
   const drains = new Map<string, string | undefined>();
   const requests: string[] = [];
@@ -163,12 +164,14 @@ function cluster(ids: readonly string[]) {
   const admin = {
     nodes: async () => structuredClone([...nodes.values()]),
     operations: async () => [...drains].map(([node, reason]) => ({ kind: "drain", node, reason })),
+    cluster: async () => ({ version }),
     setNodeState: async ({
       node,
       state,
       reason,
     }: Parameters<ScaleDownAdmin["setNodeState"]>[0]) => {
       if (node === "cache-9") throw new Error("too few nodes remain");
+      if (node === "cache-8") throw new CacheError("LOSS_NOT_ACCEPTED", "it has sessions");
       requests.push(`${node} ${state}`);
       put(node, { state });
       if (state === "DRAINING") drains.set(node, reason);
@@ -186,7 +189,19 @@ describe("scaling down", () => {
   const scaleDown = (onLoss: (...report: string[]) => void = () => expect.unreachable()) =>
     new ScaleDown({ name: "cache", onStep: () => undefined, onLoss });
 
-  it("warns when it removes a dead node with a last replica", async () => {
+  it.each([
+    [11, "cache-8"],
+    [10, "cache-4"],
+  ])("at version %i, leaves a node whose removal may lose data", async (version, id) => {
+    const { admin, requests, put } = cluster([...pods.slice(0, 4), id], version);
+    put(id, { state: "FENCED", removalWarning: "it has sessions" });
+    await expect(scaleDown().step(admin, 4)).rejects.toThrow(
+      `it has sessions. Scale up again, or accept the loss with \`cachectl node remove ${id} --yes\``,
+    );
+    expect(requests).toEqual([]);
+  });
+
+  it("warns when it removes a dead node with the last replica of a pure cache", async () => {
     const { admin, requests, put } = cluster(pods);
     put("cache-4", { state: "FENCED", removalWarning: "has shard 1" });
     await scaleDown((...report) => requests.push(report.join(" "))).step(admin, 4);

@@ -263,7 +263,7 @@ it("never invalidates a namespace that holds the only copy in the target", async
     expect((await eu.admin.links())[0]?.error).toContain("carts has eviction=none");
   });
   expect(await itemsOf(us, "carts").get("k")).toBe("v");
-  await us.admin.deleteNamespace("carts");
+  await us.admin.deleteNamespace("carts", { acceptLoss: true });
   await untilIdle(worker);
 });
 
@@ -281,7 +281,7 @@ it("confirms other namespaces while the target rejects one, and delivers that on
   expect(await remote.get("k")).toBe("old");
 
   await restartWorker();
-  await us.admin.setNamespace("drafts", { eviction: "lru" });
+  await us.admin.setNamespace("drafts", { eviction: "lru" }, { acceptLoss: true });
   await items.invalidateTags(["unused"], { wait: "all" });
   expect(await remote.get("k")).toBeUndefined();
   expect(worker.status()).toMatchObject([{ error: undefined }]);

@@ -109,7 +109,8 @@ async function runFault(run: Run, index: number, fault: FaultName): Promise<Roun
   if (findings.some(({ check }) => check.startsWith("loss/")))
     log(`the nodes' data stays in ${cluster.keepData()}`);
   // Makes room for the next round.
-  for (const full of ["default", "jobs"]) await operator.cachectl("namespace", "flush", full);
+  for (const full of ["default", "jobs"])
+    await operator.cachectl("namespace", "flush", full, "--yes");
   const isBroken = findings.some(({ check }) => /not-recovered|crash/.test(check));
   const isComplete = injected !== undefined && !isBroken;
   return {

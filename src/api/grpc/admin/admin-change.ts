@@ -8,7 +8,12 @@ import type { AdminChangeOptions, ChangeResult } from "../../../service/admin/ad
 import { type CallContext, type Reply, unary } from "../unary.js";
 
 /** The fields that identify a change, so that retries are deduplicated. */
-export type ChangeFields = { readonly requestId: string; readonly basisIndex: number };
+export type ChangeFields = {
+  readonly requestId: string;
+  readonly basisIndex: number;
+  /** Only in requests that can lose data. */
+  readonly acceptLoss?: boolean | null | undefined;
+};
 
 /** Creates the handler for a mutation. `work` calls the service. */
 export function changeHandler<Request extends ChangeFields>(
@@ -41,7 +46,8 @@ export function respondWith<Response>(reply: Reply<Response>, respond: () => Res
 }
 
 function changeOptions(request: ChangeFields, deadline: Instant): AdminChangeOptions {
-  return { requestId: request.requestId, basisIndex: request.basisIndex, deadline };
+  const { requestId, basisIndex, acceptLoss } = request;
+  return { requestId, basisIndex, deadline, acceptLoss: acceptLoss ?? undefined };
 }
 
 function respondChange(

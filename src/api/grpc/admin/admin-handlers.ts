@@ -17,7 +17,7 @@ import type { HotKeyReports } from "../../../service/admin/hot-key-reports.js";
 import type { NamespaceStatistics } from "../../../service/admin/namespace-statistics.js";
 import type { Policies } from "../../../service/admin/policies.js";
 import type { RegionStatistics } from "../../../service/admin/region-statistics.js";
-import { removalWarnings } from "../../../service/admin/removal-loss.js";
+import { acceptedRemoval } from "../../../service/admin/removal-loss.js";
 import type { Resharding } from "../../../service/admin/resharding.js";
 import type { ShardExports } from "../../../service/admin/shard-exports.js";
 import type { ShardVerifications } from "../../../service/admin/shard-verification.js";
@@ -54,6 +54,7 @@ export type AdminBackend = {
     | "change"
     | "changeVoters"
     | "createNamespace"
+    | "emptyNamespace"
     | "failoverShard"
     | "lostVotes"
     | "propose"
@@ -183,14 +184,6 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
   const change = <Request extends ChangeFields>(
     work: Parameters<typeof changeHandler<Request>>[1],
   ) => changeHandler<Request>(context, work);
-  /** Creates the handler of a change that consists of one command. */
-  function command<Request extends ChangeFields>(
-    make: (request: Request) => Command,
-  ): UntypedServiceImplementation[string] {
-    return change<Request>((request, options, respond) => {
-      admin.change(make(request), options, respond);
-    });
-  }
   return {
     setNodeState: change<cache.v1.SetNodeStateRequest>((request, options, respond) => {
       if (nodeStateOf(request.state) === "DRAINING") {
@@ -204,8 +197,9 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
         options,
         (result) => respond(result, details),
         (state) => {
-          if (isRemoval) details.warning = removalWarnings(state).get(request.node) ?? "";
-          return nodeStateCommand(request, state);
+          const command = nodeStateCommand(request, state);
+          if (isRemoval) details.warning = acceptedRemoval(state, nodeName(request.node), options);
+          return command;
         },
       );
     }),
@@ -220,19 +214,15 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
     setNamespace: change<cache.v1.SetNamespaceRequest>((request, options, respond) => {
       admin.setNamespace(request, { ...options, dryRun: request.dryRun }, respond);
     }),
-    flushNamespace: command<cache.v1.FlushNamespaceRequest>(({ name }) => ({
-      kind: "flush-namespace",
-      name,
-    })),
-    recoverNamespace: command<cache.v1.RecoverNamespaceRequest>(({ name, locks }) => ({
-      kind: "recover-namespace",
-      name,
-      locks,
-    })),
-    deleteNamespace: command<cache.v1.DeleteNamespaceRequest>(({ name }) => ({
-      kind: "delete-namespace",
-      name,
-    })),
+    flushNamespace: change<cache.v1.FlushNamespaceRequest>(({ name }, ...rest) => {
+      admin.emptyNamespace({ kind: "flush-namespace", name }, ...rest);
+    }),
+    recoverNamespace: change<cache.v1.RecoverNamespaceRequest>(({ name, locks }, ...rest) => {
+      admin.change({ kind: "recover-namespace", name, locks }, ...rest);
+    }),
+    deleteNamespace: change<cache.v1.DeleteNamespaceRequest>(({ name }, ...rest) => {
+      admin.emptyNamespace({ kind: "delete-namespace", name }, ...rest);
+    }),
     waitEffective: unary<cache.v1.WaitEffectiveRequest, cache.v1.WaitEffectiveResponse.$Properties>(
       context,
       (request, deadline, reply) => {

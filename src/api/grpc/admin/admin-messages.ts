@@ -19,6 +19,7 @@ import type { Role } from "../../../core/raft/ready.js";
 import type { RaftStatus } from "../../../core/raft/status.js";
 import { cache } from "../../../gen/messages.js";
 import type { NodeId } from "../../../model/ids.js";
+import { mayHaveUnflushed } from "../../../model/item-loss.js";
 import { configToMessage } from "../../../model/namespace-schema.js";
 import { excludedRegionsOf, type Settings } from "../../../model/settings.js";
 import { hasMember, type Member, type Shard, sameMember } from "../../../model/shard-map.js";
@@ -27,11 +28,7 @@ import { awaitedNodes } from "../../../service/admin/awaited-nodes.js";
 import type { VersionStatus } from "../../../service/admin/cluster-admin.js";
 import type { StateAge } from "../../../service/admin/control-reader.js";
 import { healthFacts } from "../../../service/admin/health-facts.js";
-import {
-  isColdStart,
-  mayHaveUnflushed,
-  removalWarnings,
-} from "../../../service/admin/removal-loss.js";
+import { isColdStart, removalWarnings } from "../../../service/admin/removal-loss.js";
 import { timedLosses } from "../../../service/health/recorded-losses.js";
 import { nodeStateNumber, shardRecordMessage } from "../topology-messages.js";
 

@@ -61,6 +61,7 @@ function requestOf(
     prunesUsers: pruneUsers,
     permittedDeletions: (request.permittedDeletions ?? undefined) as cache.v1.PolicyDeletions,
     force,
+    acceptLoss: request.acceptLoss ?? undefined,
     caller,
   };
 }

@@ -7,8 +7,8 @@ import type { Command } from "../../../core/control/commands/command.js";
 import type { ControlState } from "../../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../../driver/node.js";
 import type { NamespaceId, ShardId } from "../../../model/ids.js";
+import { mayHaveUnflushed } from "../../../model/item-loss.js";
 import { isUnevictable } from "../../../model/namespace-config.js";
-import { mayHaveUnflushed } from "../../../service/admin/removal-loss.js";
 import type { Inventory } from "./inventory.js";
 
 /** The shards that had irreplaceable data, each with the namespaces of its items. */

@@ -6,8 +6,9 @@ import type { ControlState, NamespaceRecord } from "../../../core/control/state/
 import { isUnjournaled } from "../../../core/control/state/durable-namespaces.js";
 import { isEligible } from "../../../core/control/state/registry.js";
 import { overlapOf } from "../../../driver/journal/slot-ranges.js";
+import { mayHaveUnflushed } from "../../../model/item-loss.js";
 import { hasMember, type Member, type Shard, type SlotRange } from "../../../model/shard-map.js";
-import { isColdStart, mayHaveUnflushed } from "../../../service/admin/removal-loss.js";
+import { isColdStart } from "../../../service/admin/removal-loss.js";
 import type { Inventory } from "./inventory.js";
 
 /** Whether any namespace has data that neither an origin nor a journal can supply. */
