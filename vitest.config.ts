@@ -14,6 +14,7 @@ const computingFiles = [
   "test/{base,core,driver,model,service,tooling}/**/*.test.ts",
   "test/protocol/{resp,wire}/**/*.test.ts",
   "test/fault-suite/!(live-*).test.ts",
+  "test/data-safety/only-copies.test.ts",
   "test/tidy.test.ts",
   "jepsen-like/**/*.test.ts",
 ];
@@ -24,7 +25,7 @@ const longFiles = {
     // Clusters of real processes under faults, and third-party programs.
     "test/integration/**/*.test.ts",
     "test/workers/importer/**/*.test.ts",
-    "test/data-safety/matrix.test.ts",
+    "test/data-safety/{matrix,only-copies-workers}.test.ts",
     "test/deployment/{chart,releases}.test.ts",
     "test/ops/prometheus.test.ts",
     "test/queues/**/*.test.ts",
@@ -90,6 +91,7 @@ const longFiles = {
     "test/fault-suite/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
     "test/fault-suite/{cost-growth,failover-time,restarts,slow-turnover,standby}.test.ts",
     "test/driver/{idle,idle-timing}.test.ts",
+    "test/data-safety/only-copies.test.ts",
     "jepsen-like/goldens/goldens.test.ts",
     "test/core/raft/random-network.test.ts",
     "test/core/replication/random-world.test.ts",
