@@ -76,7 +76,7 @@ describe.skipIf(lacksServers)("the examples", () => {
     socket.on("error", () => undefined);
     socket.once("data", (request) => {
       purges += request;
-      socket.end("HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n");
+      socket.end("HTTP/1.1 200 OK\r\nconnection: close\r\nholdfast-purged: 1\r\n\r\n");
     });
   });
 

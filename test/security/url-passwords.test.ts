@@ -71,7 +71,7 @@ describe("a password in an HTTP URL", () => {
       return sourcesOf(settings, undefined).get("shop")?.load("k", signal);
     },
     "a purge target": async (varnish) => {
-      const target = targetOf({ varnish, by: "xkey" });
+      const target = targetOf({ varnish, by: "xkey", confirmed_by: "status" });
       expect(target?.name).toBe(`varnish http://${host}`);
       await target?.purge(["k"], signal);
     },

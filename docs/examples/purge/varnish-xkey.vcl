@@ -20,13 +20,21 @@ sub vcl_recv {
       return (synth(403));
     }
     if (req.method == "PURGE") {
-      return (synth(200, "removed " + xkey.purge(req.http.xkey-purge)));
+      return (synth(1200, "removed " + xkey.purge(req.http.xkey-purge)));
     }
     # All pages, when the worker missed something.
     if (std.ban("obj.http.surrogate-key ~ " + req.http.x-ban)) {
-      return (synth(200));
+      return (synth(1200));
     }
     return (synth(400, std.ban_error()));
+  }
+}
+
+sub vcl_synth {
+  # Tells the worker that the code above has answered, and not another handler.
+  if (resp.status == 1200) {
+    set resp.status = 200;
+    set resp.http.holdfast-purged = "1";
   }
 }
 

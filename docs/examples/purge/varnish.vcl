@@ -19,9 +19,17 @@ sub vcl_recv {
       return (synth(403));
     }
     if (std.ban("obj.http.surrogate-key ~ " + req.http.x-ban)) {
-      return (synth(200));
+      return (synth(1200));
     }
     return (synth(400, std.ban_error()));
+  }
+}
+
+sub vcl_synth {
+  # Tells the worker that the code above has answered, and not another handler.
+  if (resp.status == 1200) {
+    set resp.status = 200;
+    set resp.http.holdfast-purged = "1";
   }
 }
 

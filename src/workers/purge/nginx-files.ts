@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { PurgeError, type PurgeTarget } from "./purge-target.js";
 
 /** The headers of a page are within the first bytes of its file. */
-const headBytes = 32 * 1024;
+const headBytes = 64 * 1024;
 /** Files that are read or removed at the same time. */
 const fileConcurrency = 64;
 /** The granularity of directory modification times. */
@@ -22,7 +22,8 @@ type Folder = {
   readonly folders: readonly string[];
 };
 
-type Page = { readonly writtenAt: number; readonly keys: readonly string[] };
+/** `keys` is undefined if the headers cannot be parsed. */
+type Page = { readonly writtenAt: number; readonly keys: readonly string[] | undefined };
 
 export class NginxFiles implements PurgeTarget {
   readonly name: string;
@@ -41,10 +42,17 @@ export class NginxFiles implements PurgeTarget {
     try {
       const keySet = keys && new Set(keys);
       const paths: string[] = [];
+      let unparsed: string | undefined;
       await this.#visit(this.#root, 0, signal, (path, page) => {
-        if (keySet === undefined || page.keys.some((key) => keySet.has(key))) paths.push(path);
+        if (keySet === undefined || page.keys?.some((key) => keySet.has(key))) paths.push(path);
+        else if (page.keys === undefined) unparsed = path;
       });
       await forEachBatched(paths, (path) => rm(path, { force: true }));
+      if (unparsed === undefined) return;
+      throw new Error(
+        `cannot find the tags of ${unparsed}; nginx must use HTTP/1 towards the application ` +
+          "(proxy_http_version 1.1), and the file must be deleted",
+      );
     } catch (error) {
       if (signal.aborted) throw error;
       throw new PurgeError(error instanceof Error ? error.message : String(error));
@@ -99,16 +107,19 @@ async function readPage(path: string, cached: Page | undefined): Promise<Page | 
     const { mtimeMs }: Stats = await file.stat();
     if (cached?.writtenAt === mtimeMs) return cached;
     const { buffer, bytesRead } = await file.read(Buffer.alloc(headBytes), 0, headBytes, 0);
-    const head = buffer.toString("latin1", 0, bytesRead);
-    const start = head.indexOf("\nKEY: ");
-    const end = head.indexOf("\r\n\r\n", start);
-    const headers = head.slice(start, end < 0 ? undefined : end);
-    // The header may be repeated, or its values joined with commas.
-    const lines = headers.match(/(?<=\nsurrogate-key:)[^\r\n]*/gi) ?? [];
-    return { writtenAt: mtimeMs, keys: lines.flatMap((line) => line.match(/[^ \t,]+/g) ?? []) };
+    return { writtenAt: mtimeMs, keys: keysIn(buffer.toString("latin1", 0, bytesRead)) };
   } finally {
     await file.close();
   }
+}
+
+function keysIn(head: string): string[] | undefined {
+  const headers = /\nKEY: [^\n]*(\n.*?)\r?\n\r?\n/s.exec(head)?.[1];
+  // HTTP/2 stores binary frames. FastCGI has text, after the eight bytes that begin its record.
+  if (headers === undefined || headers.includes("\0", 9)) return undefined;
+  // The header may be repeated, or its values joined with commas.
+  const lines = headers.match(/(?<=\nsurrogate-key:)[^\r\n]*/gi) ?? [];
+  return lines.flatMap((line) => line.match(/[^ \t,]+/g) ?? []);
 }
 
 async function forEachBatched<Item>(

@@ -21,6 +21,8 @@ export type TargetOptions = {
   readonly varnish?: string | undefined;
   /** How its VCL purges pages: `bans` (the default) or `xkey`. */
   readonly by?: "bans" | "xkey" | undefined;
+  /** What confirms a purge: the example VCL's `marker` header (the default), or the `status`. */
+  readonly confirmed_by?: "marker" | "status" | undefined;
   /** The folder of nginx's `proxy_cache_path`. */
   readonly nginx?: string | undefined;
   /** A Fastly service id, and whether to use soft purges, which only mark pages stale. */
@@ -75,8 +77,12 @@ function withDefault<T>(schema: z.ZodType<T>, fallback: unknown): z.ZodType<T> {
 /** Schemas keyed by the field that selects the target type. Each ignores other types' fields. */
 const targetSchemas = {
   varnish: z
-    .object({ varnish: url, by: z.enum(["bans", "xkey"]).default("bans") })
-    .transform((fields) => varnish(fields.varnish, fields.by)),
+    .object({
+      varnish: url,
+      by: z.enum(["bans", "xkey"]).default("bans"),
+      confirmed_by: z.enum(["marker", "status"]).default("marker"),
+    })
+    .transform((fields) => varnish(fields.varnish, fields.by, fields.confirmed_by)),
   nginx: z.object({ nginx: text }).transform(({ nginx }) => new NginxFiles(nginx)),
   fastly: z
     .object({

@@ -18,6 +18,8 @@ const backoffMs = { first: 250, max: 30_000 };
 const retryAfterMsMax = 3_600_000;
 /** With more keys than this queued, the whole target is purged instead. */
 const queuedMax = 50_000;
+/** It is also purged if its quota of keys would delay a tag for longer than this. */
+const quotaWaitSecondsMax = 60;
 const never = Number.POSITIVE_INFINITY;
 
 export type QueueListener = {
@@ -42,6 +44,7 @@ export class PurgeQueue {
   readonly #closed = new AbortController();
   readonly #requestLimiter: RateBucket | undefined;
   readonly #fullPurgeLimiter: RateBucket | undefined;
+  readonly #keyLimiter: RateBucket | undefined;
   #queued = new Map<string, Entry>();
   #inFlight = new Map<string, Entry>();
   /** When each purged tag is purged a second time, earliest first. */
@@ -64,6 +67,7 @@ export class PurgeQueue {
     this.#listener = listener;
     this.#requestLimiter = target.rate && bucketOf(target.rate);
     this.#fullPurgeLimiter = target.fullPurgeRate && bucketOf(target.fullPurgeRate);
+    this.#keyLimiter = target.keyRate && bucketOf(target.keyRate);
   }
 
   get name(): string {
@@ -81,8 +85,9 @@ export class PurgeQueue {
     for (const key of keys) this.#enqueue(key, true);
     this.#lastAdded = this.#lastTicket;
     const [first] = this.#queued.values();
-    if (first !== undefined && this.#queued.size > queuedMax) {
-      this.#listener.onFullPurge(`more than ${queuedMax} tags are pending for ${this.name}`);
+    const limit = this.#queueLimit();
+    if (first !== undefined && this.#queued.size > limit) {
+      this.#listener.onFullPurge(`more than ${limit} tags are pending for ${this.name}`);
       this.#queued = new Map([[purgeAllKey, { ...first, needsRepeat: true }]]);
     }
     this.#advance();
@@ -112,6 +117,12 @@ export class PurgeQueue {
     clearTimeout(this.#timer);
   }
 
+  #queueLimit(): number {
+    const available = this.#keyLimiter?.available(now()) ?? queuedMax;
+    const refill = quotaWaitSecondsMax * (this.#target.keyRate?.perSecond ?? 0);
+    return Math.min(queuedMax, available + refill);
+  }
+
   #enqueue(key: string, needsRepeat: boolean, earlier?: Entry): void {
     const { ticket, queuedAt } = earlier ?? { ticket: ++this.#lastTicket, queuedAt: now() };
     const entry = this.#queued.get(key) ?? { ticket, queuedAt, needsRepeat };
@@ -135,21 +146,20 @@ export class PurgeQueue {
     const [repeatAt = never] = this.#repeats.values();
     const dueAt = this.#queued.size > 0 ? this.#notBefore : Math.min(repeatAt, this.#fullRepeatAt);
     if (dueAt === never) return;
-    const buckets = [
-      this.#requestLimiter,
-      this.#queued.has(purgeAllKey) ? this.#fullPurgeLimiter : undefined,
-    ];
-    const waitMs = Math.max(dueAt - at, ...buckets.map((one) => one?.waitMs(at) ?? 0));
+    const isFull = this.#queued.has(purgeAllKey);
+    const limiter = isFull ? this.#fullPurgeLimiter : this.#keyLimiter;
+    const waits = [this.#requestLimiter, limiter].map((one) => one?.waitMs(at) ?? 0);
+    const waitMs = Math.max(dueAt - at, ...waits);
     if (waitMs > 0) {
       this.#timer = setTimeout(() => this.#advance(), Math.min(Math.ceil(waitMs), retryAfterMsMax));
       return;
     }
-    for (const bucket of buckets) bucket?.take(at);
-    void this.#send();
+    this.#requestLimiter?.take(at);
+    limiter?.take(at, isFull ? 1 : Math.min(this.#queued.size, this.#target.tagsMax));
+    void this.#send(isFull);
   }
 
-  async #send(): Promise<void> {
-    const isFull = this.#queued.has(purgeAllKey);
+  async #send(isFull: boolean): Promise<void> {
     for (const [key, entry] of this.#queued) {
       if (!isFull && this.#inFlight.size === this.#target.tagsMax) break;
       this.#inFlight.set(key, entry);

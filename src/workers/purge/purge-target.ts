@@ -15,6 +15,8 @@ export type PurgeTarget = {
   readonly rate: RequestRate | undefined;
   /** An additional limit on full purges. */
   readonly fullPurgeRate?: RequestRate;
+  /** An additional limit on purged keys. */
+  readonly keyRate?: RequestRate;
   /** The minimum delay before a full purge is repeated. */
   readonly fullRepeatMsMin?: number;
   /**
@@ -41,8 +43,10 @@ type Request = {
   readonly body?: unknown;
 };
 
-/** @throws {PurgeError} when there is no response, or an error status */
-async function send(target: HttpTarget, request: Request, signal: AbortSignal): Promise<string> {
+type Reply = { readonly headers: Headers; readonly text: string };
+
+/** @throws {PurgeError} when there is no complete response, or an error status */
+async function send(target: HttpTarget, request: Request, signal: AbortSignal): Promise<Reply> {
   const { url, authorization } = target;
   const { method, headers = {}, body } = request;
   const json = body === undefined ? {} : { "content-type": "application/json" };
@@ -54,6 +58,7 @@ async function send(target: HttpTarget, request: Request, signal: AbortSignal): 
       secrets.flatMap((one) => one ?? []),
     );
   let response: Response;
+  let text: string;
   try {
     response = await fetch(url, {
       method,
@@ -62,14 +67,14 @@ async function send(target: HttpTarget, request: Request, signal: AbortSignal): 
       redirect: "error",
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
+    text = await response.text();
   } catch (error) {
     const { cause, message } = error as Error;
     throw new PurgeError(
       `no response: ${redact(cause instanceof Error ? cause.message : message)}`,
     );
   }
-  const text = await response.text().catch(() => "");
-  if (response.ok) return text;
+  if (response.ok) return { headers: response.headers, text };
   const resetMs = response.status === 429 ? quotaResetMsOf(response.headers) : 0;
   const excerpt = redact(text).replace(/\s+/g, " ").slice(0, 300);
   const delayMs = retryAfterMsOf(response.headers) || resetMs;
@@ -91,17 +96,30 @@ function quotaResetMsOf(headers: Headers): number {
 
 /** The maximum length of the keys in one Varnish request header. */
 const headerLengthMax = 6000;
+/** The response header of the example VCL. Another `BAN` handler also answers with status 200. */
+const markerHeader = "holdfast-purged";
 
 /**
  * Purges Varnish, whose VCL must accept `PURGE` with the keys in `xkey-purge` (vmod xkey), or `BAN`
  * with a pattern in `x-ban` that is compared with `Surrogate-Key`.
  */
-export function varnish(target: HttpTarget, mode: "bans" | "xkey"): PurgeTarget {
-  const request = (
+export function varnish(
+  target: HttpTarget,
+  mode: "bans" | "xkey",
+  confirmation: "marker" | "status" = "marker",
+): PurgeTarget {
+  const request = async (
     method: string,
     headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
-  ) => send(target, { method, headers }, signal).then(() => undefined);
+  ): Promise<void> => {
+    const reply = await send(target, { method, headers }, signal);
+    if (confirmation === "status" || reply.headers.has(markerHeader)) return;
+    throw new PurgeError(
+      `the response to ${method} lacks the header ${markerHeader}, so another handler may have ` +
+        "answered; use the example VCL, or set `confirmed_by: status` if yours purges by tag",
+    );
+  };
   return {
     // The cluster stores and shows the name, and any parameter may be a credential.
     name: `varnish ${redactUrl(target.url).replace(/[?#].*/s, "")}`,
@@ -162,8 +180,9 @@ export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): PurgeTa
   return {
     name: `fastly ${id}`,
     tagsMax: 256,
-    // 100,000 an hour.
-    rate: { perSecond: 27, burst: 1000 },
+    rate: undefined,
+    // 100,000 an hour. Each key of a request counts as one purge.
+    keyRate: { perSecond: 24, burst: 13_000 },
     // These count against the 1,000 API writes per hour of the token's user.
     fullPurgeRate: { perSecond: 0.25, burst: 50 },
     // Until a full purge has reached the shield, an edge can refill from it.
@@ -196,11 +215,18 @@ export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): P
     rate: { perSecond, burst: 25 },
     purge: async (keys, signal) => {
       const body = keys === undefined ? { purge_everything: true } : { tags: keys };
-      const text = await send(target, { method: "POST", headers, body }, signal);
-      // The API may report a failure with status 200.
-      if (/"success"\s*:\s*false/.test(text)) {
-        throw new PurgeError(redactSecrets(text, [token]).slice(0, 300));
-      }
+      const { text } = await send(target, { method: "POST", headers, body }, signal);
+      // The API may report a failure with status 200, and a proxy may answer in its place.
+      if (isSuccess(text)) return;
+      throw new PurgeError(`not confirmed: ${redactSecrets(text, [token]).slice(0, 300)}`);
     },
   };
+}
+
+function isSuccess(text: string): boolean {
+  try {
+    return JSON.parse(text).success === true;
+  } catch {
+    return false;
+  }
 }

@@ -244,7 +244,7 @@ describe("with a local cluster", () => {
       endpoints_only: true,
       ...{ name: "edge", namespaces: ["default"], state: join(folder, "state.json"), again: "1s" },
       purge: [
-        { varnish: api, by: "xkey" },
+        { varnish: api, by: "xkey", confirmed_by: "status" },
         { nginx: join(folder, "nginx") },
         { fastly: "service", token: "token", soft: true, api },
         { cloudflare: "zone", token: "token", per_second: 5, api },

@@ -15,7 +15,11 @@ afterEach(() => {
 const api = { token: "t", api: "http://127.0.0.1:1" };
 
 /** A queue whose requests never leave the process. `failures` are the first responses. */
-function queueOf(options: TargetOptions, repeatMs: number, failures: ResponseInit[] = []) {
+function queueOf(
+  options: TargetOptions,
+  repeatMs: number,
+  failures: (ResponseInit & { body?: string })[] = [],
+) {
   const requests: { second: number; tags: string[] | "all" }[] = [];
   vi.stubGlobal("fetch", (url: string, { body = "{}" }: { body?: string }) => {
     // A client of an earlier test file in this process may still be retrying.
@@ -23,7 +27,8 @@ function queueOf(options: TargetOptions, repeatMs: number, failures: ResponseIni
     const second = Math.floor((Date.now() - start) / 1000);
     const sent = JSON.parse(body);
     requests.push({ second, tags: sent.tags ?? sent.surrogate_keys ?? "all" });
-    return Promise.resolve(new Response(null, failures.shift()));
+    const failure = failures.shift();
+    return Promise.resolve(new Response(failure?.body ?? '{"success":true}', failure));
   });
   const [target] = purgeSettings({ cache: "127.0.0.1:1", purge: [{ ...api, ...options }] }).targets;
   const reports = { onFullPurge: vi.fn(), onFailure: vi.fn(), onPurged: vi.fn() };
@@ -111,4 +116,28 @@ it("sends Fastly fewer than 1,000 full purges in an hour", async () => {
   }
   expect(requests.length).toBeGreaterThan(800);
   expect(requests.length).toBeLessThan(1000);
+});
+
+it.each(["", "<html>", '{"success":false}', '{"errors":[],"succ', "null"])(
+  "repeats a purge that Cloudflare answers with status 200 and %j",
+  async (body) => {
+    const { queue, requests } = queueOf(zone, 0, [{ body }]);
+    queue.add(["a"]);
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(requests.map((one) => one.tags)).toEqual([["a"], ["a"]]);
+  },
+);
+
+it.each([10, 100, 5000])("keeps Fastly's quota of keys at %i tags a second", async (count) => {
+  const { queue, requests } = queueOf({ fastly: "service" }, 5000);
+  let waitedMs = 0;
+  for (let second = 0; second < (count > 100 ? 60 : 3600); second += 5) {
+    queue.add(tags(5 * count).map((tag) => `${second}${tag}`));
+    await vi.advanceTimersByTimeAsync(5000);
+    waitedMs = Math.max(waitedMs, queue.waitedMs);
+  }
+  const keys = requests.reduce((sum, { tags }) => sum + (tags === "all" ? 0 : tags.length), 0);
+  expect(keys).toBeLessThanOrEqual(100_000);
+  expect(waitedMs).toBeLessThanOrEqual(70_000);
+  expect(requests.some(({ tags }) => tags === "all")).toBe(count > 10);
 });

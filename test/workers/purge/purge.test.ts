@@ -17,6 +17,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type CacheClient, connect, tagHeaders } from "../../../src/sdk/index.js";
+import { NginxFiles } from "../../../src/workers/purge/nginx-files.js";
 import type { PurgeOptions, TargetOptions } from "../../../src/workers/purge/purge-options.js";
 import { PurgeWorker } from "../../../src/workers/purge/purge-worker.js";
 import { build } from "../../built-programs.js";
@@ -228,6 +229,18 @@ describe.skipIf(!existsSync("/usr/sbin/varnishd"))("Varnish", () => {
     await expectStaleUntil("20 EUR", "30 EUR");
   });
 
+  it("confirms nothing that another handler has answered, unless configured to", async () => {
+    const [port, vcl] = [await freePort(), join(folder, "foreign.vcl")];
+    const handler = 'sub vcl_recv { ban("req.url == " + req.url); return (synth(200)); }';
+    writeFileSync(vcl, `vcl 4.1; backend default none; ${handler}`);
+    const args = ["-F", "-a", `127.0.0.1:${port}`, "-f", vcl, "-n", join(folder, "foreign")];
+    const varnish = await run("/usr/sbin/varnishd", [...args, "-s", "malloc,16m"], port);
+    const { lines } = await startWorker({ varnish });
+    await eventually(() => expect(lines.join()).toContain("lacks the header holdfast-purged"));
+    const trusting = await startWorker({ varnish, confirmed_by: "status" });
+    await eventually(() => expect(trusting.lines).toContain("purged all"));
+  });
+
   it.each(methods as (keyof typeof examples)[])("purges a tag's pages by %s", async (by) => {
     const url = await startVarnish(by, pagesPort);
     await expectPurges(url, { varnish: url, by });
@@ -250,13 +263,26 @@ describe.skipIf(!existsSync("/usr/sbin/nginx"))("nginx", () => {
     const temporary = ["client_body", "fastcgi", "uwsgi", "scgi"]
       .map((name) => `${name}_temp_path ${root}/${name};`)
       .join(" ");
-    writeFileSync(
-      config,
-      globals + example.replace("http {", `http { access_log off; ${temporary}`),
-    );
+    const inherited = `access_log off; open_file_cache max=1000; ${temporary}`;
+    writeFileSync(config, globals + example.replace("http {", `http { ${inherited}`));
     const url = await run("/usr/sbin/nginx", ["-p", root, "-c", config], port);
     await expectPurges(url, { nginx: join(root, "pages") });
   });
+});
+
+it("fails a purge of nginx's tags while a file has binary headers", async () => {
+  const root = mkdtempSync(join(folder, "frames-"));
+  const [plain, binary] = [join(root, "0".repeat(32)), join(root, "1".repeat(32))];
+  writeFileSync(plain, "\0\nKEY: /a\nHTTP/1.1 200 OK\r\nSurrogate-Key: a\r\n\r\n\0");
+  writeFileSync(
+    binary,
+    "\0\nKEY: /b\n\0\0\x01\x01\x04\0\0\0\x01x\0\0\x08\0\x01\0\0\0\x01page\r\n\r\n",
+  );
+  const [target, { signal }] = [new NginxFiles(root), new AbortController()];
+  await expect(target.purge(["a"], signal)).rejects.toThrow(binary);
+  expect([existsSync(plain), existsSync(binary)]).toEqual([false, true]);
+  await target.purge(undefined, signal);
+  expect(existsSync(binary)).toBe(false);
 });
 
 it("runs as a process that reports readiness", async () => {
