@@ -1,3 +1,4 @@
+// Which JSON numbers are quoted to keep their value, and how they are restored.
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { quoteRounded, restoreNumbers } from "../../src/base/exact-numbers.js";
