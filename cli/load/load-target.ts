@@ -139,7 +139,8 @@ async function unusedPoolBytes(context: Context, views: readonly NamespaceView[]
 
 /** A failure here must not hide the results of the run, or its own error. */
 async function deleteScratch(context: Context, name: string): Promise<void> {
-  await context.client.admin.deleteNamespace(name).catch((error: Error) => {
+  const { admin } = context.client;
+  await admin.deleteNamespace(name, { acceptLoss: true }).catch((error: Error) => {
     if (hasCode(error, "UNKNOWN_NAMESPACE")) return;
     const advice = `run \`cachectl namespace delete ${name}\``;
     context.note(`warning: cannot delete the scratch namespace: ${error.message}; ${advice}`);

@@ -40,6 +40,7 @@ it("leaves no trace of a load without a namespace", async () => {
     `${bench} --keys 50`,
     `replay ${trace}`,
     `replay ${trace} --create --items 9`,
+    `replay ${trace} --create --eviction none`,
   ]) {
     expect(await cluster.run(line, { confirms: false })).toContain("using scratch namespace");
     expect(await configs()).toEqual(before);
