@@ -131,7 +131,7 @@ it("says that a process which waits with a new data directory joins after the re
     expect(nodes).toContainEqual(expect.objectContaining({ id: "n3", state: "FENCED" }));
     expect(awaitedNodes).toMatchObject([{ node: "n3", hasNewStore: true }]);
   }, 200);
-  expect(await cluster.run("node remove n3")).toContain("keep its process running");
+  expect(await cluster.run("node remove n3 --yes")).toContain("keep its process running");
   await eventually(async () => expect(await cluster.run("node list")).toMatch(/n3 +ACTIVE/), 200);
 });
 
