@@ -8,7 +8,7 @@ import type { ClusterId } from "../model/ids.js";
 import { hasMember } from "../model/shard-map.js";
 import type { CheckpointContents } from "../ports/checkpoints.js";
 import type { Clock } from "../ports/clock.js";
-import { encodeSummary } from "./restart.js";
+import { encodeSummary } from "./checkpoint-summary.js";
 import type { SealedShard, ShardTable } from "./shard/shard-table.js";
 
 type CheckpointWriterOptions = {

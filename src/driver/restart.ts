@@ -2,14 +2,8 @@
 // checkpoint, loads the replicas, and has Raft record their activation. Until then it serves and
 // acknowledges nothing, so the checkpoint stays usable for another start.
 
-import { counter, double, message, struct, text } from "../base/schema.js";
 import { after, type Duration, distantPast, type Instant } from "../base/time.js";
-import {
-  type Command,
-  type SealedReplica,
-  type SealedReplicas,
-  sealedReplicas,
-} from "../core/control/commands/command.js";
+import type { Command, SealedReplica, SealedReplicas } from "../core/control/commands/command.js";
 import type { ControlState, NodeRecord } from "../core/control/state/control-state.js";
 import { currentRecord, isEligible } from "../core/control/state/registry.js";
 import { rangesText } from "../model/id-ranges.js";
@@ -18,28 +12,12 @@ import { maxLeaseDuration } from "../model/settings.js";
 import { hasMember, type Member, type Shard } from "../model/shard-map.js";
 import type { Background } from "./background.js";
 import { CheckpointLoad } from "./checkpoint-load.js";
+import { checkpointFormats, checkpointSummary, type Summary } from "./checkpoint-summary.js";
 import { type Downtime, measureDowntime } from "./downtime.js";
 import type { NodeOptions } from "./node-options.js";
 import { assignedReplicas, assignReplicas, type LoadedReplica } from "./shard/loaded-replicas.js";
 import type { ShardTable } from "./shard/shard-table.js";
 import type { VoterClocks } from "./voter-clocks.js";
-
-/** `byShard` is only read. In the other, all unevictable items precede the evictable ones. */
-export const checkpointFormats = { byShard: 1, unevictableFirst: 2 };
-export const checkpointSummary = message(
-  struct({
-    format: counter(),
-    clusterId: text<ClusterId>(),
-    /** The wall clock at the time of the checkpoint; no other clock runs across a restart. */
-    wall: double(),
-    copies: sealedReplicas,
-  }),
-);
-type Summary = ReturnType<typeof checkpointSummary.decode>;
-
-export function encodeSummary(summary: Omit<Summary, "format">): Uint8Array {
-  return checkpointSummary.encode({ format: checkpointFormats.unevictableFirst, ...summary });
-}
 
 /** The timeout for reading the next part, unless the checkpoint has a shard's last replica. */
 const readTimeoutMs: Duration = 30_000;

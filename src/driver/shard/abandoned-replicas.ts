@@ -6,7 +6,7 @@ import type { ControlState } from "../../core/control/state/control-state.js";
 import { isUnjournaled } from "../../core/control/state/durable-namespaces.js";
 import type { Member } from "../../model/shard-map.js";
 import type { Checkpoints } from "../../ports/checkpoints.js";
-import { encodeSummary } from "../restart.js";
+import { encodeSummary } from "../checkpoint-summary.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 type Saver = {

@@ -8,13 +8,13 @@ import type { ControlState, NodeRecord } from "../../core/control/state/control-
 import { durableIdsIn } from "../../core/control/state/durable-namespaces.js";
 import { CheckpointReader } from "../../core/replication/checkpoint-reader.js";
 import { Background } from "../../driver/background.js";
+import { checkpointSummary } from "../../driver/checkpoint-summary.js";
 import { Catalog, type Segment, slotsOf } from "../../driver/journal/catalog.js";
 import { Replay } from "../../driver/journal/replay.js";
 import { overlapOf, withoutRange } from "../../driver/journal/slot-ranges.js";
 import { Scanner } from "../../driver/journal/survey.js";
 import { runToCompletion, type Task } from "../../driver/journal/task.js";
 import { replayStoredLog } from "../../driver/raft/recover-cluster.js";
-import { checkpointSummary } from "../../driver/restart.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import type { ClusterId, NamespaceId, NodeId, Sequence, Slot, StoreId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";

@@ -4,8 +4,8 @@
 
 import { dirname } from "node:path";
 import { currentRecord } from "../../../core/control/state/registry.js";
+import { checkpointSummary } from "../../../driver/checkpoint-summary.js";
 import type { NodeDriver } from "../../../driver/node.js";
-import { checkpointSummary } from "../../../driver/restart.js";
 import type { Member } from "../../../model/shard-map.js";
 import { openCheckpoints, whenPossible } from "../../../platform/checkpoint-file.js";
 import type { CheckpointContents, Checkpoints } from "../../../ports/checkpoints.js";
