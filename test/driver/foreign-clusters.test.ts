@@ -39,10 +39,11 @@ it.each([
   ["a node with --voters or --join", { isStandalone: false }, false],
   ["a node that once had another member", { ids: ["n1", "n3"] }, false],
   ["a recovered node", { clusterId: "x.a" }, false],
-])("is unhealthy while called only if it may be an emptied member: %s", (_, setup, isProblem) => {
+])("stops once called, but only if it may be an emptied member: %s", (_, setup, isProblem) => {
   const { world, foreign } = nodeOf({ ids: ["n1"], ...setup });
   world.meet({ node: "n2", cluster: "x" });
-  expect(foreign.problem !== undefined).toBe(isProblem);
-  world.now += 10_000;
-  expect(foreign.problem).toBeUndefined();
+  // A partition from the caller must not let it serve again.
+  world.now += 60_000;
+  foreign.tick(world.now as never);
+  expect([foreign.problem !== undefined, world.stops]).toEqual([isProblem, Number(isProblem)]);
 });
