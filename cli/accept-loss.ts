@@ -2,9 +2,9 @@
 // request; a user at a terminal is then asked, and a script needs --yes.
 
 import type { Command } from "commander";
-import { deletionRisk, lossChecksSince, lossText, type Risk } from "../src/model/item-loss.js";
+import { deletionRisk, lossText, type Risk } from "../src/model/item-loss.js";
 import type { NamespaceConfig } from "../src/model/namespace-config.js";
-import { unacceptedLossOf } from "../src/sdk/admin/admin-calls.js";
+import { refusesLosses, unacceptedLossOf } from "../src/sdk/admin/admin-calls.js";
 import type { Context } from "./context.js";
 
 export type YesOption = { readonly yes?: boolean | undefined };
@@ -30,8 +30,8 @@ export async function sendAccepting<Result>(
   { yes, dryRun, send, estimate }: LossyRequest<Result>,
 ): Promise<Result> {
   if (yes) return send(true);
-  const { version } = await context.withProgress("connecting", context.client.admin.cluster());
-  let loss = version < lossChecksSince ? await estimate() : undefined;
+  const cluster = await context.withProgress("connecting", context.client.admin.cluster());
+  let loss = refusesLosses(cluster) ? undefined : await estimate();
   if (loss === undefined) {
     try {
       return await send(false);

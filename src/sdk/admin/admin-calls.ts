@@ -5,6 +5,7 @@ import { randomBytes } from "node:crypto";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
+import { lossChecksSince } from "../../model/item-loss.js";
 import { failureOf } from "../call/call-failure.js";
 import { queryPeers } from "../call/hedged.js";
 import { type BackoffOptions, nextDelay } from "../call/retry-policy.js";
@@ -230,6 +231,11 @@ export class AdminCalls {
 /** @throws {CacheError} INVALID_ARGUMENT if the caller's timeout is not positive */
 export function checkedTimeout(options: AdminOptions, settings: AdminDeps["settings"]): number {
   return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
+}
+
+/** Whether every node refuses a loss that was not accepted. Older ones ignore `accept_loss`. */
+export function refusesLosses({ version }: { readonly version: number }): boolean {
+  return version >= lossChecksSince;
 }
 
 /** The node's description of a loss that it refused, without the advice for the SDK's callers. */

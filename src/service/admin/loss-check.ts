@@ -21,7 +21,7 @@ import { queryNodes } from "./query-nodes.js";
 
 const requestShape = list(struct({ id: counter<NamespaceId>(), scope: enumOf(itemScopes) }));
 type HoldingsRequest = ValueOf<typeof requestShape>;
-export const holdingsRequest = message(requestShape);
+const holdingsRequest = message(requestShape);
 
 const shardShape = struct({
   shard: counter<ShardId>(),
@@ -30,7 +30,7 @@ const shardShape = struct({
   rows: list(struct({ id: counter<NamespaceId>(), items: counter(), unflushed: counter() })),
 });
 type ShardHoldings = ValueOf<typeof shardShape>;
-export const holdingsResponse = message(list(shardShape));
+const holdingsResponse = message(list(shardShape));
 const method = "holdings";
 
 /** The response timeout for other nodes. The refusal must arrive before the caller's timeout. */

@@ -2,9 +2,8 @@
 // preStop hook (ops/docker/leave.mjs) while its replicas and its Raft vote move to other nodes.
 // Scaling up needs no controller.
 
-import { lossChecksSince, lossRefusal } from "../../model/item-loss.js";
-import { unacceptedLossOf } from "../../sdk/admin/admin-calls.js";
-import type { AdminClient, NodeView } from "../../sdk/index.js";
+import { refusesLosses, unacceptedLossOf } from "../../sdk/admin/admin-calls.js";
+import { type AdminClient, CacheError, type NodeView } from "../../sdk/index.js";
 
 export type ScaleDownOptions = {
   /** The StatefulSet's name: its pods and their nodes are NAME-0, NAME-1, … */
@@ -76,11 +75,8 @@ export class ScaleDown {
 
 /** @throws {CacheError} LOSS_NOT_ACCEPTED, since only an operator may accept a loss */
 async function remove(admin: ScaleDownAdmin, { id, removalWarning }: NodeView): Promise<void> {
-  // Nodes of the previous release would not refuse.
-  const isUnchecked =
-    removalWarning !== undefined && (await admin.cluster()).version < lossChecksSince;
   let loss = removalWarning;
-  if (!isUnchecked) {
+  if (loss === undefined || refusesLosses(await admin.cluster())) {
     try {
       await admin.setNodeState({ node: id, state: "GONE", reason });
       return;
@@ -90,5 +86,5 @@ async function remove(admin: ScaleDownAdmin, { id, removalWarning }: NodeView): 
     }
   }
   const advice = `Scale up again, or accept the loss with \`cachectl node remove ${id} --yes\``;
-  throw lossRefusal(`${loss}. ${advice}`, false);
+  throw new CacheError("LOSS_NOT_ACCEPTED", `${loss}. ${advice}`);
 }
