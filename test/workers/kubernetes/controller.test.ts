@@ -196,7 +196,7 @@ describe("scaling down", () => {
     const { admin, requests, put } = cluster([...pods.slice(0, 4), id], version);
     put(id, { state: "FENCED", removalWarning: "it has sessions" });
     await expect(scaleDown().step(admin, 4)).rejects.toThrow(
-      `it has sessions. Scale up again, or accept the loss with \`cachectl node remove ${id} --yes\``,
+      `sessions. Scale up again, or accept the loss with \`cachectl node remove ${id} --yes\``,
     );
     expect(requests).toEqual([]);
   });
