@@ -41,17 +41,28 @@ export function mayHaveQuotedNumber(json: string): boolean {
  * @param original the document before it was quoted and edited
  */
 export function restoreNumbers(edited: string, original: string): string {
-  // Where the original has a value both as a number and as a string, their order decides.
+  // Where the original has a value both as a number and as a string, the preceding member name
+  // decides, and among equal names the order.
   const forms = new Map<string, string[]>();
+  let name = "";
   for (const [token] of original.matchAll(stringOrNumber)) {
+    if (token.endsWith(":")) name = nameOf(token);
     const text = token.replace(/^"(.*)"$/, "$1");
     if (!isRounded(text)) continue;
-    const earlier = forms.get(`"${text}"`);
-    if (earlier === undefined) forms.set(`"${text}"`, [token]);
-    else earlier.push(token);
+    for (const key of [`${name}:"${text}"`, `"${text}"`]) {
+      const earlier = forms.get(key);
+      if (earlier === undefined) forms.set(key, [token]);
+      else earlier.push(token);
+    }
   }
+  name = "";
   return edited.replace(stringOrNumber, (token) => {
-    const left = forms.get(token) ?? [token];
+    if (token.endsWith(":")) name = nameOf(token);
+    const left = forms.get(`${name}:${token}`) ?? forms.get(token) ?? [token];
     return (left.length > 1 ? left.shift() : left[0]) as string;
   });
+}
+
+function nameOf(token: string): string {
+  return token.slice(0, -1).trimEnd();
 }

@@ -34,3 +34,12 @@ it("restores neither names nor what was a string", () => {
   const edited = `{"${a}":["new","${b}","${a}","${b}"]}`;
   expect(restoreNumbers(edited, original)).toBe(`{"${a}":["new","${b}",${a},${b}]}`);
 });
+
+it("gives a member its own form if another has the same digits", () => {
+  const id = "1234567890123456789";
+  const original = `{"id": ${id}, "id_str": "${id}"}`;
+  expect(restoreNumbers(`{"id_str":"${id}"}`, original)).toBe(`{"id_str":"${id}"}`);
+  expect(restoreNumbers(`{"id_str":"${id}","id":"${id}"}`, original)).toBe(
+    `{"id_str":"${id}","id":${id}}`,
+  );
+});

@@ -1,6 +1,7 @@
 // Detects that a database URL leads to a new primary. If the former one keeps running, open
 // connections continue to work, and merely see no more changes.
 
+import { setTimeout as delay } from "node:timers/promises";
 import { connectionConfig } from "./database.js";
 import { loadPg } from "./packages.js";
 import { sqlStateOf } from "./server-errors.js";
@@ -9,7 +10,10 @@ import type { ServerRole } from "./server-role.js";
 export const probeEveryMs = 5000;
 /** How long probes continue after a use, since the name may lag behind a failover. */
 const afterUseMs = 60_000;
-const tooManyConnections = "53300";
+/** How PostgreSQL and PgBouncer refuse a connection beyond their limits. */
+const fullStates: readonly unknown[] = ["53300", "08P01"];
+/** How long a flush waits for a probe, and how long none waits after that was in vain. */
+const flushWaitMs = { probe: 1000, pause: 30_000 };
 
 /** Probes until the signal is aborted, but not when idle: a serverless database may suspend. */
 export function probeWhileUsed(
@@ -29,16 +33,25 @@ export function probeWhileUsed(
 
 /**
  * Returns a function after which the pools of `role` use only the primary that the URL leads to
- * now. It rejects if that cannot be determined.
+ * now. It rejects if the URL leads nowhere. A full server or pooler must not stall the connections
+ * that it already has, so it is left to the periodic probes.
  */
 export function primaryFinder(url: string, role: ServerRole): () => Promise<void> {
-  return shared(async () => {
-    const server = await probePrimary(url, role).catch((error: unknown) => {
-      // A full server must not stall the connections that it has.
-      if (sqlStateOf(error) === tooManyConnections) return undefined;
+  let pausedUntil = 0;
+  const find = async (): Promise<"found" | "full"> => {
+    try {
+      const server = await probePrimary(url, role);
+      if (server !== undefined) role.leaveOthers(server);
+      return "found";
+    } catch (error) {
+      if (fullStates.includes(sqlStateOf(error))) return "full";
       throw error;
-    });
-    if (server !== undefined) role.leaveOthers(server);
+    }
+  };
+  return shared(async () => {
+    if (performance.now() < pausedUntil) return;
+    const outcome = await Promise.race([find(), delay(flushWaitMs.probe, "slow", { ref: false })]);
+    if (outcome === "slow") pausedUntil = performance.now() + flushWaitMs.pause;
   });
 }
 

@@ -4,9 +4,10 @@
 /**
  * Error classes not caused by a row: connection failures, conflicts, server resources and state,
  * operator actions and I/O. Also matches a demoted server and a dropped table. With 25P03 and
- * 25P04, the server has ended a session whose transaction took too long.
+ * 25P04, the server has ended a session whose transaction took too long. Triggers raise 55000
+ * for single rows.
  */
-const nonRowErrors = /^(?:08|28|40|53|55|57|58|25006|25P0[34]|42P01)/;
+const nonRowErrors = /^(?:08|28|40|53|55(?!000)|57|58|25006|25P0[34]|42P01)/;
 /** Errors that may also come after a commit: the connection is ended, or the server is failing. */
 const indeterminateErrors = /^(?:08|25P0[34]|57|58|XX)/;
 

@@ -1,6 +1,8 @@
 // How a flush makes sure that it writes to the current primary.
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, it } from "vitest";
-import { shared } from "../../../src/workers/postgres/primary-probe.js";
+import { primaryFinder, shared } from "../../../src/workers/postgres/primary-probe.js";
 import { ServerRole } from "../../../src/workers/postgres/server-role.js";
 
 it("shares a probe between concurrent flushes, but not one that has already begun", async () => {
@@ -35,4 +37,17 @@ it("leaves the connections to a former primary that the WAL stream still follows
   expect(role.isSuperseded(former, openedAt)).toBe(false);
   role.leaveOthers(promoted.server);
   expect([former, promoted].map((one) => role.isSuperseded(one, openedAt))).toEqual([true, false]);
+});
+
+it("lets flushes pass a pooler that queues new connections, but not a closed port", async () => {
+  const queued: Socket[] = [];
+  const pooler = createServer((socket) => queued.push(socket.on("error", () => undefined)));
+  await once(pooler.listen(0, "127.0.0.1"), "listening");
+  const url = `postgres://app@127.0.0.1:${(pooler.address() as AddressInfo).port}/shop`;
+  const find = primaryFinder(url, new ServerRole());
+  for (let flush = 0; flush < 3; flush++) await find();
+  expect(queued.length).toBeLessThanOrEqual(1);
+  for (const socket of queued) socket.destroy();
+  await once(pooler.close(), "close");
+  await expect(primaryFinder(url, new ServerRole())()).rejects.toThrow("ECONNREFUSED");
 });
