@@ -1,6 +1,7 @@
 // `cachectl status` prints an overview of the cluster. `cachectl health` prints one line and sets
 // the exit code, for scripts and container health checks.
 
+import { basename } from "node:path";
 import type { Command } from "commander";
 import { itemsFraction, poolFraction } from "../../src/model/memory/room.js";
 import { remedyFor } from "../../src/model/redis-rejections.js";
@@ -189,9 +190,11 @@ function setAsideTexts({ disks = [] }: ClusterStatus): string[] {
   return disks.flatMap(({ node, setAside }) =>
     setAside.map(({ path, bytes }) => {
       const quoted = /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+      // One export of several folders would take only the newest replica of each slot.
+      const file = `${node}-${basename(path)}.rdb`.replace(/[^\w.-]/g, "_");
       return [
         `Data set aside on ${node} (${sizeText(bytes)}). On that machine:`,
-        `  export   cachectl export rdb saved.rdb --from-data ${quoted}`,
+        `  export   cachectl export rdb ${file} --from-data ${quoted}`,
         `  discard  rm -r ${quoted}`,
         "It may be the only copy of its data, so export it before you discard it.",
       ].join("\n");

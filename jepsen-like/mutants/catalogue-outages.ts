@@ -136,6 +136,13 @@ export const outageMutants: readonly Mutant[] = [
     test: "test/server/node/set-aside.test.ts",
   },
   {
+    name: "soft-tags-outdate-other-items",
+    rule: "§C3 a soft invalidation discards no tag's mark beside unevictable items",
+    at: "soft-tags-spare-other-items",
+    change: valued("new Set<string>()"),
+    test: "test/data-safety/only-copies-tags.test.ts",
+  },
+  {
     name: "emptied-node-serves-alone",
     rule: "§11 a node that founded a cluster by accident stops serving",
     at: "accidental-cluster-stops",

@@ -18,6 +18,8 @@ export type Risk = {
   readonly isDurable: boolean;
   readonly items: ItemScope;
   readonly includesUnflushed: boolean;
+  /** Set if only the items of unavailable shards are at risk. */
+  readonly sparesServed?: boolean | undefined;
   /** The start of a sentence whose object is the data. */
   readonly effect: string;
   /** How to keep the items. */
@@ -74,6 +76,13 @@ export function settingsRisk(subject: Subject, next: NamespaceConfig): Risk | un
     return riskOf(subject, { effect, alternative: "import into another namespace instead" });
   }
   const items = newlyEvictable(config, next);
+  if (items === "none" && config.durable && !next.durable) {
+    return riskOf(subject, {
+      effect: `durable=false would end the recovery of namespace ${name}, and so discard`,
+      alternative: "wait until its shards are available",
+      sparesServed: true,
+    });
+  }
   return riskOf(subject, {
     effect: `eviction=${next.eviction} would let namespace ${name} evict`,
     alternative: "to make room instead, raise max_bytes",
@@ -101,19 +110,29 @@ function riskOf(
     config.import === "following" ? "none" : (details.items ?? unevictableScope(config));
   if (items === "none" && !includesUnflushed) return undefined;
   const isDurable = config.durable;
-  return { namespace: name, isDurable, items, includesUnflushed, effect, alternative };
+  const { sparesServed } = details;
+  return {
+    namespace: name,
+    isDurable,
+    items,
+    includesUnflushed,
+    sparesServed,
+    effect,
+    alternative,
+  };
 }
 
 /** Describes the loss and how to avoid it; undefined if there is certainly none. */
 export function lossText(risk: Risk, holdings: Holdings): string | undefined {
   const { isPartial } = holdings;
-  const describe = (count: number, noun: string, bound = ""): string | undefined => {
-    if (count > 0) return `${bound}${count} ${noun}${count === 1 ? "" : "s"}`;
+  const describe = (total: number, noun: string, bound = ""): string | undefined => {
+    if (total > 0) return `${bound}${total} ${noun}${total === 1 ? "" : "s"}`;
     return isPartial ? `any ${noun}s` : undefined;
   };
   const noun = risk.isDurable ? "durable item" : "unevictable item";
   const bound = risk.items === "all" ? "" : "up to ";
-  const items = risk.items === "none" ? undefined : describe(holdings.items, noun, bound);
+  const count = risk.sparesServed ? 0 : holdings.items;
+  const items = risk.items === "none" ? undefined : describe(count, noun, bound);
   const unflushed = risk.includesUnflushed
     ? describe(holdings.unflushed, "unflushed database write")
     : undefined;

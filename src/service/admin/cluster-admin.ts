@@ -107,9 +107,9 @@ export class ClusterAdmin {
     options: Pick<AdminChangeOptions, "deadline" | "dryRun">,
     done: (error: CacheError | undefined) => void,
   ): void {
-    const misplaced = this.#voterPlacementProblem(change);
-    if (misplaced !== undefined) {
-      done(new CacheError("CONFLICT", misplaced));
+    const problem = this.#awaitedJournalProblem(change) ?? this.#voterPlacementProblem(change);
+    if (problem !== undefined) {
+      done(new CacheError("CONFLICT", problem));
       return;
     }
     const critical = this.#quorumCriticalRegion(change);
@@ -137,6 +137,17 @@ export class ClusterAdmin {
           ),
         );
     });
+  }
+
+  /** With `journal=off`, a recovery awaits only the live nodes. */
+  #awaitedJournalProblem({ journal }: SettingsChange): string | undefined {
+    const { settings, shards } = this.#node.state;
+    if (journal !== "off" || settings.journal === "off") return undefined;
+    if (shards.every(({ recovery }) => recovery === undefined)) return undefined;
+    return (
+      "journal=off would give up the journals that recovering shards wait for; try again once " +
+      "they serve, or accept the loss with `cachectl namespace recover NAME`"
+    );
   }
 
   /** Whether the change moves home without declaring the current home region lost. */

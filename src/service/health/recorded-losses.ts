@@ -57,8 +57,9 @@ export function lostData(
     (loss) => isKnownLoss(loss) && wallMs - knownSince(loss) < reportedMs,
   );
   if (recent.length === 0) return [];
+  const backlogs = new Set(recent.flatMap((loss) => loss.backlogs ?? []));
   const valuable = [...state.namespaces.values()].filter(
-    (one) => isUnevictable(one.config) || mayHaveUnflushed(one),
+    (one) => isUnevictable(one.config) || mayHaveUnflushed(one) || backlogs.has(one.name),
   );
   const found = new Map<Cause, { names: Set<string>; shards: Set<number> }>();
   for (const loss of recent) {

@@ -30,8 +30,15 @@ const scratchShard = 0 as ShardId;
 /** @throws {CacheError} if the user may not read a namespace, or a shard stays unavailable */
 export async function exportCluster(cache: CacheClient, target: RdbExport): Promise<void> {
   const { signal } = target.options;
-  target.declare(await cache.admin.namespaces({ signal }));
+  const namespaces = await cache.admin.namespaces({ signal });
+  target.declare(namespaces);
   target.requireAllDeclared();
+  // Retries would not help, unlike for a shard that is recovering.
+  const closed = namespaces.find((one) => one.awaitsImport && target.names.includes(one.name));
+  if (closed !== undefined) {
+    const text = `namespace ${closed.name} awaits its import; choose others with --namespace`;
+    throw new CacheError("NOT_ENOUGH_REPLICAS", text);
+  }
   const engine = createCacheEngine();
   let deadline: number | undefined;
   for (let slot = 0; slot < slotCount; ) {

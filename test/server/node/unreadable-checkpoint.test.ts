@@ -11,7 +11,7 @@ import fs, {
 import files from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { setAsideAbandoned } from "../../../src/driver/shard/abandoned-replicas.js";
@@ -304,5 +304,6 @@ it("replicas that are set aside while the node runs can be exported", async () =
   const [path] = new OldCheckpoints(join(folder, "a")).folders("set-aside");
   const exported = await run(`export rdb ${join(folder, "saved.rdb")} --from-data ${path}`);
   expect(exported).toMatch(/sessions +3\n/);
-  await eventually(async () => expect(await run("status")).toContain(path));
+  const advice = `export rdb a-${basename(`${path}`)}.rdb --from-data ${path}`;
+  await eventually(async () => expect(await run("status")).toContain(advice));
 });

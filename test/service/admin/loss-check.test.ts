@@ -89,3 +89,17 @@ it("checks only newer clients and policies below cluster version 11", async () =
     expect(await site.outcomeOf("deleteNamespace", { name })).toBe("ok");
   }
 });
+
+it("lets no setting end the wait for absent journals unasked", async () => {
+  const site = new OnlyCopies({ nodes: 5, voters: 5 });
+  const holders = await site.fill("", ["durable"]);
+  const undo = { name: "durable", config: { durable: "false" } };
+  expect(await site.outcomeOf("setNamespace", { ...undo, dryRun: true })).toBe("ok");
+  killFirstShard(site);
+  site.stage.runFor(300_000);
+  expect(site.state.shards[0]?.recovery).toBeDefined();
+  expect(await site.outcomeOf("setNamespace", undo)).toBe(refused);
+  expect(await site.outcomeOf("setCluster", { settings: { journal: "off" } })).toBe("CONFLICT");
+  site.startAll();
+  expect(site.lost(holders)).toEqual([]);
+});

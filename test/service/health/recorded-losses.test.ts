@@ -49,6 +49,22 @@ function expectLoss(machine: Machine, text?: RegExp, at = 1000 * machine.index):
   expect(warnings(machine, at + hourMs)).toEqual([]);
 }
 
+it("names a namespace that has lost the backlog of an earlier write-behind", () => {
+  const machine = serving(11, { origin: "read_through", writePolicy: "write_behind" });
+  const { config, version } = machine.state.namespaces.get("jobs") ?? expect.unreachable();
+  const ended = { ...config, writePolicy: "cache" } as const;
+  machine.must({ kind: "set-namespace", name: "jobs", expectVersion: version, config: ended });
+  restartEmpty(machine);
+  const namespaces = new Map(
+    Array.from(machine.state.namespaces, ([name, one]) => [
+      name,
+      { ...one, mayHaveBacklog: false },
+    ]),
+  );
+  const found = lostData({ ...machine.state, namespaces } as never, 1000 * machine.index);
+  expect(found).toMatchObject([{ text: expect.stringContaining("namespace jobs") }]);
+});
+
 describe.each([10, 11])("at cluster version %i", (version) => {
   it.each([unevictable, { origin: "read_through", writePolicy: "write_behind" }])(
     "a shard that restarts empty names a namespace with %j",

@@ -179,7 +179,9 @@ export function lossMessages(state: ControlState): cache.v1.Loss.$Properties[] {
   return timedLosses(state).map((loss) => ({
     ...lossMessage(loss),
     time: loss.time ?? null,
-    unflushedNamespaces: isColdStart(loss) ? writeBehind : [],
+    unflushedNamespaces: isColdStart(loss)
+      ? [...new Set(writeBehind.concat(loss.backlogs ?? []))]
+      : [],
   }));
 }
 

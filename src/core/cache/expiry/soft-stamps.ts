@@ -102,6 +102,11 @@ export class SoftStamps implements SoftMarks {
     if (withTtl) this.expiringDistrusted = this.copiesDistrusted;
   }
 
+  /** Those of these distinct tags that cannot be recorded without discarding another. */
+  overflowOf(tags: readonly string[]): readonly string[] {
+    return tags.filter((tag) => !this.#tags.has(tag)).slice(tagsMax - this.#tags.size);
+  }
+
   recordGap(mark: SoftMark): void {
     this.newest = mark.sequence;
     this.gap = mark;

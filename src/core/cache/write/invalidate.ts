@@ -159,7 +159,17 @@ function hardRecords({ namespace: { id } }: Decision, tags: readonly string[]): 
   return tags.map((tag) => ({ kind: "invalidate-tag", namespace: id, tag }));
 }
 
-/** Makes the items with these tags stale, or all items of the namespace if there are none. */
-function softRecords({ namespace: { id } }: Decision, tags: readonly string[]): DataRecord[] {
-  return (tags.length === 0 ? [""] : tags).map((tag) => ({ kind: "soften", namespace: id, tag }));
+/**
+ * Makes the items with these tags stale, or all items of the namespace if there are none. A
+ * discarded mark outdates every older tagged item, so beside unevictable items, a tag that does not
+ * fit is invalidated hard.
+ */
+function softRecords({ namespace }: Decision, tags: readonly string[]): DataRecord[] {
+  const { id, evicts, isVolatile, persistentBytes, waiting } = namespace;
+  const mayPin = !evicts || (isVolatile && (persistentBytes > 0 || waiting !== undefined));
+  // ⚑ soft-tags-spare-other-items
+  const hard = new Set(mayPin ? namespace.soft.overflowOf(tags) : []);
+  return (tags.length === 0 ? [""] : tags).map((tag) => {
+    return { kind: hard.has(tag) ? "invalidate-tag" : "soften", namespace: id, tag };
+  });
 }

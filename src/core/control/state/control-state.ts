@@ -179,6 +179,8 @@ const loss = struct({
   time: omittable(since(11, optional(double()), undefined), undefined),
   /** When the former primary reported lost writes, which may be much later. */
   countedAt: omittable(since(11, optional(double()), undefined), undefined),
+  /** The namespaces that then had unflushed changes from an earlier `write_behind`, if any. */
+  backlogs: omittable(since(11, optional(list(text())), undefined), undefined),
   /** Set if this node has deleted a checkpoint with items of `staleIn`, for its space. */
   deletedOn: omittable(since(11, optional(text<NodeId>()), undefined), undefined),
 });

@@ -215,8 +215,15 @@ export class Draft {
   }
 
   addLoss(loss: LossRecord): void {
-    const isTimed = this.clusterVersion >= introducedIn.lossTimes;
-    this.#losses.push(isTimed ? { ...loss, time: this.time } : loss);
+    if (this.clusterVersion < introducedIn.lossTimes) {
+      this.#losses.push(loss);
+      return;
+    }
+    // A shard that has lost its backlog reports none, which soon clears the flag.
+    const backlogs = [...this.namespaces.values()].flatMap((one) =>
+      one.mayHaveBacklog ? one.name : [],
+    );
+    this.#losses.push({ ...loss, time: this.time, ...(backlogs.length > 0 && { backlogs }) });
   }
 
   replaceLoss(index: number, loss: LossRecord): void {
