@@ -30,6 +30,7 @@ jobs:
             soak,
             releases,
             slow,
+            keyv,
             postgres,
             image,
             demos,

@@ -69,7 +69,6 @@ import { ReplicaAdmin } from "./replica-admin.js";
 import { type SettingValues, settingStrings } from "./setting-values.js";
 import { UserAdmin } from "./user-admin.js";
 
-type FlushOptions = LossOptions & { readonly wait?: boolean | undefined };
 type HistoryOptions = AdminOptions & { readonly afterIndex?: number | undefined };
 
 /** Milliseconds for an inspection of an origin. */
@@ -373,8 +372,14 @@ export class AdminClient {
    * time
    */
   flushNamespace(name: string, options?: AdminOptions): Promise<ChangeView>;
-  flushNamespace(name: string, options?: FlushOptions): Promise<ChangeView>;
-  async flushNamespace(name: string, options: FlushOptions = {}): Promise<ChangeView> {
+  flushNamespace(
+    name: string,
+    options?: LossOptions & { readonly wait?: boolean | undefined },
+  ): Promise<ChangeView>;
+  async flushNamespace(
+    name: string,
+    options: LossOptions & { readonly wait?: boolean | undefined } = {},
+  ): Promise<ChangeView> {
     const { now, settings } = this.#deps;
     const deadline = now() + checkedTimeout(options, settings);
     const change = await this.#calls.lossyChange(admin.flushNamespace, { name }, options);

@@ -4,8 +4,8 @@ import { quoteRounded } from "../../base/exact-numbers.js";
 import type { Codec } from "../codec.js";
 import { invalid } from "./fetch-error.js";
 import { checkWellFormed } from "./fetch-fields.js";
+import { fromUtf8, utf8 } from "./proto-bytes.js";
 
-const encoder = new TextEncoder();
 // By default, a decoder drops a leading byte order mark.
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -18,7 +18,7 @@ export const bytes: Codec<Uint8Array> = {
 /** A codec for strings, stored as UTF-8. */
 export const text: Codec<string> = {
   encode: (value) => {
-    if (typeof value === "string") return encoder.encode(checkWellFormed("value", value));
+    if (typeof value === "string") return utf8.encode(checkWellFormed("value", value));
     throw invalid(`expected a string, not ${typeof value}`);
   },
   decode: (stored) => decoder.decode(stored),
@@ -32,10 +32,10 @@ export function json<Value>(): Codec<Value> {
   return {
     encode: (value) => {
       const serialized = JSON.stringify(value) as string | undefined;
-      if (serialized !== undefined) return encoder.encode(serialized);
+      if (serialized !== undefined) return utf8.encode(serialized);
       throw invalid(`cannot serialize ${typeof value} as JSON`);
     },
-    decode: (stored) => JSON.parse(quoteRounded(new TextDecoder().decode(stored))) as Value,
+    decode: (stored) => JSON.parse(quoteRounded(fromUtf8.decode(stored))) as Value,
   };
 }
 

@@ -6,6 +6,7 @@ import type { Key, Ttl } from "../item-fields.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import { invalid } from "./fetch-error.js";
 import type { ProtoField } from "./proto-bytes.js";
+import { utf8 } from "./proto-bytes.js";
 
 const concerns: readonly unknown[] = [undefined, "async", "coherent", "insync"];
 // Importing model/limits.ts would bundle all limits. The conformance suite checks these.
@@ -80,7 +81,7 @@ export function checkTags(tags: readonly string[], countMax = tagsPerItemMax): r
   }
   if (tags.length > countMax) throw invalid(`an item has at most ${countMax} tags`);
   for (const tag of tags) {
-    const { length } = new TextEncoder().encode(checkWellFormed("a tag", tag));
+    const { length } = utf8.encode(checkWellFormed("a tag", tag));
     if (length < 1 || length > tagBytesMax) {
       throw invalid(`a tag has ${length} bytes; expected 1 to ${tagBytesMax}`);
     }

@@ -7,6 +7,7 @@ import { slotOf } from "../../model/slot.js";
 import { SlotSequences } from "../../model/slot-sequences.js";
 import type { Key } from "../item-fields.js";
 import type { ProtoField, ProtoMessage } from "./proto-bytes.js";
+import { utf8 } from "./proto-bytes.js";
 
 const anyReplica: ProtoField = [pb.GetRequest_readMode, pb.ReadMode_ANY];
 
@@ -38,5 +39,5 @@ export class OwnWrites extends SlotSequences {
 }
 
 function slotOfKey(key: Key): Slot {
-  return slotOf(typeof key === "string" ? new TextEncoder().encode(key) : key);
+  return slotOf(typeof key === "string" ? utf8.encode(key) : key);
 }

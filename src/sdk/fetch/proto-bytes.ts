@@ -1,8 +1,8 @@
 // A minimal Protocol Buffers encoder and decoder that addresses fields by number. It keeps the
 // generated code out of the `holdfast/fetch` bundle.
 
-const utf8 = new TextEncoder();
-const fromUtf8 = new TextDecoder();
+export const utf8 = new TextEncoder();
+export const fromUtf8 = new TextDecoder();
 const varintKind = 0;
 const fixed64Kind = 1;
 const bytesKind = 2;

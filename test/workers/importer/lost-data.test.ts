@@ -17,7 +17,8 @@ async function cutOver(settings?: string, flags?: readonly string[]): Promise<Mi
   const stage = await MigrationStage.start(settings, flags);
   await stage.redis.mset(sessions.flatMap((key) => [key, "ada"]));
   await stage.redis.rpush("jobs", ...names("job", 1000));
-  await stage.cutOver();
+  // The source would keep the keys that an evicting namespace may not.
+  await stage.cutOver(settings?.includes("eviction=adaptive") ? " --yes" : "");
   return stage;
 }
 

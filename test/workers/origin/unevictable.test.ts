@@ -81,7 +81,7 @@ describe.skipIf(postgresBinDir() === undefined)("a mapping into an unevictable n
     await eventually(() => expect(items.get("1")).rejects.toMatchObject({ message: advice }));
     expect(worker.status()).toMatchObject({ state: "failing", trouble: advice });
     expect(await items.get("session")).toBe("Ada");
-    await cache.admin.setNamespace("loaded", { eviction: "lru" });
+    await cache.admin.setNamespace("loaded", { eviction: "lru" }, { acceptLoss: true });
     await eventually(() => expect(worker.status()).toMatchObject({ isReady: true }));
     await eventually(async () => expect(await items.get("session")).toBeUndefined());
   });
