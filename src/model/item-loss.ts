@@ -66,8 +66,8 @@ export function settingsRisk(subject: Subject, next: NamespaceConfig): Risk | un
     return riskOf(subject, {
       effect: `write_policy=write_behind would empty namespace ${name}, and so discard`,
       alternative:
-        `${saveFirst}, and \`cachectl import --include-origins\` restores them ` +
-        "after the change",
+        "use a new namespace, or run `cachectl export rdb` first: `cachectl import " +
+        "--include-origins` then restores strings, without their tags, but no collections",
     });
   }
   const isImporting = ["following", "switched", "returning"].includes(config.import);

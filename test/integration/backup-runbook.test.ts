@@ -74,6 +74,9 @@ it("backs up and restores a cluster as documented", async () => {
     if (program === "holdfast") {
       await start(...argv);
       await expectOutput(/^healthy/, "health");
+      expect((await attempt("export", "rdb", join(folder, "early.rdb"))).err).toMatch(
+        /sessions awaits its import/,
+      );
       continue;
     }
     const args = [programs.cachectl, ...argv, "--endpoints", address, "--timeout", "60s"];

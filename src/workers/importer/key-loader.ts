@@ -202,8 +202,10 @@ export class KeyLoader implements Disposable {
   async #write(source: SourceKey, checks: WriteChecks): Promise<WriteOutcome | "conflict"> {
     const { key, target } = source;
     const { writer, config, checksConflicts } = target;
-    const content = await source.read();
-    if (content === undefined || hasExpired(content)) return "empty";
+    const read = await source.read();
+    if (read === undefined || hasExpired(read)) return "empty";
+    // Write-behind rejects tags, which must not cost the value.
+    const content = config.writePolicy === "write_behind" ? { ...read, tags: [] } : read;
     if (await this.#storeAsLoaded(source, content)) return "written";
     const mode = this.#deps.existing === "replace" ? "replace" : "if-absent";
     const hasDefaultTtl = config.ttlDefaultMs > 0 && content.expiresAt === undefined;

@@ -121,6 +121,19 @@ it("restores a session that a slow request saved after it had expired", async ()
   expect(await itemsOf("items").get("sess:id")).toContain("cookie");
 });
 
+it("restores tagged strings after a change to write-behind, and reports collections", async () => {
+  await create("items", "eviction=none redis_db=2");
+  await itemsOf("items").set("cart", "books", { tags: ["user:1"] });
+  await cluster.first.client({ db: 2 }).hset("hash", "field", "value");
+  await run(`export rdb ${file} -n items`);
+  const change = `namespace set items ${behind} --wait`;
+  expect((await cluster.attempt(change)).err).toContain("but no collections");
+  await run(`${change} --yes`);
+  const { reports } = await restoreAfter(hour, { includeOrigins: true });
+  expect(reports).toMatchObject([{ copied: 1, skipped: 1 }]);
+  expect(await itemsOf("items").get("cart")).toBe("books");
+});
+
 it("treats an export of release 0.5.0 as old", async () => {
   const released = join(import.meta.dirname, "../../compat/5f0366c/export.rdb");
   expect(await run(`import ${released}`)).toMatch(/default: omitted 1 key older.*unknown age/s);

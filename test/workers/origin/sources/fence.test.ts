@@ -25,6 +25,10 @@ it.each(["25P03", "25P04"])("treats the error %s as a lost connection", (code) =
   expect(judgments).toEqual([false, false, false]);
 });
 
+it("blames a trigger's 55000 on its row, but not a lock timeout", () => {
+  expect(["55000", "55P03"].map((code) => isRowError({ code }))).toEqual([true, false]);
+});
+
 describe.skipIf(postgresBinDir() === undefined)("the fence", () => {
   let postgres: TestPostgres;
   let database: Database;
