@@ -43,6 +43,24 @@ export function parseDuration(text: string): number | undefined {
   return Number.isSafeInteger(ms) ? ms : undefined;
 }
 
+/**
+ * Like {@link parseDuration}, for what people type. It rejects "3600", which usually means seconds,
+ * and "1M", which may mean a month. Zero needs no unit.
+ */
+export function parseDurationWithUnit(text: string): number | undefined {
+  const ms = parseDuration(text);
+  return ms && /^[\d.\s]+M?\s*$/.test(text) ? undefined : ms;
+}
+
+/** Why {@link parseDurationWithUnit} rejects a text, to follow the name of an option. */
+export function durationProblem(text: string): string {
+  const [, number, month] = /^\s*([\d.]+)\s*(M?)\s*$/.exec(text) ?? [];
+  const given = JSON.stringify(text);
+  if (number === undefined) return `must be a duration such as "10m", not ${given}`;
+  if (month) return `${given} is ambiguous; write "${number}m" for minutes, or use days`;
+  return `${given} needs a unit, such as "${number}s" or "${number}ms"`;
+}
+
 /** A size in the largest unit that needs no rounding. */
 export function formatSize(bytes: number): string {
   return formatQuantity(bytes, ["tb", "gb", "mb", "kb"], sizeUnits);

@@ -1,7 +1,12 @@
 // Parsing of human-readable sizes and durations.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parseDuration, parseSize } from "../../src/model/quantity.js";
+import {
+  durationProblem,
+  parseDuration,
+  parseDurationWithUnit,
+  parseSize,
+} from "../../src/model/quantity.js";
 
 describe("sizes", () => {
   it("are powers of 1024, in any case, with or without a space or a fraction", () => {
@@ -45,6 +50,22 @@ describe("durations", () => {
     expect(parseDuration("2h")).toBe(7_200_000);
     expect(parseDuration("1d")).toBe(86_400_000);
     expect(parseDuration("0.5s")).toBe(500);
+  });
+
+  it("need an unambiguous unit where people type them, except for zero", () => {
+    const legal = ["0", "0s", "500ms", "500MS", "10m", "1H30M", " 2 h "];
+    expect(legal.map(parseDurationWithUnit)).toEqual([
+      0, 0, 500, 500, 600_000, 5_400_000, 7_200_000,
+    ]);
+    const problems = {
+      "3600": '"3600" needs a unit, such as "3600s" or "3600ms"',
+      " 1.0 ": '" 1.0 " needs a unit, such as "1.0s" or "1.0ms"',
+      "1M": '"1M" is ambiguous; write "1m" for minutes, or use days',
+      "1w": 'must be a duration such as "10m", not "1w"',
+    };
+    for (const [text, problem] of Object.entries(problems)) {
+      expect([parseDurationWithUnit(text), durationProblem(text)]).toEqual([undefined, problem]);
+    }
   });
 
   it("can combine units", () => {
