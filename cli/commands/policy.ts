@@ -83,7 +83,7 @@ async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Pro
   if (options.dryRun) {
     return context.emit({ dryRun: true, changes }, () => dryRunText(colours, changes));
   }
-  const confirmed = { ...options, acceptLoss, preview: changes };
+  const confirmed = { prune: options.prune, force: options.force, acceptLoss, preview: changes };
   const applied =
     changes.length === 0
       ? undefined

@@ -5,6 +5,7 @@
 import { CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
 import { CachedSession, type Invalidation, type Session } from "./query/drizzle-session.js";
+import { checkCacheOptions } from "./query/query-options.js";
 import type { QueryCacheOptions } from "./query/query-types.js";
 
 export type { CacheSource } from "./item-source.js";
@@ -40,6 +41,7 @@ export function holdfastCache<Db extends { readonly _: unknown }>(
   db: Db,
   options: QueryCacheOptions = {},
 ): Db {
+  checkCacheOptions(options);
   const database = (db ?? {}) as unknown as Database;
   database.$cache = { invalidate: wrap(cache, database, options) };
   if (database.$primary !== undefined && database.$replicas === undefined) {

@@ -4,6 +4,8 @@
 import { EventEmitter } from "node:events";
 import { invalidatesOnFailure } from "../sdk/call-options.js";
 import { CacheError, type Key, type NamespaceClient } from "../sdk/index.js";
+import type { OptionNames } from "../sdk/option-names.js";
+import { checkOptions } from "../sdk/unknown-options.js";
 import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
@@ -54,6 +56,13 @@ export type KeyvHoldfastOptions = {
   readonly keyv5Keys?: boolean | undefined;
 };
 
+const optionNames: OptionNames<KeyvHoldfastOptions> = {
+  namespace: true,
+  throwOnErrors: true,
+  deserialize: true,
+  keyv5Keys: true,
+};
+
 /** One entry of `setMany`. */
 export type KeyvItem = {
   readonly key: string;
@@ -89,6 +98,7 @@ export class KeyvHoldfast extends EventEmitter {
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option has the wrong type */
   constructor(cache: CacheSource, options: KeyvHoldfastOptions = {}) {
     super();
+    checkOptions("KeyvHoldfast", options, optionNames);
     const { namespace = "default", deserialize, keyv5Keys } = options;
     if (deserialize !== undefined && typeof deserialize !== "function") {
       throw new CacheError("INVALID_ARGUMENT", "deserialize must be a function");

@@ -15,6 +15,7 @@ import {
 import { ReserveHooks } from "./query/kysely-hooks.js";
 import { watchPinning, watchPools, withCache, withDialectCache } from "./query/kysely-pools.js";
 import type { QueryCache } from "./query/query-cache.js";
+import { checkCacheOptions } from "./query/query-options.js";
 import type { QueryCacheOptions, QueryOptions } from "./query/query-types.js";
 
 export type { CacheSource } from "./item-source.js";
@@ -92,6 +93,7 @@ export function holdfastCache<Dialect extends KyselyDialect>(
   dialect: Dialect,
   options: QueryCacheOptions = {},
 ): Dialect {
+  checkCacheOptions(options);
   const wrapped: KyselyDialect = {
     createDriver: () => new CachedDriver(cache, dialect.createDriver() as Driver, options),
     createQueryCompiler: () => watchCompiler(dialect.createQueryCompiler() as Compiler),

@@ -3,6 +3,8 @@
 
 import { isIPv6 } from "node:net";
 import type { Key, LimitOptions, LimitResult } from "../sdk/index.js";
+import type { OptionNames } from "../sdk/option-names.js";
+import { checkOptions } from "../sdk/unknown-options.js";
 
 /** The part of a namespace client that the limiter uses. */
 type Limits = { limit(key: Key, options: LimitOptions): Promise<LimitResult> };
@@ -39,6 +41,15 @@ export type RateLimitOptions<Request extends LimitedRequest> = Pick<
   readonly strict?: boolean | undefined;
 };
 
+const optionNames: OptionNames<RateLimitOptions<LimitedRequest>> = {
+  max: true,
+  per: true,
+  timeoutMs: true,
+  name: true,
+  key: true,
+  strict: true,
+};
+
 /** Milliseconds that a request waits for the cache by default. */
 const defaultTimeoutMs = 1000;
 /** Errors that are not transient. */
@@ -56,6 +67,7 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   limits: Limits,
   options: RateLimitOptions<Request>,
 ): (request: Request, answer: object, next: (error?: Error) => void) => void {
+  checkOptions("rateLimit", options, optionNames);
   const { max, per, timeoutMs = defaultTimeoutMs, strict = false } = options;
   const keyOf = options.key ?? (({ ip }: Request) => networkOf(ip || "unknown"));
   const prefix = `${options.name ?? `${max}/${per}`}:`;

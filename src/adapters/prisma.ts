@@ -19,6 +19,7 @@ import {
 } from "./query/prisma-transactions.js";
 import { QueryCache, writesOf } from "./query/query-cache.js";
 import type { Load } from "./query/query-load.js";
+import { checkCacheOptions } from "./query/query-options.js";
 import type { QueryCacheOptions, ReadQuery, Write } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
 import { classify, truncateName } from "./query/sql-lexer.js";
@@ -97,6 +98,7 @@ export function holdfastCache(
   cache: CacheSource | Cache,
   options: QueryCacheOptions = {},
 ): PrismaExtension {
+  checkCacheOptions(options);
   const extend = (client: Client): unknown => {
     const cached = new CachedClient(cache, client, options);
     const warnOfDiversion = (): void => {

@@ -4,6 +4,8 @@ import type { EventEmitter } from "node:events";
 import { CacheError, json, type Lookup, type NamespaceClient, type Ttl } from "../sdk/index.js";
 import type { OriginRules } from "../sdk/map/namespace-rules.js";
 import { nextTick } from "../sdk/next-tick.js";
+import type { OptionNames } from "../sdk/option-names.js";
+import { checkOptions } from "../sdk/unknown-options.js";
 import { type CacheSource, ItemSource, isUnavailable } from "./item-source.js";
 import { keyBatches, mayHaveOnlyCopies } from "./key-range.js";
 import {
@@ -35,6 +37,8 @@ type SessionFactory = { createSession(request: object, data: object): object };
 type Items = NamespaceClient<StoredSession>;
 type Done<Result = void> = (error?: unknown, result?: Result) => void;
 
+const optionNames: OptionNames<SessionStoreOptions> = { namespace: true, prefix: true, ttl: true };
+
 /** Milliseconds between checks for the cluster's recovery. */
 const probeMs = 500;
 
@@ -57,6 +61,7 @@ class Sessions {
   readonly #versions = new WeakMap<object, { readonly id: string; readonly version: number }>();
 
   constructor(cache: CacheSource, options: SessionStoreOptions) {
+    checkOptions("sessionStore", options, optionNames);
     const { namespace = "default", prefix = "sess:", ttl = "1d" } = options;
     const settings = "eviction=none write_concern=insync";
     this.#source = new ItemSource(cache, { namespace, codec: json<StoredSession>(), settings });

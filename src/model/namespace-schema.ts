@@ -1,6 +1,7 @@
 // Parses and checks namespace configs: API names, units, ranges and clear errors (PROTOCOL §C2).
 // The command line, the admin API and the control state all use these checks.
 
+import { nearestName } from "../base/spelling.js";
 import { limits } from "./limits.js";
 import {
   defaultNamespaceConfig,
@@ -309,32 +310,11 @@ function rangeText(setting: NamespaceSetting): string {
 }
 
 function unknownField(name: string): string {
-  let nearest = "";
-  let best = 4;
-  for (const candidate of namespaceFieldNames) {
-    const distance = editDistance(name.slice(0, 64), candidate);
-    if (distance < best) {
-      best = distance;
-      nearest = candidate;
-    }
-  }
-  nearest = namespaceFieldNames.find((one) => one.startsWith(`${name}_`)) ?? nearest;
-  if (nearest !== "") return `unknown field ${quote(name)} (did you mean ${nearest}?)`;
+  const nearest =
+    namespaceFieldNames.find((one) => one.startsWith(`${name}_`)) ??
+    nearestName(name, namespaceFieldNames, 3);
+  if (nearest !== undefined) return `unknown field ${quote(name)} (did you mean ${nearest}?)`;
   return `unknown field ${quote(name)}; valid fields are ${namespaceFieldNames.join(", ")}`;
-}
-
-/** The Levenshtein distance between two strings. */
-function editDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const replaced = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(replaced, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] ?? 0;
 }
 
 function quote(value: unknown): string {

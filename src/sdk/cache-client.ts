@@ -19,7 +19,7 @@ import { dataBackoff, RetryBudget, slowBackoff } from "./call/retry-policy.js";
 import { SecureChannels } from "./call/secure-channel.js";
 import { Turn } from "./call/turn.js";
 import { VerifiedPool } from "./call/verified-pool.js";
-import { bytes, type Codec } from "./codec.js";
+import { type Codec, codecOf } from "./codec.js";
 import { type ClientEvents, type ClientStatus, Events } from "./events.js";
 import { type ClientDeps, namespaceClient } from "./failover/failover-namespace.js";
 import { RegionFailover } from "./failover/region-failover.js";
@@ -31,6 +31,7 @@ import { MeasuredRegion, pingMs } from "./map/measured-region.js";
 import { Router } from "./map/router.js";
 import type { ClusterMap, ShardView } from "./map/shard-view.js";
 import { TopologyWatcher } from "./map/topology.js";
+import { checkMethodOptions } from "./method-options.js";
 import type { NamespaceClient } from "./namespace-client.js";
 import { HotKeys, hotTickMs } from "./near/hot-keys.js";
 import { KeyWatches } from "./near/key-watches.js";
@@ -53,6 +54,7 @@ import { sharedClient, sharingKeyOf } from "./shared-clients.js";
 import { invalidateEverywhere } from "./tags-everywhere.js";
 import { CallWatch } from "./telemetry/call-watch.js";
 import { Telemetry } from "./telemetry/telemetry.js";
+import { checkOptions } from "./unknown-options.js";
 
 const turn = new Turn();
 const now = (): number => turn.now();
@@ -313,7 +315,9 @@ export class CacheClient implements AsyncDisposable {
    * cluster may still be starting. Default: true
    * @throws {CacheError} NO_PRIMARY if no endpoint is reachable
    */
-  async start({ retry = true }: { readonly retry?: boolean | undefined } = {}): Promise<void> {
+  async start(options: { readonly retry?: boolean | undefined } = {}): Promise<void> {
+    checkOptions("start", options, { retry: true });
+    const { retry = true } = options;
     const { timeoutMs, lazy } = this.#settings;
     if (lazy) return this.#startLazily();
     const fetching = retry
@@ -500,9 +504,7 @@ export class CacheClient implements AsyncDisposable {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    // JavaScript callers may pass options without a codec.
-    if (options?.codec === undefined) return namespaceClient(name, bytes, this.#deps);
-    return namespaceClient(name, options.codec, this.#deps);
+    return namespaceClient(name, codecOf(options), this.#deps);
   }
 
   /**
@@ -513,6 +515,7 @@ export class CacheClient implements AsyncDisposable {
    * @throws {CacheError} INDETERMINATE if the invalidation may be partial; repeat the call
    */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
+    checkMethodOptions("invalidateTags", options);
     checkInvalidateOptions(options);
     tagList(tags, Number.POSITIVE_INFINITY);
     const { timeoutMs = this.#settings.timeoutMs, signal } = options;
@@ -581,8 +584,10 @@ export class CacheClient implements AsyncDisposable {
  * @throws {CacheError} INVALID_ARGUMENT if an option is invalid
  * @throws {CacheError} NO_PRIMARY if no endpoint is reachable
  */
-export function connect(options: ConnectOptions = {}): Promise<CacheClient> {
-  const name = typeof options === "object" && options !== null ? sharingKeyOf(options) : undefined;
+export async function connect(options: ConnectOptions = {}): Promise<CacheClient> {
+  // A shared client would otherwise hide an invalid option that its key omits.
+  resolveOptions(options);
+  const name = sharingKeyOf(options);
   const connectOne = () => connectClient(options);
   return name === undefined ? connectOne() : sharedClient(name, connectOne);
 }

@@ -3,7 +3,6 @@
 
 import { type CacheError, invalid } from "../model/cache-error.js";
 import { notify } from "./events.js";
-import type { OptionNames } from "./unknown-options.js";
 
 /** Options of a single operation. */
 export type CallOptions = {
@@ -20,12 +19,6 @@ export type CallOptions = {
 
 /** The default for omitted options; it needs no validation. */
 export const noOptions: CallOptions = {};
-
-export const callOptionNames: OptionNames<CallOptions> = {
-  timeoutMs: true,
-  signal: true,
-  onRetry: true,
-};
 
 /**
  * The caller's timeout. A value that is not a number would never expire.

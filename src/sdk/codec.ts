@@ -5,6 +5,7 @@ import { fromUtf8, utf8 } from "../base/bytes.js";
 import { quoteRounded } from "../base/exact-numbers.js";
 import { assertValid, textProblem } from "../model/argument-check.js";
 import { invalid } from "../model/cache-error.js";
+import { checkOptions } from "./unknown-options.js";
 
 /** Serializes values of one type to bytes and back. */
 export type Codec<Value> = {
@@ -46,6 +47,17 @@ export const text: Codec<string> = {
 export function json<Value>(): Codec<Value> {
   // Always the same object: the near cache distinguishes codecs by identity.
   return anyJson as Codec<Value>;
+}
+
+/**
+ * The codec in the options of `namespace`.
+ * @throws {CacheError} INVALID_ARGUMENT if they have another option
+ */
+export function codecOf<Value>(
+  options: { readonly codec: Codec<Value> } | undefined,
+): Codec<Value> {
+  checkOptions("namespace", options ?? {}, { codec: true });
+  return options?.codec ?? (bytes as unknown as Codec<Value>);
 }
 
 /** Whether the codec creates new bytes for every value, so that no caller can change them later. */

@@ -6,6 +6,7 @@
 import * as zlib from "node:zlib";
 import { CacheError, invalid } from "../model/cache-error.js";
 import { type Codec, exactVariants } from "./codec.js";
+import { checkOptions } from "./unknown-options.js";
 
 /** A compression algorithm. `zstd` requires Node.js 22.15 or newer in all readers and writers. */
 export type CompressionAlgorithm = "brotli" | "deflate" | "zstd";
@@ -73,6 +74,7 @@ export function compressed<Value>(
   codec: Codec<Value>,
   options: CompressionOptions = {},
 ): Codec<Value> {
+  checkOptions("compressed", options, { algorithm: true, minBytes: true, maxBytes: true });
   const {
     algorithm = "brotli",
     minBytes = defaults.minBytes,

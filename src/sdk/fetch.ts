@@ -4,6 +4,7 @@
 import type { Codec } from "./codec.js";
 import { FetchCalls, type FetchOptions } from "./fetch/fetch-calls.js";
 import { bytes } from "./fetch/fetch-codecs.js";
+import { checkOptions } from "./fetch/fetch-fields.js";
 import { FetchInvalidation } from "./fetch/fetch-invalidation.js";
 import { FetchNamespace } from "./fetch/fetch-namespace.js";
 import type { InvalidateOptions } from "./invalidator.js";
@@ -16,12 +17,11 @@ export type { Codec, TextFor } from "./codec.js";
 export type { FetchOptions } from "./fetch/fetch-calls.js";
 export { bytes, json, text } from "./fetch/fetch-codecs.js";
 export { CacheError } from "./fetch/fetch-error.js";
-export type { FetchNamespace } from "./fetch/fetch-namespace.js";
+export type { FetchNamespace, SetOptions } from "./fetch/fetch-namespace.js";
 export type { InvalidateOptions } from "./invalidator.js";
 export type { Key, Ttl } from "./item-fields.js";
 export type { LoadContext, Loader, LoadOptions, LoadStatus } from "./load/load-options.js";
 export type { Receipt, ShardReceipt } from "./receipt.js";
-export type { SetOptions } from "./set-fields.js";
 export { tagHeaders } from "./tag-headers.js";
 
 /** An HTTP client of one cluster. It holds no connections, so it needs no closing. */
@@ -41,6 +41,7 @@ export class FetchCache {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): FetchNamespace<Value> | FetchNamespace<Uint8Array> {
+    checkOptions("namespace", options ?? {}, { codec: true });
     if (options?.codec === undefined) return new FetchNamespace(name, bytes, this.#calls);
     return new FetchNamespace(name, options.codec, this.#calls);
   }

@@ -46,12 +46,7 @@ import {
 import { decodeKey, firstPageRequest, type KeysOptions } from "./key-scanner.js";
 import { BatchLoads } from "./load/batch-loads.js";
 import { type Claim, nearbyClaim } from "./load/load-operations.js";
-import {
-  type Loader,
-  type LoadOptions,
-  loadOptionNames,
-  type ManyLoader,
-} from "./load/load-options.js";
+import type { Loader, LoadOptions, ManyLoader } from "./load/load-options.js";
 import { Loads, withStatus } from "./load/loads.js";
 import { readForLoader } from "./load/nested-read.js";
 import { currentLoader, type RunningLoader } from "./load/running-loads.js";
@@ -60,12 +55,13 @@ import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { ReadPolicy } from "./map/read-policy.js";
 import type { SeenSlots } from "./map/seen-slots.js";
 import type { ClusterMap } from "./map/shard-view.js";
+import { checkMethodOptions, rejectUnknown } from "./method-options.js";
 import type { NamespaceDeps } from "./namespace-deps.js";
 import type { HotNamespace } from "./near/hot-keys.js";
 import { type CachedItem, NearReader } from "./near/near-reader.js";
 import { avoidingTags } from "./outage/tag-checked-read.js";
 import { fallbackTtlOf, freshnessOf, requestedMode } from "./read-freshness.js";
-import { type GetOptions, getOptionNames, loaderOption, type ReadOptions } from "./read-options.js";
+import { type GetOptions, loaderOption, type ReadOptions } from "./read-options.js";
 import type { Receipt } from "./receipt.js";
 import { resetOnLoss, trackInSession } from "./session-reads.js";
 import {
@@ -73,11 +69,8 @@ import {
   hasCondition,
   loadStampOf,
   type SetOptions,
-  setOptionNames,
   type WriteOptions,
-  writeOptionNames,
 } from "./set-fields.js";
-import { warnUnknownOptions } from "./unknown-options.js";
 import { dropReloadable, isUnstorable, withOldValueOutcome } from "./unusable-values.js";
 
 export type { GetOptions };
@@ -91,8 +84,6 @@ export type IncrementResult = {
   readonly version: number;
   readonly ttlMs: number | undefined;
 };
-
-const incrementOptionNames = { ...writeOptionNames, initial: true };
 
 /**
  * Reads and writes the items of one namespace. Methods reject only with {@link CacheError}, except
@@ -151,8 +142,7 @@ export class NamespaceClient<Value> {
 
   /** Returns the value of a key, or undefined on a miss. */
   get(key: Key, options: GetOptions = noOptions): Promise<Value | undefined> {
-    if (options !== noOptions) warnUnknownOptions("get", options, getOptionNames);
-    return this.#get(key, options);
+    return rejectUnknown("get", options) ?? this.#get(key, options);
   }
 
   /** Private, so that instrumented subclasses do not count internal reads as separate calls. */
@@ -168,7 +158,8 @@ export class NamespaceClient<Value> {
 
   /** Like {@link get}, but also returns the item's version, age and remaining TTL. */
   lookup(key: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
-    if (options !== noOptions) warnUnknownOptions("get", options, getOptionNames);
+    const rejected = rejectUnknown("lookup", options);
+    if (rejected !== undefined) return rejected;
     const loader = currentLoader();
     if (loader !== undefined) return this.#readInLoader(loader, key, options);
     return this.#lookup(key, options);
@@ -195,7 +186,8 @@ export class NamespaceClient<Value> {
 
   /** Returns the values in key order, with undefined for misses. Rejects if any read fails. */
   getMany(keys: readonly Key[], options: GetOptions = noOptions): Promise<(Value | undefined)[]> {
-    if (options !== noOptions) warnUnknownOptions("get", options, getOptionNames);
+    const rejected = rejectUnknown("getMany", options);
+    if (rejected !== undefined) return rejected;
     return inBatches(keys, (batch) => Promise.all(batch.map((key) => this.#get(key, options))));
   }
 
@@ -216,11 +208,12 @@ export class NamespaceClient<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value> = noOptions,
   ): Promise<Value | undefined> {
-    if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadOptionNames);
+    const rejected = rejectUnknown("getOrLoad", options);
+    if (rejected !== undefined) return rejected;
     const cached = currentLoader() ? undefined : this.#nearValue(key, noOptions);
     if (cached === undefined) return this.#getLoads().getOrLoad(key, loader, options);
     const hit = cached.promise as Promise<Value>;
-    return options?.onStatus ? withStatus(hit, { key, status: "HIT" }, options.onStatus) : hit;
+    return options.onStatus ? withStatus(hit, { key, status: "HIT" }, options.onStatus) : hit;
   }
 
   /**
@@ -232,7 +225,8 @@ export class NamespaceClient<Value> {
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value> = noOptions,
   ): Promise<(Value | undefined)[]> {
-    if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadOptionNames);
+    const rejected = rejectUnknown("getOrLoadMany", options);
+    if (rejected !== undefined) return rejected;
     return new BatchLoads(this.#getLoads()).getOrLoadMany(keys, loader, options);
   }
 
@@ -241,13 +235,12 @@ export class NamespaceClient<Value> {
   /** Writes an item. Retries never apply the write twice. */
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   set(key: Key, value: Value, options: SetOptions = noOptions): Promise<SetResult> {
-    if (options !== noOptions) warnUnknownOptions("set", options, setOptionNames);
-    return this.#setOrDelete(key, value, options);
+    return rejectUnknown("set", options) ?? this.#setOrDelete(key, value, options);
   }
 
   #setOrDelete(key: Key, value: Value, options: SetOptions): Promise<SetResult> {
     const written = this.#set(key, value, options);
-    if (!options?.orDelete) return written;
+    if (!options.orDelete) return written;
     return written.catch((error: unknown) => this.#deleteOld(key, error, options));
   }
 
@@ -308,7 +301,8 @@ export class NamespaceClient<Value> {
     entries: Iterable<readonly [Key, Value]>,
     options: SetOptions = noOptions,
   ): Promise<(SetResult | CacheError)[]> {
-    if (options !== noOptions) warnUnknownOptions("set", options, setOptionNames);
+    const rejected = rejectUnknown("setMany", options);
+    if (rejected !== undefined) return rejected;
     if (typeof entries?.[Symbol.iterator] !== "function" || typeof entries === "string") {
       throw invalid("entries must be [key, value] pairs or a Map");
     }
@@ -342,6 +336,7 @@ export class NamespaceClient<Value> {
    */
   delete(key: Key, options: CallOptions = noOptions): Promise<boolean> {
     return this.#run(key, options, () => {
+      if (options !== noOptions) checkMethodOptions("delete", options);
       const item = itemBytes(key);
       const { identities } = this.#deps;
       this.#commonFields ??= commonFields(this.#name, identities.clientId);
@@ -354,7 +349,8 @@ export class NamespaceClient<Value> {
 
   /** Resets an item's TTL to `options.ttl`. Default: the namespace's `ttl_default`. */
   touch(key: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
-    if (options !== noOptions) warnUnknownOptions("touch", options, writeOptionNames);
+    const rejected = rejectUnknown("touch", options);
+    if (rejected !== undefined) return rejected;
     return this.#run(key, options, () => {
       const bytes = keyBytes(key);
       const slot = slotOf(bytes);
@@ -376,7 +372,8 @@ export class NamespaceClient<Value> {
     delta = 1,
     options: WriteOptions & { readonly initial?: number | undefined } = noOptions,
   ): Promise<IncrementResult> {
-    if (options !== noOptions) warnUnknownOptions("increment", options, incrementOptionNames);
+    const rejected = rejectUnknown("increment", options);
+    if (rejected !== undefined) return rejected;
     return this.#run(key, options, () => {
       const bytes = keyBytes(key);
       const { MIN_SAFE_INTEGER: min, MAX_SAFE_INTEGER: max } = Number;
@@ -433,17 +430,20 @@ export class NamespaceClient<Value> {
 
   /** Invalidates these keys. @throws {CacheError} INDETERMINATE if it may be partial; retry */
   async invalidateKeys(keys: readonly Key[], options: InvalidateOptions = {}): Promise<Receipt> {
+    checkMethodOptions("invalidateKeys", options);
     return this.#invalidate({ keys: checkedArray("keys", keys).map(keyBytes), tags: [] }, options);
   }
 
   /** Invalidates every item in this namespace that has one of these tags. */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
+    checkMethodOptions("invalidateTags", options);
     const all = tagList(tags, Number.POSITIVE_INFINITY);
     return this.#invalidate({ keys: [], tags: all }, options);
   }
 
   /** Invalidates every item in this namespace. */
   async invalidateAll(options: InvalidateOptions = {}): Promise<Receipt> {
+    checkMethodOptions("invalidateAll", options);
     return this.#runInvalidation({ keys: [], tags: [] }, options);
   }
 
@@ -453,6 +453,7 @@ export class NamespaceClient<Value> {
    */
   async *keys(options: KeysOptions = {}): AsyncGenerator<Key, void, undefined> {
     assertValid(this.#nameProblem);
+    checkMethodOptions("keys", options);
     checkCallOptions(options);
     let request = firstPageRequest(this.#name, options);
     do {

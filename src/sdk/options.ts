@@ -12,9 +12,10 @@ import type { SecuritySettings } from "./call/secure-channel.js";
 import { fallbacksMax } from "./failover/cluster-marks.js";
 import { durationOf } from "./item-fields.js";
 import type { NearSettings } from "./near/near-cache.js";
+import type { OptionNames } from "./option-names.js";
 import { type SecurityOptions, securityOf } from "./security-options.js";
 import type { OpenTelemetry } from "./telemetry/open-telemetry.js";
-import { type OptionNames, refuseOption, warnUnknownOptions } from "./unknown-options.js";
+import { checkOptions } from "./unknown-options.js";
 
 /** The default endpoints: the local cluster that `npm start` runs. */
 export const defaultEndpoints: readonly string[] = [
@@ -186,8 +187,7 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
       `expected options such as { endpoints: ["host:7401"] }, not ${redactUrl(String(options))}`,
     );
   }
-  refuseOption(options, "attemptsMax", "maxAttempts");
-  warnUnknownOptions("connect", options, connectOptionNames);
+  checkOptions("connect", options, connectOptionNames);
   checkedBoolean("shared", options.shared ?? false);
   const { outageTtl, replayInvalidations = true } = options;
   const id = options.clientId ?? "";
@@ -254,7 +254,7 @@ export function fallbackOptions({ fallback = [], ...base }: ConnectOptions): Con
     throw invalid(`fallback may name at most ${fallbacksMax} clusters, not ${fallback.length}`);
   }
   return fallback.map((one: FallbackOptions, at) => {
-    warnUnknownOptions("fallback", one, fallbackOptionNames);
+    checkOptions("fallback", one, fallbackOptionNames);
     const { endpoints, endpointsOnly = base.endpointsOnly, tls = base.tls } = one;
     // A token needs TLS, and would override the user of the entry's certificate.
     const takesNoToken = one.tls === false || (one.tls !== true && one.tls?.cert !== undefined);
@@ -269,12 +269,19 @@ export function fallbackOptions({ fallback = [], ...base }: ConnectOptions): Con
   });
 }
 
+const nearOptionNames: OptionNames<NearOptions> = {
+  maxBytes: true,
+  maxStalenessMs: true,
+  namespaces: true,
+};
+
 function nearSettings(options: NearOptions): NearSettings {
   if (typeof options !== "object" || options === null) {
     throw invalid(
       `near must be an object such as { maxBytes: "64mb" }, not ${JSON.stringify(options)}`,
     );
   }
+  checkOptions("near", options, nearOptionNames);
   const { maxBytes, maxStalenessMs, namespaces = [] } = options;
   const bytes = typeof maxBytes === "string" ? parseSize(maxBytes) : maxBytes;
   if (bytes === undefined || !Number.isSafeInteger(bytes) || bytes <= 0) {

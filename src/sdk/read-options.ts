@@ -1,8 +1,7 @@
 // The options of `get`, `lookup` and `getMany`.
 
 import type { ReadMode } from "../model/namespace-config.js";
-import { type CallOptions, callOptionNames, type checksTags } from "./call-options.js";
-import type { OptionNames } from "./unknown-options.js";
+import type { CallOptions, checksTags } from "./call-options.js";
 
 /** Options of reads. */
 export type GetOptions = CallOptions & {
@@ -10,12 +9,6 @@ export type GetOptions = CallOptions & {
   readonly readMode?: ReadMode | undefined;
   /** The maximum staleness in milliseconds. Implies `readMode: "bounded"`. */
   readonly maxStalenessMs?: number | undefined;
-};
-
-export const getOptionNames: OptionNames<GetOptions> = {
-  ...callOptionNames,
-  readMode: true,
-  maxStalenessMs: true,
 };
 
 /** The key of an internal read option: the enum value of GetRequest.Loader. */

@@ -56,12 +56,13 @@ export function securityOf(
 
 function checkedTls(tls: TlsOptions): TlsOptions {
   for (const [name, value] of Object.entries(tls)) {
+    if (value === undefined) continue;
     if (!tlsFields.has(name)) {
       throw invalid(
         `tls.${unknownFieldName(tls, name)} is unknown; valid fields are ca, cert and key`,
       );
     }
-    if (value !== undefined && typeof value !== "string") {
+    if (typeof value !== "string") {
       throw invalid(`tls.${name} must be a PEM string or the path of a PEM file`);
     }
   }

@@ -3,7 +3,7 @@
 
 import { DecodeError } from "../base/binary.js";
 import { CacheError, invalid } from "../model/cache-error.js";
-import { bytes, type Codec } from "./codec.js";
+import { type Codec, codecOf } from "./codec.js";
 import { type ClientDeps, namespaceClient } from "./failover/failover-namespace.js";
 import { PortableToken } from "./map/portable-token.js";
 import { SeenSlots } from "./map/seen-slots.js";
@@ -46,8 +46,7 @@ export class Session {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    if (options?.codec === undefined) return namespaceClient(name, bytes, this.#deps, this.#seen);
-    return namespaceClient(name, options.codec, this.#deps, this.#seen);
+    return namespaceClient(name, codecOf(options), this.#deps, this.#seen);
   }
 }
 

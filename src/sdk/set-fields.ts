@@ -5,9 +5,8 @@ import { invalid } from "../model/cache-error.js";
 import { noNumericOptions, numericOptionsOf } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
 import { type Encoded, encodedOf, noFields } from "../protocol/wire/request-frames.js";
-import { type CallOptions, callOptionNames } from "./call-options.js";
+import type { CallOptions } from "./call-options.js";
 import { checkedInteger, clampedDuration, type Ttl, tagList } from "./item-fields.js";
-import { type OptionNames, refuseOption } from "./unknown-options.js";
 
 /** Options of every write. */
 export type WriteOptions = CallOptions & {
@@ -57,25 +56,6 @@ export type SetOptions = WriteOptions & {
   readonly orDelete?: boolean | undefined;
 };
 
-export const writeOptionNames: OptionNames<WriteOptions> = {
-  ...callOptionNames,
-  writeConcern: true,
-  ttl: true,
-};
-export const setOptionNames: OptionNames<SetOptions> = {
-  ...writeOptionNames,
-  tags: true,
-  ifAbsent: true,
-  ifPresent: true,
-  ifVersion: true,
-  sourceVersion: true,
-  grace: true,
-  ttlJitterPct: true,
-  loadStamp: true,
-  ignoreDeletes: true,
-  orDelete: true,
-};
-
 const noTags: readonly string[] = [];
 
 /**
@@ -98,7 +78,6 @@ export function encodeExtraFields(options: SetOptions): Encoded {
 
 /** The grace period of a set or load in milliseconds. @throws {CacheError} INVALID_ARGUMENT */
 export function graceOf(options: Pick<SetOptions, "grace">): number | undefined {
-  refuseOption(options, "graceMs", "grace");
   return options.grace === undefined ? undefined : clampedDuration("grace", options.grace, 0);
 }
 

@@ -18,7 +18,7 @@ import { InFlightWrites } from "./call/in-flight-writes.js";
 import { NodeHealth } from "./call/node-health.js";
 import { alwaysReachable } from "./call/reachability.js";
 import { dataBackoff, RetryBudget } from "./call/retry-policy.js";
-import { bytes, type Codec } from "./codec.js";
+import { type Codec, codecOf } from "./codec.js";
 import { type ClientEvents, Events } from "./events.js";
 import { FakeStore, negativeMs } from "./fake-store.js";
 import {
@@ -34,6 +34,7 @@ import type { Receipt } from "./receipt.js";
 import { Session } from "./session.js";
 import { CallWatch } from "./telemetry/call-watch.js";
 import { type WatchedDeps, WatchedNamespace } from "./telemetry/watched-namespace.js";
+import { checkOptions } from "./unknown-options.js";
 
 /** Options of a {@link FakeCache}. */
 export type FakeCacheOptions = {
@@ -64,6 +65,7 @@ export class FakeCache implements Cache {
   #injectedError: ErrorCode | undefined;
 
   constructor(options: FakeCacheOptions = {}) {
+    checkOptions("FakeCache", options, { namespaces: true });
     this.#store = new FakeStore(options.namespaces);
     this.#deps = {
       router: new Router([node], new NodeHealth(), { region: "", zone: "" }),
@@ -121,8 +123,7 @@ export class FakeCache implements Cache {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    if (options?.codec === undefined) return new WatchedNamespace(name, bytes, this.#deps);
-    return new WatchedNamespace(name, options.codec, this.#deps);
+    return new WatchedNamespace(name, codecOf(options), this.#deps);
   }
 
   /** Invalidates every item that has one of these tags, in all namespaces. */

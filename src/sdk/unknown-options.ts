@@ -1,49 +1,55 @@
-// Emits process warnings for unknown options, which JavaScript callers would not otherwise notice,
-// and for TTLs so small that they were probably meant as seconds.
+// Rejects unknown options, since ignoring one would change a call's effect: `{ NX: true }` would
+// overwrite. Also warns of TTLs so small that they were probably meant as seconds.
 
+import { nearestName } from "../base/spelling.js";
 import { invalid } from "../model/cache-error.js";
-
-/** The set of all option names of a type. */
-export type OptionNames<Options> = { readonly [Name in keyof Required<Options>]: true };
+import { optionsProblem } from "./option-names.js";
 
 /** A number below this was probably meant as seconds. */
 const secondMs = 1000;
-/** The maximum number of distinct warnings. Each is emitted once. */
-const warningsMax = 100;
-/** The warnings emitted so far. Tests clear it. */
+/** The warnings emitted so far. Each is emitted once; tests clear the set. */
 export const warned: Set<string> = new Set();
 
-/** Advice for options that callers expect because other methods have them. */
-const alternatives: Readonly<Record<string, string>> = {
-  "getOrLoad timeoutMs":
-    "use hardTimeout to limit the load, or softTimeout to limit the wait " +
-    "before a stale value is returned",
+/** By option, its names in other libraries, methods and releases, in lower case. */
+const synonyms: Readonly<Record<string, readonly string[]>> = {
+  ifAbsent: ["nx"],
+  ifPresent: ["xx"],
+  ifVersion: ["cas", "version"],
+  ttl: ["ex", "px", "expire", "expires", "expiry", "expiration", "expiresin", "maxage"],
+  grace: ["stalettl", "swr", "stalewhilerevalidate"],
+  hardTimeout: ["timeout", "timeoutms"],
+  maxAttempts: ["attemptsmax", "retries"],
+  endpoints: ["url", "host", "hosts", "nodes"],
+  per: ["window", "windowms"],
+  max: ["limit"],
 };
 
-/** Warns about options passed to a method that are not among the known ones. */
-export function warnUnknownOptions(method: string, options: object | null, names: object): void {
-  if (typeof options !== "object" || options === null) return;
-  for (const name in options) {
-    if (name in names) continue;
-    const key = `${method} ${name}`;
-    const advice = alternatives[key] ?? `valid options: ${Object.keys(names).join(", ")}`;
-    warnOnce(key, `${method} ignores the option ${name}; ${advice}`);
-  }
-  const { ttl } = options as { readonly ttl?: unknown };
-  if (typeof ttl !== "number" || ttl <= 0 || ttl >= secondMs) return;
-  warnOnce("ttl", `ttl: ${ttl} means ${ttl} milliseconds; write "${ttl}s" for seconds`);
+/** @throws {CacheError} INVALID_ARGUMENT unless `options` is an object with only these names */
+export function checkOptions(method: string, options: unknown, names: object): void {
+  const problem = optionsProblem(method, options, names, likelyOption);
+  if (problem !== undefined) throw invalid(problem);
 }
 
-/**
- * For a misspelling that would change the call's effect if it were ignored.
- * @throws {CacheError} INVALID_ARGUMENT with the correct name
- */
-export function refuseOption(options: object, wrong: string, correct: string): void {
-  if (wrong in options) throw invalid(`there is no option ${wrong}; use ${correct}`);
+/** Like {@link checkOptions}, for a method that returns a promise without being `async`. */
+export function rejectedOptions(
+  method: string,
+  options: object,
+  names: object,
+): Promise<never> | undefined {
+  const problem = optionsProblem(method, options, names, likelyOption);
+  if (problem !== undefined) return Promise.reject(invalid(problem));
+  warnOfSeconds(options);
+  return undefined;
 }
 
-function warnOnce(key: string, text: string): void {
-  if (warned.has(key) || warned.size >= warningsMax) return;
-  warned.add(key);
+function likelyOption(name: string, known: readonly string[]): string | undefined {
+  const synonym = known.find((one) => synonyms[one]?.includes(name.toLowerCase()));
+  return synonym ?? nearestName(name, known, name.length < 6 ? 1 : 2);
+}
+
+function warnOfSeconds({ ttl }: { readonly ttl?: unknown }): void {
+  if (typeof ttl !== "number" || ttl <= 0 || ttl >= secondMs || warned.has("ttl")) return;
+  warned.add("ttl");
+  const text = `ttl: ${ttl} means ${ttl} milliseconds; write "${ttl}s" for seconds`;
   process.emitWarning(text, "HoldfastWarning");
 }

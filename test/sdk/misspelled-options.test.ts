@@ -9,7 +9,7 @@ const cache = new FakeCache();
 const value = new Uint8Array(1);
 
 it.each([
-  [{ graceMs: 1000 }, "there is no option graceMs; use grace"],
+  [{ graceMs: 1000 }, "has no option graceMs; use grace"],
   [{ grace: -1 }, /^grace (is|must be)/],
   [{ grace: 1.5 }, /^grace (is|must be)/],
   [{ grace: Number.NaN }, /^grace (is|must be)/],
@@ -24,11 +24,46 @@ it.each([
 });
 
 it.each([
-  [{ attemptsMax: 3 }, "there is no option attemptsMax; use maxAttempts"],
+  [{ attemptsMax: 3 }, "connect has no option attemptsMax; use maxAttempts"],
   [{ maxAttempts: 0 }, "maxAttempts must be a number above 0"],
   [{ maxAttempts: Number.POSITIVE_INFINITY }, "maxAttempts must be a number above 0"],
 ])("refuses to connect with %o", (options: object, message) => {
   expect(() => resolveOptions(options)).toThrow(message);
+});
+
+it.each([
+  ["set", { NX: true }, "set has no option NX; use ifAbsent"],
+  ["set", { PX: 200 }, "set has no option PX; use ttl"],
+  ["set", { tag: "a" }, "set has no option tag; use tags"],
+  ["set", { if_absent: true }, "set has no option if_absent; use ifAbsent"],
+  ["set", { writeConcren: "insync" }, "set has no option writeConcren; use writeConcern"],
+  ["getOrLoad", { timeoutMs: 1 }, "getOrLoad has no option timeoutMs; use hardTimeout"],
+  ["getOrLoad", { colour: 1 }, "getOrLoad has no option colour; its options are ttl, tags, "],
+] as const)("names the likely option of %s for %o", async (method, options: object, message) => {
+  const items = cache.namespace("default");
+  const call =
+    method === "set" ? items.set("k", value, options) : items.getOrLoad("k", () => value, options);
+  await expect(call).rejects.toThrow(message);
+});
+
+it("keeps the old value of a set with orDelete and an unknown option", async () => {
+  const items = cache.namespace("default");
+  await items.set("kept", value);
+  await expect(items.set("kept", value, { orDelete: true, EX: 1 } as object)).rejects.toThrow("EX");
+  expect(await items.get("kept")).toHaveLength(1);
+});
+
+it("accepts an unknown option that is undefined", async () => {
+  const items = cache.namespace("default", { prefix: undefined } as never);
+  expect(await items.set("k", value, { NX: undefined } as object)).toMatchObject({ stored: true });
+  expect(resolveOptions({ tls: { password: undefined } as object }).security).toBeDefined();
+});
+
+it("refuses an unknown option of notFound", async () => {
+  const loading = cache
+    .namespace("default")
+    .getOrLoad("absent", ({ notFound }) => notFound({ TTL: "1m" } as object));
+  await expect(loading).rejects.toThrow("notFound has no option TTL; use ttl");
 });
 
 it("refuses a lock whose options precede its work", async () => {

@@ -47,32 +47,17 @@ it("rejects a string in place of a list or options", async () => {
   await expect(connect({ endpoints: tag })).rejects.toMatchObject(invalid);
 });
 
-it("warns once of options that it ignores, and of seconds given as milliseconds", async () => {
-  // Another test in this process may already have triggered the warnings.
+it("warns once of seconds given as milliseconds", async () => {
+  // Another test in this process may already have triggered the warning.
   warned.clear();
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+  using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
   const items = new FakeCache().namespace("default", { codec: text });
   for (let calls = 0; calls < 3; calls++) {
-    await items.set("k", "v", { EX: 60 } as object);
+    await items.set("k", "v", { ttl: "50ms", grace: 1 });
     await items.set("k", "v", { ttl: 60 });
-    await items.set("k", "v", { ttl: "60ms", grace: 1 });
-    await items.getOrLoad("k", () => "v", {
-      ttl: 5000,
-      staleTtl: 1,
-      timeoutMs: 1,
-      grace: 1,
-    } as object);
   }
-  const closed = await connect({ endpoint: "h:1", endpoints: [] } as object).catch(String);
-  const texts = warn.mock.calls.map(([message]) => String(message));
-  warn.mockRestore();
-  expect(closed).toMatch(/at least one host:port/);
-  expect(texts).toEqual([
-    expect.stringMatching(/^set ignores the option EX; valid options: .*ttl/),
+  expect(warn.mock.calls.map(([message]) => message)).toEqual([
     'ttl: 60 means 60 milliseconds; write "60s" for seconds',
-    expect.stringMatching(/^getOrLoad ignores the option staleTtl;/),
-    expect.stringMatching(/^getOrLoad ignores the option timeoutMs; use hardTimeout.*softTimeout/),
-    expect.stringMatching(/^connect ignores the option endpoint;/),
   ]);
 });
 

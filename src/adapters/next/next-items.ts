@@ -3,6 +3,7 @@
 // no record of when their render began, and are never read.
 
 import { replacesValue, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
+import { checkOptions } from "../../sdk/unknown-options.js";
 import { anyValue } from "../any-value.js";
 import {
   type CacheSource,
@@ -114,7 +115,9 @@ export class NextItems {
   #refresh: Promise<unknown> | undefined;
   #hasFailed = false;
 
-  constructor(cache: CacheSource, { namespace = "default" }: NextOptions) {
+  constructor(cache: CacheSource, options: NextOptions) {
+    checkOptions("the cache handler", options, { namespace: true });
+    const { namespace = "default" } = options;
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
     this.#queue = new RevalidationQueue(async (queued, durations) => {
       const tags = queued.filter((one) => !one.startsWith(entryMarker));

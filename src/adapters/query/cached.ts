@@ -2,6 +2,7 @@
 
 import { CacheError } from "../../sdk/index.js";
 import { withOptions } from "./query-cache.js";
+import { checkQueryOptions } from "./query-options.js";
 import type { QueryOptions } from "./query-types.js";
 
 /** A query from an ORM's query builder, or a function that runs one. */
@@ -41,6 +42,7 @@ export async function runQuery([query, options = {}]: readonly unknown[]): Promi
   if (run === undefined) {
     throw new CacheError("INVALID_ARGUMENT", "query must be an ORM query or a function");
   }
+  checkQueryOptions(options as QueryOptions);
   return await withOptions(options as QueryOptions, run);
 }
 

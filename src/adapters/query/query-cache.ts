@@ -3,7 +3,6 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError, type Loader } from "../../sdk/index.js";
-import { durationOf } from "../../sdk/item-fields.js";
 import { DeclinedLoad } from "../../sdk/load/declined-load.js";
 import {
   pausedReason,
@@ -22,6 +21,7 @@ import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { PlanCache } from "./plan-cache.js";
 import { type Load, type Loaded, loadQuery, standbyLagReason } from "./query-load.js";
+import { writeWaitMsOf } from "./query-options.js";
 import { allTagsOf, type Plan, type PlanContext } from "./query-plan.js";
 import type {
   Explained,
@@ -50,7 +50,6 @@ const loadMsMax = 60_000;
 const reportedMax = 1000;
 /** Longer than it takes for the values of a frozen near cache to expire. */
 const defaultWriteWaitMs = 2000;
-const writeWaitMsMax = 60_000;
 
 const emptyAnalysis: Analysis = {
   scans: [],
@@ -84,7 +83,6 @@ const scopedOptions = new AsyncLocalStorage<QueryOptions>();
 
 /** Runs queries with additional options, merged with those of the enclosing scope. */
 export function withOptions<Result>(options: QueryOptions, run: () => Result): Result {
-  writeWaitMsOf(options);
   return scopedOptions.run({ ...options, ...scopedOptions.getStore() }, run);
 }
 
@@ -92,13 +90,6 @@ export function withOptions<Result>(options: QueryOptions, run: () => Result): R
 export function writesOf(sql: string): Write[] {
   const { isQuery, write } = classify(sql);
   return write === undefined || (isQuery && scopedOptions.getStore()?.tables) ? [] : [write];
-}
-
-/** @throws {CacheError} INVALID_ARGUMENT if the option is not a duration */
-function writeWaitMsOf({ writeWait }: QueryOptions = {}): number | undefined {
-  return writeWait === undefined
-    ? undefined
-    : durationOf("writeWait", writeWait, 0, writeWaitMsMax);
 }
 
 export class QueryCache {

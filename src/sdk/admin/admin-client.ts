@@ -21,6 +21,7 @@ import {
   type LinkView,
   linkViewOf,
 } from "../receipt.js";
+import { adminSignatures, checkArguments } from "./admin-arguments.js";
 import { AdminCalls, type AdminDeps, checkedTimeout } from "./admin-calls.js";
 import type { AdminOptions, ChangeOptions, LossOptions } from "./admin-options.js";
 import {
@@ -78,6 +79,10 @@ const waitTryMs = 2000;
 
 /** The admin API, available as `client.admin`. Methods reject only with {@link CacheError}. */
 export class AdminClient {
+  static {
+    checkArguments(AdminClient.prototype, adminSignatures);
+  }
+
   readonly #deps: AdminDeps;
   readonly #calls: AdminCalls;
   /** Manages users, roles (RBAC) and tokens. */
@@ -386,7 +391,7 @@ export class AdminClient {
     if (options.wait === false) return change;
     try {
       const timeoutMs = Math.max(1, deadline - now());
-      await this.waitEffective(name, change.index, { ...options, timeoutMs });
+      await this.waitEffective(name, change.index, { timeoutMs, signal: options.signal });
       this.#deps.onFlushed?.(name);
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "DEADLINE_EXCEEDED") throw error;

@@ -9,6 +9,7 @@ import type {
   MemoryReport,
   NamespaceMemory,
 } from "../../model/statistics/memory-report.js";
+import { checkArguments, memorySignatures } from "./admin-arguments.js";
 import type { AdminCalls } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import type { ChangeView } from "./admin-view.js";
@@ -28,6 +29,10 @@ const hedgeMs = 3000;
 
 /** Memory reports and budgets, available as `client.admin.memory`. */
 export class MemoryAdmin {
+  static {
+    checkArguments(MemoryAdmin.prototype, memorySignatures);
+  }
+
   readonly #calls: AdminCalls;
 
   /** @internal */

@@ -3,10 +3,13 @@
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import type { Policy, PolicyChange, PolicyUser } from "../../model/policy.js";
+import { checkOptions } from "../unknown-options.js";
+import { checkArguments, policySignatures } from "./admin-arguments.js";
 import type { AdminCalls } from "./admin-calls.js";
 import type { AdminOptions, LossOptions } from "./admin-options.js";
 import { type ChangeView, policyChangesOf } from "./admin-view.js";
 import { settingStrings } from "./setting-values.js";
+import { grantMessage } from "./user-admin.js";
 
 /** Options of `diff` and `apply`. */
 export type PolicyOptions = LossOptions & {
@@ -26,6 +29,10 @@ export type PolicyOptions = LossOptions & {
 
 /** Available as `client.admin.policy`. Requires `operator` on `*`, or `admin` for users. */
 export class PolicyAdmin {
+  static {
+    checkArguments(PolicyAdmin.prototype, policySignatures);
+  }
+
   readonly #calls: AdminCalls;
 
   /** @internal Use `client.admin.policy`. */
@@ -75,10 +82,14 @@ function requestOf(
   return {
     policy: {
       cluster: settingStrings(cluster),
-      namespaces: (namespaces ?? []).map(({ name, settings }) => {
-        return { name, settings: settingStrings(settings) };
+      namespaces: (namespaces ?? []).map((one) => {
+        checkOptions("a namespace", one, { name: true, settings: true });
+        return { name: one.name, settings: settingStrings(one.settings) };
       }),
-      users: (users ?? []).map(({ name, grants }) => ({ name, grants: [...grants] })),
+      users: (users ?? []).map((one) => {
+        checkOptions("a user", one, { name: true, grants: true });
+        return { name: one.name, grants: one.grants.map(grantMessage) };
+      }),
     },
     pruneNamespaces: prune === true && namespaces !== undefined,
     pruneUsers: prune === true && users !== undefined,

@@ -8,6 +8,7 @@ import {
   type ShardVerification,
   unverified,
 } from "../../model/verification.js";
+import { checkArguments, replicaSignatures } from "./admin-arguments.js";
 import type { AdminCalls, AdminDeps } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import type { ShardStatus } from "./admin-view.js";
@@ -34,6 +35,10 @@ const requestMs = { timeout: 10_000, hedge: 1000 };
 
 /** Verification and repair of replicas, available as `client.admin.replicas`. */
 export class ReplicaAdmin {
+  static {
+    checkArguments(ReplicaAdmin.prototype, replicaSignatures);
+  }
+
   readonly #deps: ReplicaAdminDeps;
 
   /** @internal */
@@ -87,8 +92,11 @@ export class ReplicaAdmin {
     await this.#deps.calls.callWithRetry(admin.repairShard, request, options);
   }
 
-  async #list(options: VerifyOptions): Promise<readonly ShardStatus[]> {
-    const { shard } = options;
+  async #list({
+    shard,
+    onProgress: _,
+    ...options
+  }: VerifyOptions): Promise<readonly ShardStatus[]> {
     const all = await this.#deps.shards(options);
     const shards = all.filter(({ record }) => (shard ?? record.id) === record.id);
     if (shards.length > 0) return shards;

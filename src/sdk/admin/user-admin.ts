@@ -4,6 +4,8 @@ import { createHash, randomBytes } from "node:crypto";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { type Role, tokenText } from "../../model/user.js";
+import { checkOptions } from "../unknown-options.js";
+import { checkArguments, userSignatures } from "./admin-arguments.js";
 import type { AdminCalls } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import type { ChangeView } from "./admin-view.js";
@@ -38,6 +40,10 @@ export type NewToken = { readonly id: string; readonly token: string };
 
 /** Manages users, available as `client.admin.users`. Requires the `admin` role on `*`. */
 export class UserAdmin {
+  static {
+    checkArguments(UserAdmin.prototype, userSignatures);
+  }
+
   readonly #parts: AdminCalls;
 
   /** @internal Use `client.admin.users`. */
@@ -119,8 +125,10 @@ export class UserAdmin {
   }
 }
 
-function grantMessage({ role, namespaces }: GrantView): cache.v1.Grant.$Properties {
-  return { role, namespaces };
+/** @throws {CacheError} INVALID_ARGUMENT if the grant has another field, such as an expiry */
+export function grantMessage(grant: GrantView): cache.v1.Grant.$Properties {
+  checkOptions("a grant", grant, { role: true, namespaces: true });
+  return { role: grant.role, namespaces: grant.namespaces };
 }
 
 function userViewOf(user: cache.v1.User.$Properties): UserView {

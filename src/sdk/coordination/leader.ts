@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { invalid } from "../../model/cache-error.js";
 import { notify } from "../events.js";
 import type { Key } from "../item-fields.js";
+import { checkMethodOptions } from "../method-options.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./lock.js";
 import type { RequestSender } from "./request-sender.js";
 
@@ -37,6 +38,7 @@ export class Leadership implements AsyncDisposable {
     if (typeof work !== "function") {
       throw invalid("work must be a function: leader(key, work, options)");
     }
+    checkMethodOptions("leader", options);
     const { ttl, signal, onChange, onError = warn } = options;
     const settings = lockSettings({ ttl, signal, wait: waitMs });
     const stop = this.#stopped.signal;

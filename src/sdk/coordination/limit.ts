@@ -5,9 +5,9 @@ import { invalid } from "../../model/cache-error.js";
 import type { IdentitySource } from "../../model/identity-source.js";
 import { limits } from "../../model/limits.js";
 import { RareOperation } from "../call/operation.js";
-import { type CallOptions, callOptionNames } from "../call-options.js";
+import type { CallOptions } from "../call-options.js";
 import { checkedInteger, durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
-import { type OptionNames, warnUnknownOptions } from "../unknown-options.js";
+import { checkMethodOptions } from "../method-options.js";
 import type { RequestSender } from "./request-sender.js";
 
 /** Options of `limit`. */
@@ -32,13 +32,6 @@ export type LimitResult = {
   readonly resetMs: number;
 };
 
-const limitNames: OptionNames<LimitOptions> = {
-  ...callOptionNames,
-  max: true,
-  per: true,
-  cost: true,
-};
-
 export function consumeRateLimit(
   sender: RequestSender,
   identities: IdentitySource,
@@ -48,8 +41,8 @@ export function consumeRateLimit(
   if (typeof options !== "object" || options === null) {
     return Promise.reject(invalid(`limit requires options such as { max: 5, per: "1m" }`));
   }
-  warnUnknownOptions("limit", options, limitNames);
   return sender.run(options, () => {
+    checkMethodOptions("limit", options);
     const max = checkedInteger("max", options.max, 1, limits.limitMax);
     const request = {
       namespace: sender.namespace,

@@ -13,7 +13,7 @@ import { isAccessError } from "../access-errors.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, checkCallOptions } from "../call-options.js";
 import { durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
-import { type OptionNames, warnUnknownOptions } from "../unknown-options.js";
+import { checkMethodOptions } from "../method-options.js";
 import type { RequestSender } from "./request-sender.js";
 
 /** Options of `lock`. Durations are milliseconds, or strings such as "10s". */
@@ -40,7 +40,6 @@ export type Held = {
   readonly signal: AbortSignal;
 };
 
-const optionNames: OptionNames<LockOptions> = { ttl: true, wait: true, signal: true };
 const defaultTtlMs = 10_000;
 const ttlMsMin = 1000;
 const defaultWaitMs = 60_000;
@@ -66,7 +65,7 @@ export type LockSettings = {
 /** @throws {CacheError} INVALID_ARGUMENT when an option is malformed */
 export function lockSettings(options: LockOptions): LockSettings {
   checkCallOptions(options);
-  warnUnknownOptions("lock", options, optionNames);
+  checkMethodOptions("lock", options);
   const { ttl, wait, signal } = options;
   return {
     ttlMs: durationOf("ttl", ttl ?? defaultTtlMs, ttlMsMin, limits.ttlMsMax),

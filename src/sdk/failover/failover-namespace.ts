@@ -23,6 +23,7 @@ import {
 import type { Lookup } from "../lookup.js";
 import type { NamespaceRules } from "../map/namespace-rules.js";
 import type { SeenSlots } from "../map/seen-slots.js";
+import { checkMethodOptions, type Method } from "../method-options.js";
 import type {
   GetOptions,
   IncrementResult,
@@ -204,6 +205,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     options: SetOptions = noOptions,
   ): Promise<SetResult> {
     if (!this.#isLinked()) return super.set(input, value, options);
+    checkMethodOptions("set", options);
     const [key, encoded] = [copyKey(input), new StoredForm(this.#codec, value)];
     const send = async (at: Placement): Promise<SetResult | CacheError> => {
       const callOptions = translateOptions(at.cluster, withTimeout(options, at));
@@ -239,6 +241,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!this.#isLinked() || !isIterable || typeof entries === "string") {
       return super.setMany(entries, options);
     }
+    checkMethodOptions("setMany", options);
     const all = [...entries].map((entry) => encodeEntry(this.#codec, entry));
     const pairs = all.map(({ pair }) => pair);
     const send = async (at: Placement): Promise<(SetResult | CacheError)[]> => {
@@ -387,7 +390,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   }
 
   /** With read-through, a read is a load, and a miss would mean that the row does not exist. */
-  #read<Result>(operation: string, options: CallOptions, call: Call<Result>): Promise<Result> {
+  #read<Result>(operation: Method, options: CallOptions, call: Call<Result>): Promise<Result> {
     if (!this.rules?.origin?.readThrough) return this.#run(operation, options, call);
     const send = (at: Placement): Promise<Result> =>
       isBypassed(at) ? Promise.reject(bypassError(this.name)) : call.send(at);
@@ -396,12 +399,13 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
 
   /** Attempts in several clusters may finish, and only the winner's statuses are reported. */
   async #load<Result>(
-    operation: string,
+    operation: Method,
     options: LoadOptions<Value>,
     call: Pick<Call<unknown>, "keys" | "isList" | "hits"> & {
       readonly send: (at: Placement, options: LoadOptions<Value>) => Promise<Result>;
     },
   ): Promise<Result> {
+    checkMethodOptions(operation, options);
     const timeoutMs = Math.min(loadSettings(options).hardMs, this.#deps.settings.timeoutMs);
     const { signal, onStatus } = options;
     const send = async (at: Placement) => {
@@ -411,12 +415,15 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       return { result, statuses };
     };
     const attempts = { isLoad: true, mayBypass: true, ...call, send };
-    const { result, statuses } = await this.#run(operation, { timeoutMs, signal }, attempts);
+    const { result, statuses } = await this.#instrument(operation, attempts, () =>
+      this.#send({ timeoutMs, signal }, attempts),
+    );
     for (const [status, key] of statuses) onStatus?.(status, key);
     return result;
   }
 
-  #run<Result>(operation: string, options: CallOptions, call: Call<Result>): Promise<Result> {
+  #run<Result>(operation: Method, options: CallOptions, call: Call<Result>): Promise<Result> {
+    checkMethodOptions(operation, options);
     return this.#instrument(operation, call, () => this.#send(options, call));
   }
 

@@ -6,8 +6,10 @@ import type { ErrorCode } from "../../model/cache-error.js";
 import { duplicateWriteText } from "../../model/released-texts.js";
 import type { CallOptions } from "../call-options.js";
 import { type HttpTarget, httpTargetOf } from "../http-target.js";
+import type { OptionNames } from "../option-names.js";
 import { userAgent } from "../user-agent.js";
 import { CacheError, invalid } from "./fetch-error.js";
+import { checkOptions } from "./fetch-fields.js";
 import { type FetchOutage, outageOf, probeTimeoutMs, Witnesses } from "./fetch-outage.js";
 import { OwnWrites } from "./own-writes.js";
 import { encodeMessage, type ProtoField, ProtoMessage } from "./proto-bytes.js";
@@ -30,6 +32,15 @@ export type FetchOptions = {
   readonly outageTtl?: number | string | undefined;
   /** The `fetch` implementation. Default: the global one. */
   readonly fetch?: typeof fetch | undefined;
+};
+
+const optionNames: OptionNames<FetchOptions> = {
+  endpoints: true,
+  token: true,
+  timeoutMs: true,
+  waitUntil: true,
+  outageTtl: true,
+  fetch: true,
 };
 
 const defaultTimeoutMs = 5000;
@@ -94,6 +105,7 @@ export class FetchCalls {
   #preferred: number;
 
   constructor(options: FetchOptions) {
+    checkOptions("connect", options, optionNames);
     this.options = options;
     const { endpoints, token } = options;
     const given: readonly string[] = Array.isArray(endpoints) ? endpoints : [];

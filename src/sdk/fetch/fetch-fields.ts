@@ -3,6 +3,7 @@
 import * as pb from "../../gen/fields.js";
 import { parseDuration } from "../../model/quantity.js";
 import type { Key, Ttl } from "../item-fields.js";
+import { optionsProblem } from "../option-names.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import { invalid } from "./fetch-error.js";
 import type { ProtoField } from "./proto-bytes.js";
@@ -13,6 +14,12 @@ const concerns: readonly unknown[] = [undefined, "async", "coherent", "insync"];
 const tagsPerItemMax = 127;
 const tagBytesMax = 256;
 const durationMsMax = 10 * 365 * 86_400_000;
+
+/** @throws {CacheError} INVALID_ARGUMENT unless `options` is an object with only these names */
+export function checkOptions(method: string, options: unknown, names: object): void {
+  const problem = optionsProblem(method, options, names);
+  if (problem) throw invalid(problem);
+}
 
 /** Rejects unpaired surrogates, since different ones would be encoded as the same bytes. */
 export function checkWellFormed(name: string, text: string): string {
@@ -54,7 +61,6 @@ export function parseMs(name: string, given: number | string, min = 0): number {
 export function graceOf(options: {
   readonly grace?: number | string | undefined;
 }): number | undefined {
-  if ("graceMs" in options) throw invalid("there is no option graceMs; use grace");
   return options.grace === undefined ? undefined : parseMs("grace", options.grace);
 }
 

@@ -2,10 +2,11 @@
 
 import * as pb from "../../gen/fields.js";
 import type { InvalidateOptions } from "../invalidator.js";
+import { invalidateOptionNames } from "../option-names.js";
 import type { Receipt, ShardReceipt } from "../receipt.js";
 import type { FetchCalls } from "./fetch-calls.js";
 import { type CacheError, invalid } from "./fetch-error.js";
-import { checkTags } from "./fetch-fields.js";
+import { checkOptions, checkTags } from "./fetch-fields.js";
 import type { ProtoField, ProtoMessage } from "./proto-bytes.js";
 
 const waitLevels: readonly unknown[] = [undefined, "primary", "in-sync", "region", "all"];
@@ -24,6 +25,7 @@ export class FetchInvalidation {
 
   /** @throws {CacheError} INVALID_ARGUMENT */
   constructor(calls: FetchCalls, tags: readonly string[], options: InvalidateOptions) {
+    checkOptions("invalidateTags", options, invalidateOptionNames);
     if (!waitLevels.includes(options.wait))
       throw invalid(`wait must be primary, in-sync, region or all, not ${options.wait}`);
     this.#calls = calls;

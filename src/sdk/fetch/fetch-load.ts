@@ -12,6 +12,7 @@ import { CacheError, invalid } from "./fetch-error.js";
 import {
   checkInteger,
   checkKey,
+  checkOptions,
   checkTags,
   concernOf,
   graceOf,
@@ -354,6 +355,7 @@ export class FetchLoad<Value> {
       stale: cached,
       setTags: (tags) => void added.push(...checkTags(tags, Number.POSITIVE_INFINITY)),
       notFound: (options) => {
+        checkOptions("notFound", options ?? {}, { ttl: true });
         negativeTtl = options?.ttl;
         return undefined;
       },

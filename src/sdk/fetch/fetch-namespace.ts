@@ -7,14 +7,16 @@ import type { Codec, TextFor } from "../codec.js";
 import type { InvalidateOptions } from "../invalidator.js";
 import type { Key } from "../item-fields.js";
 import type { Loader, LoadOptions } from "../load/load-options.js";
+import { callOptionNames, commonSetOptionNames, loadOptionNames } from "../option-names.js";
 import type { Receipt } from "../receipt.js";
-import type { SetOptions } from "../set-fields.js";
+import type { SetOptions as SdkSetOptions } from "../set-fields.js";
 import type { FetchCalls } from "./fetch-calls.js";
 import { decodeValue, encodeValue } from "./fetch-codecs.js";
 import { invalid } from "./fetch-error.js";
 import {
   checkInteger,
   checkKey,
+  checkOptions,
   checkTags,
   concernOf,
   conditionOf,
@@ -24,6 +26,9 @@ import {
 import { FetchInvalidation } from "./fetch-invalidation.js";
 import { FetchLoad } from "./fetch-load.js";
 import { encodeMessage, type ProtoField, type ProtoMessage } from "./proto-bytes.js";
+
+/** Options of `set`, with at most one condition. */
+export type SetOptions = Omit<SdkSetOptions, "orDelete">;
 
 /**
  * Numbers this process's writes so that retries are deduplicated. The id is generated on the first
@@ -49,6 +54,7 @@ export class FetchNamespace<Value> {
 
   /** Returns the value of a key, or undefined on a miss. */
   async get(key: Key, options: CallOptions = {}): Promise<Value | undefined> {
+    checkOptions("get", options, callOptionNames);
     const item = checkKey(key);
     const reply = await this.#calls.writes.read(item, [], (fields) =>
       this.#calls.call(
@@ -73,6 +79,7 @@ export class FetchNamespace<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value> = {},
   ): Promise<Value | undefined> {
+    checkOptions("getOrLoad", options, loadOptionNames);
     return new FetchLoad(
       { name: this.name, codec: this.#codec, calls: this.#calls },
       key,
@@ -86,6 +93,7 @@ export class FetchNamespace<Value> {
   /** Writes an item. Retries never apply the write twice. */
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   async set(key: Key, value: Value, options: SetOptions = {}): Promise<SetResult> {
+    checkOptions("set", options, commonSetOptionNames);
     const { tags = [], ttlJitterPct, loadStamp } = options;
     const item = checkKey(key);
     const condition = conditionOf(options);
@@ -100,6 +108,7 @@ export class FetchNamespace<Value> {
       [pb.SetRequest_condition, condition && encodeMessage([condition])],
       [pb.SetRequest_writeConcern, concernOf(options)],
       [pb.SetRequest_loadStamp, checkInteger("loadStamp", loadStamp)],
+      [pb.SetRequest_ignoreDeletes, options.ignoreDeletes || undefined],
     ];
     const reply = await this.#write("CacheService/Set", fields, options);
     this.#calls.writes.record(item, reply, pb.SetResponse_fence);
@@ -113,6 +122,7 @@ export class FetchNamespace<Value> {
 
   /** Removes an item and invalidates running loads of its key. Returns whether it existed. */
   async delete(key: Key, options: CallOptions = {}): Promise<boolean> {
+    checkOptions("delete", options, callOptionNames);
     const item = checkKey(key);
     const fields: ProtoField[] = [
       [pb.DeleteRequest_namespace, this.name],

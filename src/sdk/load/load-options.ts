@@ -14,7 +14,6 @@ import {
   ttlOf,
 } from "../item-fields.js";
 import { graceOf } from "../set-fields.js";
-import type { OptionNames } from "../unknown-options.js";
 
 /** The argument passed to a loader. */
 export type LoadContext<Value> = {
@@ -113,22 +112,6 @@ export type LoadOptions<Value> = {
   readonly signal?: AbortSignal | undefined;
   /** Receives the status of each key's result, just before the call resolves. */
   readonly onStatus?: ((status: LoadStatus, key: Key) => void) | undefined;
-};
-
-export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
-  ttl: true,
-  tags: true,
-  grace: true,
-  softTimeout: true,
-  hardTimeout: true,
-  cacheTimeout: true,
-  outageTtl: true,
-  ttlJitterPct: true,
-  writeConcern: true,
-  waitOnce: true,
-  strict: true,
-  signal: true,
-  onStatus: true,
 };
 
 /** The checked options, with all defaults. */

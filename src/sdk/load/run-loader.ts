@@ -3,6 +3,7 @@
 import type { Codec } from "../codec.js";
 import { tagList, ttlOf } from "../item-fields.js";
 import { StoredForm } from "../stored-form.js";
+import { checkOptions } from "../unknown-options.js";
 import { tagsFor, ttlFor } from "./computed-options.js";
 import { withTimeout } from "./deadlines.js";
 import type { Loader, LoadSettings } from "./load-options.js";
@@ -48,6 +49,7 @@ export async function runLoader<Value>(
         if (added.length > 0) running.recordTags();
       },
       notFound: (options) => {
+        checkOptions("notFound", options ?? {}, { ttl: true });
         negativeMs = ttlOf(options?.ttl);
         return undefined;
       },

@@ -13,6 +13,7 @@ import type { JobReport } from "../../model/worker-jobs.js";
 import type { Logger } from "../../ports/logger.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../../sdk/node-links.js";
+import { checkOptions } from "../../sdk/unknown-options.js";
 import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import { checkHint, Database, describeDbError } from "../postgres/database.js";
@@ -212,6 +213,7 @@ export class OriginWorker implements AsyncDisposable {
    * @throws {CacheError} CONFLICT when the cluster's version is not supported
    */
   static async start(options: OriginOptions, reports: OriginReports = {}): Promise<OriginWorker> {
+    checkOptions("start", reports, { logger: true });
     const settings = originSettings(options);
     const { postgres, replicas, connections } = settings;
     const pg = postgres === undefined ? undefined : await loadPg();
@@ -293,8 +295,9 @@ export class OriginWorker implements AsyncDisposable {
    * a worker that starts within two minutes resumes from that position, even if replication slots
    * are temporary. The database cannot be dropped during that time.
    */
-  async close({ keepsPosition = false }: { readonly keepsPosition?: boolean } = {}): Promise<void> {
-    this.#keepsPosition = keepsPosition;
+  async close(options: { readonly keepsPosition?: boolean } = {}): Promise<void> {
+    checkOptions("close", options, { keepsPosition: true });
+    this.#keepsPosition = options.keepsPosition ?? false;
     this.#abort.abort();
     this.#links.close();
     await this.#running;

@@ -1,0 +1,85 @@
+// The names of the options that the SDK and `holdfast/fetch` have in common, and the search for an
+// unknown one. It must not use Node.js modules.
+
+import type { CallOptions } from "./call-options.js";
+import type { InvalidateOptions } from "./invalidator.js";
+import type { LoadOptions } from "./load/load-options.js";
+import type { SetOptions } from "./set-fields.js";
+
+/** The set of all option names of a type. */
+export type OptionNames<Options> = { readonly [Name in keyof Required<Options>]: true };
+
+export const callOptionNames: OptionNames<CallOptions> = {
+  timeoutMs: true,
+  signal: true,
+  onRetry: true,
+};
+
+/** `holdfast/fetch` has no `orDelete`. */
+export const commonSetOptionNames: OptionNames<Omit<SetOptions, "orDelete">> = {
+  ...callOptionNames,
+  writeConcern: true,
+  ttl: true,
+  tags: true,
+  ifAbsent: true,
+  ifPresent: true,
+  ifVersion: true,
+  sourceVersion: true,
+  grace: true,
+  ttlJitterPct: true,
+  loadStamp: true,
+  ignoreDeletes: true,
+};
+
+export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
+  ttl: true,
+  tags: true,
+  grace: true,
+  softTimeout: true,
+  hardTimeout: true,
+  cacheTimeout: true,
+  outageTtl: true,
+  ttlJitterPct: true,
+  writeConcern: true,
+  waitOnce: true,
+  strict: true,
+  signal: true,
+  onStatus: true,
+};
+
+export const invalidateOptionNames: OptionNames<InvalidateOptions> = {
+  ...callOptionNames,
+  soft: true,
+  wait: true,
+  local: true,
+};
+
+/**
+ * Why `options` is not an object with only these names; undefined if it is. An option that is
+ * undefined asks for nothing, so it may have any name. This is a hot path.
+ * @param guess finds the option that an unknown name probably means
+ */
+export function optionsProblem(
+  method: string,
+  options: unknown,
+  names: object,
+  guess?: (name: string, known: readonly string[]) => string | undefined,
+): string | undefined {
+  if (typeof options !== "object" || options === null) {
+    return `options must be an object in ${method}, not ${options === null ? null : typeof options}`;
+  }
+  for (const name in options) {
+    if (name in names || (options as Record<string, unknown>)[name] === undefined) continue;
+    const known = Object.keys(names);
+    const likely = guess?.(name, known) ?? known.find((one) => isVariant(name, one));
+    const advice = likely ? `use ${likely}` : `its options are ${known.join(", ")}`;
+    return `${method} has no option ${name}; ${advice}`;
+  }
+  return undefined;
+}
+
+/** Whether the names differ only in case, underscores, a plural or the suffix "Ms". */
+function isVariant(name: string, other: string): boolean {
+  const stem = (text: string): string => text.replace(/_|Ms$|s$/g, "").toLowerCase();
+  return stem(name) === stem(other);
+}
