@@ -35,7 +35,10 @@ async function bundleModules(entries) {
 /** Bundles a standalone entry point, which depends on neither the others nor Node.js. */
 async function bundleAlone({ name, code }) {
   const small = { platform: "neutral", target: "es2022", minify: true, bundle: true };
-  const plain = { ...small, entryPoints: [code], legalComments: "none", logLevel: "warning" };
+  const quiet = { legalComments: "none", logLevel: "warning" };
+  // Shared modules create objects on load, which are dropped only if they are known to be pure.
+  const pure = ["TextEncoder", "TextDecoder", "ArrayBuffer", "DataView", "Uint8Array"];
+  const plain = { ...small, ...quiet, pure, entryPoints: [code] };
   for (const [extension, format] of Object.entries({ js: "esm", cjs: "cjs" })) {
     const { outputFiles } = await build({ ...plain, format, write: false });
     replaceFile(join(target, `${name}.${extension}`), outputFiles[0].text);

@@ -13,7 +13,7 @@ const foreignMark = 0xfe;
 /** Bun's `node:v8` has a format of its own, and neither runtime reads the other's. */
 export const hasV8Format: boolean = serialize({})[0] === v8Mark;
 
-const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
  * Text is stored as UTF-8, so that other programs can read it. Anything else is stored in V8's
@@ -28,16 +28,12 @@ export const anyValue: Codec<unknown> = {
     return hasV8Format ? bytes : Buffer.concat([Buffer.of(foreignMark), bytes]);
   },
   decode: (bytes) => {
-    if (bytes[0] === v8Mark) return tryDeserialize(bytes);
-    if (bytes[0] !== foreignMark) return decoder.decode(bytes);
-    return hasV8Format ? undefined : tryDeserialize(bytes.subarray(1));
+    try {
+      if (bytes[0] === v8Mark) return deserialize(bytes);
+      if (bytes[0] !== foreignMark) return decoder.decode(bytes);
+      return hasV8Format ? undefined : deserialize(bytes.subarray(1));
+    } catch {
+      return undefined;
+    }
   },
 };
-
-function tryDeserialize(bytes: Uint8Array): unknown {
-  try {
-    return deserialize(bytes);
-  } catch {
-    return undefined;
-  }
-}

@@ -2,6 +2,7 @@
 
 import type { EventEmitter } from "node:events";
 import { CacheError, json, type Lookup, type NamespaceClient, type Ttl } from "../sdk/index.js";
+import { ttlOf } from "../sdk/item-fields.js";
 import type { OriginRules } from "../sdk/map/namespace-rules.js";
 import { nextTick } from "../sdk/next-tick.js";
 import type { OptionNames } from "../sdk/option-names.js";
@@ -63,6 +64,8 @@ class Sessions {
   constructor(cache: CacheSource, options: SessionStoreOptions) {
     checkOptions("sessionStore", options, optionNames);
     const { namespace = "default", prefix = "sess:", ttl = "1d" } = options;
+    // Otherwise only the first visitor's request would report an invalid one.
+    ttlOf(ttl);
     const settings = "eviction=none write_concern=insync";
     this.#source = new ItemSource(cache, { namespace, codec: json<StoredSession>(), settings });
     this.#prefix = prefix;

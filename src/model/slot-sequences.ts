@@ -2,9 +2,11 @@
 // carries this number, which gives the caller read-your-writes consistency.
 
 import type { Sequence, Slot } from "./ids.js";
-import { noSequence } from "./sequence.js";
 import type { SlotRange } from "./shard-map.js";
 import { slotCount } from "./slot.js";
+
+// Importing it would add the schema library to the bundle of `holdfast/fetch`.
+const noSequence = 0 as Sequence;
 
 export class SlotSequences {
   readonly #groupBits: number;

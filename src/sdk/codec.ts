@@ -1,10 +1,12 @@
 // Codecs serialize application values to bytes and back: `bytes`, `text` and `json`. Each namespace
 // client has one codec.
 
+import { isUtf8 } from "node:buffer";
 import { fromUtf8, utf8 } from "../base/bytes.js";
 import { quoteRounded } from "../base/exact-numbers.js";
 import { assertValid, textProblem } from "../model/argument-check.js";
 import { invalid } from "../model/cache-error.js";
+import { jsonText } from "./json-text.js";
 import { checkOptions } from "./unknown-options.js";
 
 /** Serializes values of one type to bytes and back. */
@@ -29,20 +31,36 @@ export const bytes: Codec<Uint8Array> = {
   decode: (value) => value,
 };
 
-/** A codec for strings, stored as UTF-8. Rejects strings with an unpaired surrogate. */
+/** A codec for strings, stored as UTF-8. Rejects unpaired surrogates and invalid UTF-8. */
 export const text: Codec<string> = {
   encode: (value) => {
     if (typeof value !== "string") throw new TypeError(`expected a string, not ${typeof value}`);
     assertValid(textProblem("value", value));
     return utf8(value);
   },
-  decode: fromUtf8,
-  decodeRange: (frame, from, to) => frame.toString("utf8", from, to),
+  decode: textOf,
+  decodeRange: textIn,
 };
 
+/** What a decoder puts in the place of invalid bytes. Valid text rarely has it. */
+const replacement = "\uFFFD";
+
+/** @throws {TypeError} if the bytes are not UTF-8 */
+function textOf(stored: Uint8Array): string {
+  const decoded = fromUtf8(stored);
+  if (!decoded.includes(replacement) || isUtf8(stored)) return decoded;
+  throw new TypeError("it is not valid UTF-8; was it written with compressed() or another codec?");
+}
+
+function textIn(frame: Buffer, from: number, to: number): string {
+  const decoded = frame.toString("utf8", from, to);
+  return decoded.includes(replacement) ? textOf(frame.subarray(from, to)) : decoded;
+}
+
 /**
- * Returns a codec that stores values as UTF-8 JSON. `null` is allowed, `undefined` is not. In a
- * namespace with an origin, a number that JavaScript would round is read as a string.
+ * Returns a codec that stores values as UTF-8 JSON. It rejects `undefined`, and values with a
+ * part that JSON would empty, such as a Set, Map or Error. In a namespace with an origin, a number
+ * that JavaScript would round is read as a string.
  */
 export function json<Value>(): Codec<Value> {
   // Always the same object: the near cache distinguishes codecs by identity.
@@ -66,22 +84,15 @@ export function makesNewBytes<Value>({ encode }: Codec<Value>): boolean {
 }
 
 const anyJson: Codec<unknown> = {
-  encode: (value) => {
-    // Despite its type, this returns undefined for undefined, functions and symbols.
-    const written = JSON.stringify(value) as string | undefined;
-    if (written !== undefined) return utf8(written);
-    const hint = value === undefined ? "; use null, or delete the key" : "";
-    throw invalid(`cannot serialize ${typeof value} as JSON${hint}`);
-  },
-  decode: (stored): unknown => JSON.parse(fromUtf8(stored)),
-  decodeRange: (frame, from, to): unknown => JSON.parse(frame.toString("utf8", from, to)),
+  encode: (value) => utf8(jsonText(value, invalid)),
+  decode: (stored): unknown => JSON.parse(textOf(stored)),
+  decodeRange: (frame, from, to): unknown => JSON.parse(textIn(frame, from, to)),
 };
 
 const exactJson: Codec<unknown> = {
   encode: anyJson.encode,
-  decode: (stored): unknown => JSON.parse(quoteRounded(fromUtf8(stored))),
-  decodeRange: (frame, from, to): unknown =>
-    JSON.parse(quoteRounded(frame.toString("utf8", from, to))),
+  decode: (stored): unknown => JSON.parse(quoteRounded(textOf(stored))),
+  decodeRange: (frame, from, to): unknown => JSON.parse(quoteRounded(textIn(frame, from, to))),
 };
 
 /** For each codec that can round numbers, one that does not. Both have `decodeRange`. */

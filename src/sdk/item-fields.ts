@@ -16,16 +16,17 @@ import type { TtlChoice } from "../model/data-request.js";
 import type { Slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { WriteConcern } from "../model/namespace-config.js";
-import { parseDuration } from "../model/quantity.js";
+import { durationProblem, parseDurationWithUnit } from "../model/quantity.js";
 import { slotOf, slotOfAscii } from "../model/slot.js";
 import { bytes, type Codec, makesNewBytes } from "./codec.js";
+import { pointInTimeProblem } from "./point-in-time.js";
 
 /** A key of 1 byte to 64 KiB: a string, encoded as UTF-8, or bytes. */
 export type Key = string | Uint8Array;
 
 /**
- * A time to live: milliseconds (not seconds), a string such as "10m", "none" for no expiry, or
- * "default" for the namespace's `ttl_default`. Capped at 10 years.
+ * A time to live: milliseconds (not seconds), a string with a unit such as "10m", "none" for no
+ * expiry, or "default" for the namespace's `ttl_default`. Capped at 10 years.
  */
 export type Ttl = TtlChoice | string;
 
@@ -132,8 +133,11 @@ export function ttlOf(ttl: Ttl | undefined): number {
  */
 export function clampedDuration(name: string, given: number | string, min: number): number {
   const ms = typeof given === "string" ? parseCached(given) : given;
-  if (ms !== undefined && ms > limits.ttlMsMax) return limits.ttlMsMax;
-  return durationOf(name, ms ?? given, min, limits.ttlMsMax);
+  const isLong = ms !== undefined && ms > limits.ttlMsMax;
+  if (!isLong) return durationOf(name, ms ?? given, min, limits.ttlMsMax);
+  const problem = pointInTimeProblem(name, ms);
+  if (problem !== undefined) throw invalid(problem);
+  return limits.ttlMsMax;
 }
 
 /**
@@ -143,8 +147,7 @@ export function clampedDuration(name: string, given: number | string, min: numbe
 export function durationOf(name: string, given: number | string, min: number, max: number): number {
   const ms = typeof given === "string" ? parseCached(given) : given;
   if (ms !== undefined) return checkedInteger(name, ms, min, max);
-  const text = `${name} must be milliseconds or a string such as "10m"`;
-  throw invalid(`${text}, not ${JSON.stringify(given)}`);
+  throw invalid(`${name} ${durationProblem(String(given))}`);
 }
 
 /** A cache of parsed duration strings; cleared when full. */
@@ -154,7 +157,7 @@ const durationsMax = 256;
 function parseCached(text: string): number | undefined {
   let ms = durations.get(text);
   if (ms !== undefined) return ms;
-  ms = parseDuration(text);
+  ms = parseDurationWithUnit(text);
   if (durations.size >= durationsMax) durations.clear();
   if (ms !== undefined) durations.set(text, ms);
   return ms;

@@ -6,7 +6,7 @@ import { CacheError, type ErrorCode, invalid } from "../model/cache-error.js";
 import { IdentitySource } from "../model/identity-source.js";
 import { clientId, epoch, shardId, slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { parseDuration } from "../model/quantity.js";
+import { parseDurationWithUnit } from "../model/quantity.js";
 import { slotCount, slotOf } from "../model/slot.js";
 import { FrameReader } from "../protocol/wire/frame-reader.js";
 import { FrameWriter } from "../protocol/wire/frame-writer.js";
@@ -98,9 +98,11 @@ export class FakeCache implements Cache {
    * @throws {CacheError} INVALID_ARGUMENT if the duration is invalid
    */
   advance(duration: number | string): void {
-    const ms = typeof duration === "string" ? parseDuration(duration) : duration;
+    const ms = typeof duration === "string" ? parseDurationWithUnit(duration) : duration;
     if (ms === undefined || !(ms >= 0)) {
-      throw invalid(`invalid duration: ${JSON.stringify(duration)}`);
+      throw invalid(
+        `advance takes milliseconds or a string such as "10m", not ${JSON.stringify(duration)}`,
+      );
     }
     this.#store.now += ms;
     this.#wake();

@@ -39,7 +39,7 @@ describe("the fake", () => {
     expect(await items.lookup("a")).toMatchObject({ ttlMs: 60_000, ageMs: 540_000 });
     cache.advance(60_000);
     expect(await items.get("a")).toBeUndefined();
-    expect(() => cache.advance("soon")).toThrow(/invalid duration/);
+    expect(() => cache.advance("soon")).toThrow(/^advance takes milliseconds/);
   });
 
   it("holds a load lease for hardTimeout on the fake clock", async () => {

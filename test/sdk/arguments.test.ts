@@ -151,7 +151,7 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
       message,
     );
     const soon = items.getOrLoad("k", ({ notFound }) => notFound({ ttl: "soon" }));
-    await expect(soon).rejects.toThrow(/^ttl must be milliseconds .*, not "soon"/);
+    await expect(soon).rejects.toThrow(/^ttl must be a duration .*, not "soon"/);
     await expectRefused(
       items.get("k", { maxStalenessMs: 0.5 }),
       "INVALID_ARGUMENT",

@@ -66,6 +66,11 @@ it("refuses an unknown option of notFound", async () => {
   await expect(loading).rejects.toThrow("notFound has no option TTL; use ttl");
 });
 
+it.each([() => "hf_", Promise.resolve("hf_")])("refuses %o as the token of fetch", (token) => {
+  const options = { endpoints: ["http://127.0.0.1:1"], token: token as never, fetch: vi.fn() };
+  expect(() => connectByFetch(options)).toThrow("token must be a string");
+});
+
 it("refuses a lock whose options precede its work", async () => {
   const work = vi.fn();
   const locking = cache.namespace("default").lock("k", { ttl: "5s" } as never, work as never);

@@ -74,7 +74,7 @@ it("has types for compilers that do not support package exports", () => {
 
 it("has a small, dependency-free client for edge functions", () => {
   const code = readFileSync(join(installed, "fetch.js"), "utf8");
-  expect(code.length).toBeLessThan(25_000);
+  expect(code.length).toBeLessThan(26_250);
   expect(code).not.toMatch(/\bimport\b|\brequire\(|\bprocess\.|\bBuffer\b/);
   const program = `
     import { CacheError, connect } from "holdfast-client/fetch";

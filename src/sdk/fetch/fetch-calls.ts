@@ -114,6 +114,8 @@ export class FetchCalls {
       // The value may hold a password.
       throw invalid('endpoints must be HTTP URLs, such as ["https://cache-1:7501"]');
     }
+    // A function would be sent as its source text. Await it, and create a client for each request.
+    if (typeof (token ?? "") !== "string") throw invalid("token must be a string");
     if (token !== undefined && this.#targets.some(({ authorization }) => authorization)) {
       throw invalid("set either token or a password in the endpoint URLs, not both");
     }

@@ -2,12 +2,13 @@
 
 import { quoteRounded } from "../../base/exact-numbers.js";
 import type { Codec } from "../codec.js";
+import { jsonText } from "../json-text.js";
 import { invalid } from "./fetch-error.js";
 import { checkWellFormed } from "./fetch-fields.js";
-import { fromUtf8, utf8 } from "./proto-bytes.js";
+import { utf8 } from "./proto-bytes.js";
 
 // By default, a decoder drops a leading byte order mark.
-const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The default codec. Reads return bytes; writes also accept a string, stored as UTF-8. */
 export const bytes: Codec<Uint8Array> = {
@@ -25,17 +26,14 @@ export const text: Codec<string> = {
 };
 
 /**
- * Returns a codec that stores values as UTF-8 JSON. `null` is allowed, `undefined` is not. A number
- * that JavaScript would round, as in a database row, is read as a string.
+ * Returns a codec that stores values as UTF-8 JSON. It rejects `undefined`, and values with a
+ * part that JSON would empty, such as a Set, Map or Error. A number that JavaScript would round, as
+ * in a database row, is read as a string.
  */
 export function json<Value>(): Codec<Value> {
   return {
-    encode: (value) => {
-      const serialized = JSON.stringify(value) as string | undefined;
-      if (serialized !== undefined) return utf8.encode(serialized);
-      throw invalid(`cannot serialize ${typeof value} as JSON`);
-    },
-    decode: (stored) => JSON.parse(quoteRounded(fromUtf8.decode(stored))) as Value,
+    encode: (value) => utf8.encode(jsonText(value, invalid)),
+    decode: (stored) => JSON.parse(quoteRounded(decoder.decode(stored))) as Value,
   };
 }
 

@@ -1,9 +1,10 @@
 // Validates the arguments of `holdfast/fetch` and converts them to protobuf fields.
 
 import * as pb from "../../gen/fields.js";
-import { parseDuration } from "../../model/quantity.js";
+import { parseDurationWithUnit } from "../../model/quantity.js";
 import type { Key, Ttl } from "../item-fields.js";
 import { optionsProblem } from "../option-names.js";
+import { pointInTimeProblem } from "../point-in-time.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import { invalid } from "./fetch-error.js";
 import type { ProtoField } from "./proto-bytes.js";
@@ -49,11 +50,13 @@ export function checkKey(key: Key): Key {
  * Converts to milliseconds. @throws {CacheError} INVALID_ARGUMENT when it is not a valid duration
  */
 export function parseMs(name: string, given: number | string, min = 0): number {
-  const ms = typeof given === "string" ? parseDuration(given) : given;
+  const ms = typeof given === "string" ? parseDurationWithUnit(given) : given;
+  const problem = ms && pointInTimeProblem(name, ms);
+  if (problem) throw invalid(problem);
   if (ms !== undefined && ms > durationMsMax) return durationMsMax;
   if (ms !== undefined && Number.isInteger(ms) && ms >= min) return ms;
   throw invalid(
-    `${name} must be milliseconds or a string such as "10m", not ${JSON.stringify(given)}`,
+    `${name} must be milliseconds, or have a unit as in "10m", not ${JSON.stringify(given)}`,
   );
 }
 

@@ -2,7 +2,7 @@
 // generated code out of the `holdfast/fetch` bundle.
 
 export const utf8 = new TextEncoder();
-export const fromUtf8 = new TextDecoder();
+const fromUtf8 = new TextDecoder();
 const varintKind = 0;
 const fixed64Kind = 1;
 const bytesKind = 2;
