@@ -1,10 +1,9 @@
-// The options that each method of a namespace client accepts.
+// The options that each method of a namespace client accepts, except those in coordination/.
 
 import { type CallOptions, noOptions } from "./call-options.js";
-import type { LeaderOptions } from "./coordination/leader.js";
-import type { LimitOptions } from "./coordination/limit.js";
-import type { LockOptions } from "./coordination/lock.js";
+import type { InvalidateOptions } from "./invalidator.js";
 import type { KeysOptions } from "./key-scanner.js";
+import type { LoadOptions } from "./load/load-options.js";
 import {
   callOptionNames,
   commonSetOptionNames,
@@ -19,14 +18,8 @@ import { checkOptions, rejectedOptions } from "./unknown-options.js";
 const read: OptionNames<GetOptions> = { ...callOptionNames, readMode: true, maxStalenessMs: true };
 const write: OptionNames<WriteOptions> = { ...callOptionNames, writeConcern: true, ttl: true };
 const set: OptionNames<SetOptions> = { ...commonSetOptionNames, orDelete: true };
-const limit: OptionNames<LimitOptions> = { ...callOptionNames, max: true, per: true, cost: true };
-const lock: OptionNames<LockOptions> = { ttl: true, wait: true, signal: true };
-const leader: OptionNames<LeaderOptions> = {
-  ttl: true,
-  signal: true,
-  onChange: true,
-  onError: true,
-};
+const load: OptionNames<LoadOptions<unknown>> = loadOptionNames;
+const invalidate: OptionNames<InvalidateOptions> = invalidateOptionNames;
 const keys: OptionNames<KeysOptions> = {
   ...callOptionNames,
   prefix: true,
@@ -38,20 +31,17 @@ const namesByMethod = {
   get: read,
   lookup: read,
   getMany: read,
-  getOrLoad: loadOptionNames,
-  getOrLoadMany: loadOptionNames,
+  getOrLoad: load,
+  getOrLoadMany: load,
   set,
   setMany: set,
   delete: callOptionNames,
   touch: write,
   increment: { ...write, initial: true },
-  limit,
-  lock,
-  leader,
   keys,
-  invalidateKeys: invalidateOptionNames,
-  invalidateTags: invalidateOptionNames,
-  invalidateAll: invalidateOptionNames,
+  invalidateKeys: invalidate,
+  invalidateTags: invalidate,
+  invalidateAll: invalidate,
 } as const;
 
 export type Method = keyof typeof namesByMethod;

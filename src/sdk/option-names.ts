@@ -1,22 +1,17 @@
 // The names of the options that the SDK and `holdfast/fetch` have in common, and the search for an
-// unknown one. It must not use Node.js modules.
-
-import type { CallOptions } from "./call-options.js";
-import type { InvalidateOptions } from "./invalidator.js";
-import type { LoadOptions } from "./load/load-options.js";
-import type { SetOptions } from "./set-fields.js";
+// unknown one. It must not use Node.js modules. method-options.ts checks them against their types.
 
 /** The set of all option names of a type. */
 export type OptionNames<Options> = { readonly [Name in keyof Required<Options>]: true };
 
-export const callOptionNames: OptionNames<CallOptions> = {
+export const callOptionNames = {
   timeoutMs: true,
   signal: true,
   onRetry: true,
-};
+} as const;
 
 /** `holdfast/fetch` has no `orDelete`. */
-export const commonSetOptionNames: OptionNames<Omit<SetOptions, "orDelete">> = {
+export const commonSetOptionNames = {
   ...callOptionNames,
   writeConcern: true,
   ttl: true,
@@ -29,9 +24,9 @@ export const commonSetOptionNames: OptionNames<Omit<SetOptions, "orDelete">> = {
   ttlJitterPct: true,
   loadStamp: true,
   ignoreDeletes: true,
-};
+} as const;
 
-export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
+export const loadOptionNames = {
   ttl: true,
   tags: true,
   grace: true,
@@ -45,14 +40,14 @@ export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
   strict: true,
   signal: true,
   onStatus: true,
-};
+} as const;
 
-export const invalidateOptionNames: OptionNames<InvalidateOptions> = {
+export const invalidateOptionNames = {
   ...callOptionNames,
   soft: true,
   wait: true,
   local: true,
-};
+} as const;
 
 /**
  * Why `options` is not an object with only these names; undefined if it is. An option that is

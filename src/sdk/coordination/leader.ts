@@ -5,7 +5,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { invalid } from "../../model/cache-error.js";
 import { notify } from "../events.js";
 import type { Key } from "../item-fields.js";
-import { checkMethodOptions } from "../method-options.js";
+import type { OptionNames } from "../option-names.js";
+import { checkOptions } from "../unknown-options.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./lock.js";
 import type { RequestSender } from "./request-sender.js";
 
@@ -15,6 +16,13 @@ export type LeaderOptions = Pick<LockOptions, "ttl" | "signal"> & {
   readonly onChange?: ((isLeader: boolean) => void) | undefined;
   /** Called when the work fails or the election is unavailable. Default: a process warning. */
   readonly onError?: ((error: unknown) => void) | undefined;
+};
+
+const optionNames: OptionNames<LeaderOptions> = {
+  ttl: true,
+  signal: true,
+  onChange: true,
+  onError: true,
 };
 
 /** Milliseconds that one attempt waits for the lock before the next one starts. */
@@ -38,7 +46,7 @@ export class Leadership implements AsyncDisposable {
     if (typeof work !== "function") {
       throw invalid("work must be a function: leader(key, work, options)");
     }
-    checkMethodOptions("leader", options);
+    checkOptions("leader", options, optionNames);
     const { ttl, signal, onChange, onError = warn } = options;
     const settings = lockSettings({ ttl, signal, wait: waitMs });
     const stop = this.#stopped.signal;

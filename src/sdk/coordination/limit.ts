@@ -7,7 +7,8 @@ import { limits } from "../../model/limits.js";
 import { RareOperation } from "../call/operation.js";
 import type { CallOptions } from "../call-options.js";
 import { checkedInteger, durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
-import { checkMethodOptions } from "../method-options.js";
+import { callOptionNames, type OptionNames } from "../option-names.js";
+import { checkOptions } from "../unknown-options.js";
 import type { RequestSender } from "./request-sender.js";
 
 /** Options of `limit`. */
@@ -32,6 +33,13 @@ export type LimitResult = {
   readonly resetMs: number;
 };
 
+const optionNames: OptionNames<LimitOptions> = {
+  ...callOptionNames,
+  max: true,
+  per: true,
+  cost: true,
+};
+
 export function consumeRateLimit(
   sender: RequestSender,
   identities: IdentitySource,
@@ -42,7 +50,7 @@ export function consumeRateLimit(
     return Promise.reject(invalid(`limit requires options such as { max: 5, per: "1m" }`));
   }
   return sender.run(options, () => {
-    checkMethodOptions("limit", options);
+    checkOptions("limit", options, optionNames);
     const max = checkedInteger("max", options.max, 1, limits.limitMax);
     const request = {
       namespace: sender.namespace,

@@ -13,7 +13,8 @@ import { isAccessError } from "../access-errors.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, checkCallOptions } from "../call-options.js";
 import { durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
-import { checkMethodOptions } from "../method-options.js";
+import type { OptionNames } from "../option-names.js";
+import { checkOptions } from "../unknown-options.js";
 import type { RequestSender } from "./request-sender.js";
 
 /** Options of `lock`. Durations are milliseconds, or strings such as "10s". */
@@ -40,6 +41,7 @@ export type Held = {
   readonly signal: AbortSignal;
 };
 
+const optionNames: OptionNames<LockOptions> = { ttl: true, wait: true, signal: true };
 const defaultTtlMs = 10_000;
 const ttlMsMin = 1000;
 const defaultWaitMs = 60_000;
@@ -65,7 +67,7 @@ export type LockSettings = {
 /** @throws {CacheError} INVALID_ARGUMENT when an option is malformed */
 export function lockSettings(options: LockOptions): LockSettings {
   checkCallOptions(options);
-  checkMethodOptions("lock", options);
+  checkOptions("lock", options, optionNames);
   const { ttl, wait, signal } = options;
   return {
     ttlMs: durationOf("ttl", ttl ?? defaultTtlMs, ttlMsMin, limits.ttlMsMax),
