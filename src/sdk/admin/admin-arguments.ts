@@ -3,11 +3,6 @@
 
 import type { OptionNames } from "../option-names.js";
 import { checkOptions } from "../unknown-options.js";
-import type { AdminClient } from "./admin-client.js";
-import type { MemoryAdmin } from "./memory-admin.js";
-import type { PolicyAdmin } from "./policy-admin.js";
-import type { ReplicaAdmin } from "./replica-admin.js";
-import type { UserAdmin } from "./user-admin.js";
 
 type Call = (...args: never[]) => unknown;
 
@@ -37,7 +32,7 @@ const move = fields("shard", "from", "to", "reason");
 const nodeState = fields("node", "state", "reason");
 const rebalance = fields("onto", "reason");
 
-export const adminSignatures: Signatures<AdminClient> = {
+export const adminSignatures = {
   status: [common],
   nodes: [common],
   shards: [null, common],
@@ -91,9 +86,9 @@ export const adminSignatures: Signatures<AdminClient> = {
   acceptImportLoss: "internal",
   addLinks: "internal",
   linkHeartbeat: "internal",
-};
+} as const;
 
-export const userSignatures: Signatures<UserAdmin> = {
+export const userSignatures = {
   list: [common],
   create: [null, null, common],
   delete: [null, common],
@@ -101,25 +96,25 @@ export const userSignatures: Signatures<UserAdmin> = {
   ungrant: [null, null, common],
   newToken: [null, { ...common, expiresAt: true }],
   revoke: [null, fields("tokens", "certificates"), common],
-};
+} as const;
 
-export const memorySignatures: Signatures<MemoryAdmin> = {
+export const memorySignatures = {
   report: [{ ...common, namespace: true, prefix: true }],
   // It also accepts the advice of a report.
   move: [fields("from", "to", "bytes", "missesPerSecond", "missesPerSecondAfter"), change],
-};
+} as const;
 
-export const replicaSignatures: Signatures<ReplicaAdmin> = {
+export const replicaSignatures = {
   verify: [{ ...common, shard: true, onProgress: true }],
   // Its first argument is a result of `verify`.
   repair: [null, null, loss],
-};
+} as const;
 
-export const policySignatures: Signatures<PolicyAdmin> = {
+export const policySignatures = {
   export: [{ ...common, users: true }],
   diff: [sections, policy],
   apply: [sections, policy],
-};
+} as const;
 
 /** Makes each method of a class check its arguments first. */
 export function checkArguments<Api>(prototype: Api, signatures: Signatures<Api>): void {
