@@ -267,6 +267,8 @@ export type CacheErrorOptions = {
   readonly outcome?: Outcome;
   /** See {@link CacheError.queued}. */
   readonly queued?: boolean;
+  /** See {@link CacheError.results}. */
+  readonly results?: readonly unknown[];
 };
 
 /** Brands instances across all copies of this class that a process has loaded. */
@@ -298,6 +300,11 @@ export class CacheError extends Error {
    * to prevent the removal.
    */
   declare readonly queued?: true;
+  /**
+   * Set if items of `setMany` or `getMany` have failed: for each item in order, its result or its
+   * own `CacheError`.
+   */
+  declare readonly results?: readonly unknown[];
   readonly #details: unknown;
 
   constructor(code: ErrorCode, message: string, options: CacheErrorOptions = {}) {
@@ -307,6 +314,8 @@ export class CacheError extends Error {
     this.retryable = isRetryable(code);
     this.#details = options.details;
     if (options.queued) this.queued = true;
+    // Not enumerable, so that loggers do not print cached values.
+    if (options.results) Object.defineProperty(this, "results", { value: options.results });
   }
 
   /** Context that the client uses internally. Not a stable API. */

@@ -3,7 +3,7 @@
 
 import { cache } from "../gen/messages.js";
 import { assertValid, namespaceProblem, type Problem } from "../model/argument-check.js";
-import { CacheError, invalid } from "../model/cache-error.js";
+import { type CacheError, invalid } from "../model/cache-error.js";
 import type { Slot } from "../model/ids.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { slotOf } from "../model/slot.js";
@@ -28,7 +28,7 @@ import { type LeaderOptions, Leadership } from "./coordination/leader.js";
 import { consumeRateLimit, type LimitOptions, type LimitResult } from "./coordination/limit.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./coordination/lock.js";
 import type { RequestSender } from "./coordination/request-sender.js";
-import { inBatches } from "./in-batches.js";
+import { inBatches, readAll } from "./in-batches.js";
 import { copyOnly, type InvalidateOptions, type InvalidateTargets } from "./invalidator.js";
 import {
   checkedArray,
@@ -60,6 +60,7 @@ import type { NamespaceDeps } from "./namespace-deps.js";
 import type { HotNamespace } from "./near/hot-keys.js";
 import { type CachedItem, NearReader } from "./near/near-reader.js";
 import { avoidingTags } from "./outage/tag-checked-read.js";
+import { requireAllWritten, settle } from "./partial-failure.js";
 import { fallbackTtlOf, freshnessOf, requestedMode } from "./read-freshness.js";
 import { type GetOptions, loaderOption, type ReadOptions } from "./read-options.js";
 import type { Receipt } from "./receipt.js";
@@ -184,11 +185,14 @@ export class NamespaceClient<Value> {
     });
   }
 
-  /** Returns the values in key order, with undefined for misses. Rejects if any read fails. */
+  /**
+   * Returns the values in key order, with undefined for misses.
+   * @throws {CacheError} if any read fails. Its `results` has a value or an error for each key
+   */
   getMany(keys: readonly Key[], options: GetOptions = noOptions): Promise<(Value | undefined)[]> {
     const rejected = rejectUnknown("getMany", options);
     if (rejected !== undefined) return rejected;
-    return inBatches(keys, (batch) => Promise.all(batch.map((key) => this.#get(key, options))));
+    return readAll(keys, (key) => this.#get(key, options));
   }
 
   /**
@@ -294,24 +298,21 @@ export class NamespaceClient<Value> {
   }
 
   /**
-   * Writes many items, not atomically. Returns a result or an error for each, in order.
-   * @throws {CacheError} INVALID_ARGUMENT only if `entries` is not iterable
+   * Writes many items, not atomically. Returns their results in order.
+   * @throws {CacheError} once all have settled, if any has failed. Its `results` has a result or an
+   * error for each entry
    */
   async setMany(
     entries: Iterable<readonly [Key, Value]>,
     options: SetOptions = noOptions,
-  ): Promise<(SetResult | CacheError)[]> {
+  ): Promise<SetResult[]> {
     const rejected = rejectUnknown("setMany", options);
     if (rejected !== undefined) return rejected;
     if (typeof entries?.[Symbol.iterator] !== "function" || typeof entries === "string") {
       throw invalid("entries must be [key, value] pairs or a Map");
     }
-    const settled = await inBatches([...entries], (batch) =>
-      Promise.allSettled(batch.map((entry) => this.#setPair(entry, options))),
-    );
-    return settled.map((one) =>
-      one.status === "fulfilled" ? one.value : toCacheError(one.reason),
-    );
+    const write = (entry: readonly [Key, Value]) => this.#setPair(entry, options);
+    return requireAllWritten(await inBatches([...entries], (batch) => settle(batch.map(write))));
   }
 
   async #setPair(entry: readonly [Key, Value], options: SetOptions): Promise<SetResult> {
@@ -660,9 +661,4 @@ export class NamespaceClient<Value> {
     const { clientId, requestSeq } = this.#deps.identities.next();
     return { namespace: this.#name, key, ...ttlFields(ttlMs), writeConcern, clientId, requestSeq };
   }
-}
-
-function toCacheError(reason: unknown): CacheError {
-  if (reason instanceof CacheError) return reason;
-  return new CacheError("INTERNAL", String(reason), { cause: reason });
 }

@@ -56,10 +56,9 @@ export function cacheConformance(
       () => cache.getOrLoad("k", invalid(undefined)),
       () => cache.getOrLoadMany(invalid("ab"), async () => []),
       () => open().invalidateTags(invalid(undefined)),
+      () => cache.setMany([invalid(null)]),
     ];
     for (const call of calls) expect(await errorCode(call())).toBe("INVALID_ARGUMENT");
-    const [pair] = await cache.setMany([invalid(null)]);
-    expect(pair).toMatchObject({ code: "INVALID_ARGUMENT" });
     expect(() => open().on(invalid("bogus"), () => {})).toThrow(/one of topology/);
     expect(() => open().session(invalid(5))).toThrow(/must be a string/);
   });

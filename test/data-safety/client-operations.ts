@@ -60,9 +60,9 @@ async function stampOf({ items }: Clients, key: string): Promise<{ loadStamp: nu
   return found.status === "MISS" ? { loadStamp: found.loadStamp } : fail();
 }
 
-async function requireStored(set: Promise<{ stored: boolean } | Error | undefined>): Promise<void> {
+async function requireStored(set: Promise<{ stored: boolean } | undefined>): Promise<void> {
   const result = await set;
-  if (result instanceof Error || !result?.stored) fail();
+  if (!result?.stored) fail();
 }
 
 const sdk = [

@@ -414,12 +414,12 @@ describe("a refusal", () => {
       };
     }
     const items = client.namespace("default", { codec: text });
-    const results = await items.setMany(keys.map((key) => [key, "v"] as const));
-    expect(results.map((one) => (one instanceof CacheError ? one.code : one.stored))).toEqual([
-      true,
-      "OUT_OF_MEMORY",
-      true,
-    ]);
+    const writing = items.setMany(keys.map((key) => [key, "v"] as const));
+    await expect(writing).rejects.toMatchObject({
+      code: "OUT_OF_MEMORY",
+      outcome: "indeterminate",
+      results: [{ stored: true }, { code: "OUT_OF_MEMORY" }, { stored: true }],
+    });
   });
 
   it("notifies the caller of every retry", async () => {

@@ -119,7 +119,7 @@ it.each(["set", "setMany"])("%s with `orDelete` deletes only a reloadable value"
     const errorOf = (options: object) =>
       call === "set"
         ? items.set("a", large, options).catch(String)
-        : items.setMany([["a", large]], options).then(String);
+        : items.setMany([["a", large]], options).catch(String);
     const plain = [await errorOf({}), await items.get("a")];
     results[name] = [...plain, await errorOf({ orDelete: true }), await items.get("a")];
     await items.set("a", "old");

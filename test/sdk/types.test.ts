@@ -25,7 +25,7 @@ it("infers value types from the codec", () => {
   expectTypeOf(users).toEqualTypeOf<NamespaceClient<User>>();
   expectTypeOf(users.get).returns.resolves.toEqualTypeOf<User | undefined>();
   expectTypeOf(users.getMany).returns.resolves.toEqualTypeOf<(User | undefined)[]>();
-  expectTypeOf(users.setMany).returns.resolves.toEqualTypeOf<(SetResult | CacheError)[]>();
+  expectTypeOf(users.setMany).returns.resolves.toEqualTypeOf<SetResult[]>();
   expectTypeOf(users.set).parameter(1).toEqualTypeOf<User>();
   expectTypeOf(cache.namespace("raw").get).returns.resolves.toEqualTypeOf<Uint8Array | undefined>();
   expectTypeOf(cache.session().namespace("users", { codec: json<User>() })).toEqualTypeOf(users);

@@ -31,6 +31,7 @@ import type {
   TouchResult,
 } from "../namespace-client.js";
 import { codecFor } from "../origin-codecs.js";
+import { requireAllWritten, resultsOf, withResults } from "../partial-failure.js";
 import type { Receipt } from "../receipt.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
@@ -150,8 +151,13 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       const bypassed = new Set(at.bypassed);
       const isRead = keys.map((key) => !bypassed.has(latin1Key(key)));
       const readable = keys.filter((_, index) => isRead[index]);
-      const values = (await client.getMany(readable, readOptions)).values();
-      return isRead.map((wasRead) => (wasRead ? values.next().value : undefined));
+      const withMisses = <Result>(results: readonly Result[]): (Result | undefined)[] => {
+        const each = results.values();
+        return isRead.map((wasRead) => (wasRead ? each.next().value : undefined));
+      };
+      return client.getMany(readable, readOptions).then(withMisses, (error: CacheError) => {
+        throw error.results ? withResults(error, withMisses(error.results)) : error;
+      });
     };
     return this.#read("getMany", options, { keys, isList: true, send, hits: hitTotal });
   }
@@ -236,7 +242,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   override async setMany(
     entries: Iterable<readonly [Key, Value]>,
     options: SetOptions = noOptions,
-  ): Promise<(SetResult | CacheError)[]> {
+  ): Promise<SetResult[]> {
     const isIterable = typeof entries?.[Symbol.iterator] === "function";
     if (!this.#isLinked() || !isIterable || typeof entries === "string") {
       return super.setMany(entries, options);
@@ -247,7 +253,9 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const send = async (at: Placement): Promise<(SetResult | CacheError)[]> => {
       const callOptions = translateOptions(at.cluster, withTimeout(options, at));
       if (callOptions === undefined) return pairs.map(() => notStored);
-      const results = await this.#setters.clientFor(at.cluster).setMany(pairs, callOptions);
+      const results = await resultsOf(
+        this.#setters.clientFor(at.cluster).setMany(pairs, callOptions),
+      );
       // The batch can move to another cluster only if none of it was written.
       if (at.hasLeft?.() && results.length > 0 && results.every(isRetryableRefusal))
         throw results[0];
@@ -263,8 +271,11 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     };
     const writesOrigin = this.#writesOrigin(options);
     const call = { keys: keysOf(all), isList: true, send, write, writesOrigin };
-    const running = this.#run("setMany", options, call);
-    return running.catch((error: CacheError) => pairs.map(() => error));
+    return this.#instrument("setMany", { keys: call.keys, isList: true }, () =>
+      this.#send(options, call)
+        .catch((error: CacheError) => pairs.map(() => error))
+        .then(requireAllWritten),
+    );
   }
 
   override async delete(input: Key, options: CallOptions = noOptions): Promise<boolean> {

@@ -1,7 +1,6 @@
 // A `NamespaceClient` subclass that instruments calls when telemetry or a `call` listener is
 // active.
 
-import type { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";
 import type { CallOptions } from "../call-options.js";
 import type { Codec } from "../codec.js";
@@ -106,7 +105,7 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
   override setMany(
     entries: Iterable<readonly [Key, Value]>,
     options?: SetOptions,
-  ): Promise<(SetResult | CacheError)[]> {
+  ): Promise<SetResult[]> {
     if (!this.#watch.isEnabled) return super.setMany(entries, options);
     return this.#instrument(
       "setMany",

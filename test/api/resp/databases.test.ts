@@ -1,7 +1,7 @@
 // Redis clients share data with other protocols: namespaces as databases, key scans and change
 // notifications.
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type CacheClient, CacheError, connect, text } from "../../../src/sdk/index.js";
+import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
@@ -75,12 +75,8 @@ it("has sixteen isolated databases that are created on first use", async () => {
 it("lists every key once while shards are split", async () => {
   const items = client.namespace("default", { codec: text });
   const keys = Array.from({ length: 3000 }, (_, at) => `listed:${at}`);
-  // Each item has its own result: a busy node may refuse some.
-  await eventually(async () => {
-    const written = await items.setMany(keys.map((key) => [key, "v"] as const));
-    const refused = written.filter((one) => one instanceof CacheError);
-    expect(refused.map(String)).toEqual([]);
-  });
+  // A busy node may refuse some items.
+  await eventually(() => items.setMany(keys.map((key) => [key, "v"] as const)));
   const listed: string[] = [];
   for await (const key of items.keys({ prefix: "listed:", pageSize: 100 })) {
     listed.push(String(key));
