@@ -11707,7 +11707,10 @@ export namespace cache {
              */
             value: Uint8Array;
 
-            /** Milliseconds, 1 to 315,360,000,000 (10 years). */
+            /**
+             * Milliseconds, 1 to 315,360,000,000 (10 years). With `if_version`, -1 keeps the item's
+             * expiry, and its tags and grace period unless they are given.
+             */
             ttlMs?: (number|null)|undefined;
 
             /** The item does not expire, unless the namespace has `ttl_max`. */
@@ -11805,7 +11808,10 @@ export namespace cache {
                  */
                 value?: (Uint8Array|null)|undefined;
 
-                /** Milliseconds, 1 to 315,360,000,000 (10 years). */
+                /**
+                 * Milliseconds, 1 to 315,360,000,000 (10 years). With `if_version`, -1 keeps the item's
+                 * expiry, and its tags and grace period unless they are given.
+                 */
                 ttlMs?: (number|null)|undefined;
 
                 /** The item does not expire, unless the namespace has `ttl_max`. */
@@ -12397,7 +12403,10 @@ export namespace cache {
             /** TouchRequest epoch. */
             epoch: number;
 
-            /** Unset: the namespace's `ttl_default`. */
+            /**
+             * Unset: the namespace's `ttl_default`. If that would remove the item's expiry, the request fails
+             * with INVALID_ARGUMENT.
+             */
             ttl?: ("ttlMs"|"noTtl")|undefined;
 
             /**
@@ -12459,7 +12468,10 @@ export namespace cache {
                 /** TouchRequest epoch */
                 epoch?: (number|null)|undefined;
 
-                /** Unset: the namespace's `ttl_default`. */
+                /**
+                 * Unset: the namespace's `ttl_default`. If that would remove the item's expiry, the request fails
+                 * with INVALID_ARGUMENT.
+                 */
                 ttl?: ("ttlMs"|"noTtl")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */

@@ -9,7 +9,7 @@ import {
   numberProblem,
   tagsProblem,
 } from "../model/argument-check.js";
-import { CacheError } from "../model/cache-error.js";
+import { CacheError, invalid } from "../model/cache-error.js";
 import {
   buildLimitRequest,
   buildLockRequest,
@@ -22,6 +22,7 @@ import { matchesGlob } from "../model/glob.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { defaultNamespaceName } from "../model/namespace-config.js";
+import { keptTtl, touchWithoutTtlText } from "../model/ttl-protection.js";
 import type { InvalidateTargets } from "./invalidator.js";
 import type { PageRequest } from "./key-scanner.js";
 
@@ -207,12 +208,13 @@ export class FakeStore {
       const version = existing?.version ?? 0;
       return { status: SetResponse.Status.CONDITION_NOT_MET, version, achieved: 1 };
     }
+    const kept = request.ttlMs === keptTtl ? existing : undefined;
     const version = this.#put(request, {
       value,
-      scopes,
-      graceMs: graceMs ?? 0,
+      scopes: kept !== undefined && tags.length === 0 ? kept.scopes : scopes,
+      graceMs: graceMs ?? kept?.graceMs ?? 0,
       isNegative: false,
-      expiresAt: this.#expiry(request),
+      expiresAt: kept?.expiresAt ?? this.#expiry(request),
       sourceVersion: condition?.sourceVersion ?? existing?.sourceVersion ?? 0,
     });
     return { status: SetResponse.Status.STORED, version, achieved: 1 };
@@ -227,6 +229,8 @@ export class FakeStore {
   #touch(request: cache.v1.TouchRequest): cache.v1.TouchResponse.$Properties {
     const item = this.#liveItem(request);
     if (item === undefined) return { status: TouchResponse.Status.MISS, achieved: 1 };
+    if (!request.ttlMs && !request.noTtl && item.expiresAt !== never)
+      throw invalid(touchWithoutTtlText);
     const touched = { ...item, expiresAt: this.#expiry(request) };
     this.#items.set(nameOf(request), touched);
     return { status: TouchResponse.Status.TOUCHED, achieved: 1, ...ttlOf(touched, this.now) };

@@ -17,7 +17,7 @@ import { checkOptions, rejectedOptions } from "./unknown-options.js";
 
 const read: OptionNames<GetOptions> = { ...callOptionNames, readMode: true, maxStalenessMs: true };
 const write: OptionNames<WriteOptions> = { ...callOptionNames, writeConcern: true, ttl: true };
-const set: OptionNames<SetOptions> = { ...commonSetOptionNames, orDelete: true };
+const set: OptionNames<SetOptions> = { ...commonSetOptionNames, orDelete: true, keep: true };
 const load: OptionNames<LoadOptions<unknown>> = loadOptionNames;
 const invalidate: OptionNames<InvalidateOptions> = invalidateOptionNames;
 const keys: OptionNames<KeysOptions> = {

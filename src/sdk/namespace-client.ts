@@ -348,7 +348,10 @@ export class NamespaceClient<Value> {
     });
   }
 
-  /** Resets an item's TTL to `options.ttl`. Default: the namespace's `ttl_default`. */
+  /**
+   * Resets an item's TTL to `options.ttl`. Default: the namespace's `ttl_default`.
+   * @throws {CacheError} INVALID_ARGUMENT if that default would remove the item's expiry
+   */
   touch(key: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
     const rejected = rejectUnknown("touch", options);
     if (rejected !== undefined) return rejected;

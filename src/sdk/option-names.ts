@@ -10,7 +10,7 @@ export const callOptionNames = {
   onRetry: true,
 } as const;
 
-/** `holdfast/fetch` has no `orDelete`. */
+/** `holdfast/fetch` has neither `orDelete` nor `keep`. */
 export const commonSetOptionNames = {
   ...callOptionNames,
   writeConcern: true,

@@ -4,6 +4,7 @@ import { cache } from "../gen/messages.js";
 import { invalid } from "../model/cache-error.js";
 import { noNumericOptions, numericOptionsOf } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
+import { keptTtl } from "../model/ttl-protection.js";
 import { type Encoded, encodedOf, noFields } from "../protocol/wire/request-frames.js";
 import type { CallOptions } from "./call-options.js";
 import { checkedInteger, clampedDuration, type Ttl, tagList } from "./item-fields.js";
@@ -26,6 +27,11 @@ export type SetOptions = WriteOptions & {
   readonly ifPresent?: boolean | undefined;
   /** Writes only if the existing item has this version (compare-and-set). */
   readonly ifVersion?: number | undefined;
+  /**
+   * With `ifVersion`, and instead of `ttl`: keeps the item's expiry, and its tags and grace period
+   * unless they are given. Default: false, which replaces them like any other write.
+   */
+  readonly keep?: boolean | undefined;
   /** The value's version in its source. Writes only if the existing item's is not higher. */
   readonly sourceVersion?: number | undefined;
   /**
@@ -65,6 +71,9 @@ const noTags: readonly string[] = [];
 export function encodeExtraFields(options: SetOptions): Encoded {
   const tags = options.tags ?? noTags;
   const condition = conditionOf(options);
+  if (options.keep && (options.ifVersion === undefined || options.ttl !== undefined)) {
+    throw invalid("keep needs ifVersion, and cannot be combined with ttl");
+  }
   const numbers = numericOptionsOf({
     graceMs: graceOf(options),
     ttlJitterPct: options.ttlJitterPct,
@@ -72,7 +81,8 @@ export function encodeExtraFields(options: SetOptions): Encoded {
   const ignoreDeletes = options.ignoreDeletes ? true : undefined;
   const isPlain = tags.length === 0 && numbers === noNumericOptions && !ignoreDeletes;
   if (isPlain && condition === undefined) return noFields;
-  const fields = { ...numbers, tags: tagList(tags), condition, ignoreDeletes };
+  const ttlMs = options.keep ? keptTtl : undefined;
+  const fields = { ...numbers, tags: tagList(tags), condition, ignoreDeletes, ttlMs };
   return encodedOf(cache.v1.SetRequest.encode(fields).finish());
 }
 

@@ -15,6 +15,7 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   ifAbsent: ["nx"],
   ifPresent: ["xx"],
   ifVersion: ["cas", "version"],
+  keep: ["keepttl", "keeptags"],
   ttl: ["ex", "px", "expire", "expires", "expiry", "expiration", "expiresin", "maxage"],
   grace: ["stalettl", "swr", "stalewhilerevalidate"],
   hardTimeout: ["timeout", "timeoutms"],

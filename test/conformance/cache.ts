@@ -73,6 +73,37 @@ export function cacheConformance(
     expect(await items().touch(other)).toEqual({ touched: false, ttlMs: undefined });
   });
 
+  it("removes no TTL by a touch that has none", async () => {
+    const [key = ""] = uniqueKeys("session");
+    await items().set(key, "v", { ttl: "30m" });
+    await expect(items().touch(key)).rejects.toThrow("touch needs a TTL");
+    expect(await items().lookup(key)).toMatchObject({ ttlMs: expect.any(Number) });
+    await items().set(key, "v");
+    expect(await items().touch(key)).toEqual({ touched: true, ttlMs: undefined });
+  });
+
+  it("keeps the tags and the TTL in a compare-and-set with `keep`", async () => {
+    const [key = "", tag = "", other = ""] = uniqueKeys("cas", "tag", "other");
+    const first = await items().set(key, "1", { ttl: "10m", tags: [tag] });
+    const second = await items().set(key, "2", { ifVersion: first.version, keep: true });
+    const late = await items().set(key, "3", { ifVersion: first.version, keep: true });
+    expect([second.stored, late.stored]).toEqual([true, false]);
+    const ttlMs = expect.toSatisfy((ms) => ms > 300_000 && ms <= 600_001);
+    expect(await items().lookup(key)).toMatchObject({ value: "2", ttlMs });
+    await items().invalidateTags([tag]);
+    expect((await items().set(key, "4", { ifVersion: second.version, keep: true })).stored).toBe(
+      false,
+    );
+
+    const { version } = await items().set(key, "5", { ttl: "10m", tags: [tag] });
+    await items().set(key, "6", { ifVersion: version, keep: true, tags: [other] });
+    await items().invalidateTags([tag]);
+    expect(await items().lookup(key)).toMatchObject({ value: "6", ttlMs });
+    for (const options of [{}, { ifPresent: true }, { ifVersion: version, ttl: "1m" }]) {
+      await expect(items().set(key, "7", { keep: true, ...options })).rejects.toThrow("keep needs");
+    }
+  });
+
   it("increments counters", async () => {
     const [key = "", word = ""] = uniqueKeys("n", "w");
     expect(await items().increment(key, 5, { initial: 10 })).toMatchObject({ value: 15 });

@@ -17,6 +17,7 @@ import type { Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import { slotOf } from "../../model/slot.js";
+import { keepsMetadata, keptTtl } from "../../model/ttl-protection.js";
 import { limitRequest, lockRequest } from "./coordination-translation.js";
 import { fillRequest, isLoad, loadRequest } from "./load-translation.js";
 import {
@@ -85,15 +86,16 @@ function maxStalenessOf({ maxStalenessMs }: cache.v1.GetRequest): number | undef
 
 /** @throws {CacheError} when a field is out of range or not supported */
 export function setRequest(message: cache.v1.SetRequest): SetRequest {
+  const condition = parseCondition(message.condition);
   return {
     kind: "set",
     namespace: namespaceName(message.namespace),
     key: keyField(message.key),
     value: valueField(message.value),
-    ttl: ttlChoice(message),
+    ttl: keepsMetadata(message.ttlMs ?? 0, condition) ? keptTtl : ttlChoice(message),
     ...numericOptionsOf(message, fieldName),
     tags: tagsField(message.tags),
-    condition: parseCondition(message.condition),
+    condition,
     writeConcern: writeConcernOf(message.writeConcern),
     loadStamp: message.loadStamp === 0 ? undefined : message.loadStamp,
     identity: identityOf(message),

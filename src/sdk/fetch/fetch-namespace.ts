@@ -28,7 +28,7 @@ import { FetchLoad } from "./fetch-load.js";
 import { encodeMessage, type ProtoField, type ProtoMessage } from "./proto-bytes.js";
 
 /** Options of `set`, with at most one condition. */
-export type SetOptions = Omit<SdkSetOptions, "orDelete">;
+export type SetOptions = Omit<SdkSetOptions, "orDelete" | "keep">;
 
 /**
  * Numbers this process's writes so that retries are deduplicated. The id is generated on the first

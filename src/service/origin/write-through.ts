@@ -11,12 +11,14 @@ import type {
   DeleteReply,
   DeleteRequest,
   FillReply,
+  GetReply,
   SetRequest,
   WriteClaim,
 } from "../../model/data-request.js";
 import { errorFor, hasReason } from "../../model/error-reason.js";
 import type { WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
+import { keptTtl } from "../../model/ttl-protection.js";
 import { releaseLease } from "../release-lease.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
@@ -102,7 +104,8 @@ export class WriteThrough {
   /** The origin knows no versions, so the worker compares the row with that version's value. */
   #claimIfVersion(write: Write, version: number): void {
     const { namespace, key } = write.request;
-    const request = { kind: "get", namespace, key, readMode: undefined } as const;
+    // A read for a near cache also returns the tags.
+    const request = { kind: "get", namespace, key, readMode: undefined, near: true } as const;
     this.#deps.cache.execute(request, write.options, (read) => {
       if (!read.ok) return write.respond({ ok: false, error: notWrittenError(read.error) });
       const { reply } = read;
@@ -110,7 +113,8 @@ export class WriteThrough {
       const isMet = reply.kind === "get" && reply.version === version;
       const condition = { value: isMet ? Uint8Array.from(reply.value) : undefined };
       const claim = { ...write.claim, ifVersion: isMet ? version : 0 };
-      this.#claim({ ...write, claim, condition });
+      const resolved = withKeptMetadata(write.request, isMet ? reply : undefined);
+      this.#claim({ ...write, request: resolved, claim, condition });
     });
   }
 
@@ -241,6 +245,15 @@ export class WriteThrough {
       done(filled);
     });
   }
+}
+
+/** The claim removes the item, so the request has to state the TTL and tags that it keeps. */
+function withKeptMetadata(request: WriteRequest, item: GetReply | undefined): WriteRequest {
+  if (request.kind !== "set" || request.ttl !== keptTtl) return request;
+  if (item === undefined) return { ...request, ttl: "default" };
+  const ttl = item.ttlMs === undefined ? "none" : Math.max(1, item.ttlMs);
+  const tags = request.tags.length > 0 ? request.tags : (item.near?.tags ?? []);
+  return { ...request, ttl, ttlJitterPct: 0, tags };
 }
 
 /** The result of a committed write. @param last the reply that made it visible */

@@ -11,6 +11,7 @@ import type { Epoch, MapVersion, NodeId, Sequence, ShardId } from "../../model/i
 import { limits } from "../../model/limits.js";
 import type { RelayRequest, RelayResponse } from "../../model/relay.js";
 import { crc16 } from "../../model/slot.js";
+import { keptTtl, touchWithoutTtlText } from "../../model/ttl-protection.js";
 import { fingerprintOf, reusedIdentityText } from "../../model/write-fingerprint.js";
 import { type ParsedReply, ServerError } from "../../protocol/resp/reply-parser.js";
 import { bytesOf, type Command, isOutOfMemory, textOf, unwrapReply } from "./connection.js";
@@ -118,6 +119,7 @@ export class RelayedItems {
       case "touch": {
         const { key } = request;
         const ttlMs = this.#ttlOf(request.ttl);
+        if (request.ttl === "default" && ttlMs === undefined) return this.#touchWithoutTtl(key);
         const change = ttlMs === undefined ? ["PERSIST", key] : ["PEXPIRE", key, ttlMs];
         const [count] = await this.#write(key, [["EXISTS", key], change]);
         return { kind: "touch", status: count === 1 ? "TOUCHED" : "MISS", ttlMs, ...writeAck };
@@ -128,6 +130,17 @@ export class RelayedItems {
           `${request.kind} requests cannot be relayed to the source server of an import`,
         );
     }
+  }
+
+  async #touchWithoutTtl(key: Uint8Array): Promise<data.TouchReply> {
+    const [pttl] = await this.#run(key, [["PTTL", key]]);
+    if (parsePttl(pttl) !== undefined) throw invalid(touchWithoutTtlText);
+    return {
+      kind: "touch",
+      status: pttl === -2 ? "MISS" : "TOUCHED",
+      ttlMs: undefined,
+      ...writeAck,
+    };
   }
 
   async #read(request: data.GetRequest | data.LoadRequest): Promise<data.GetReply> {
@@ -283,6 +296,7 @@ export class RelayedItems {
   }
 
   #ttlArgs(ttl: data.TtlChoice): Command {
+    if (ttl === keptTtl) return ["KEEPTTL"];
     const ms = this.#ttlOf(ttl);
     return ms === undefined ? [] : ["PX", ms];
   }

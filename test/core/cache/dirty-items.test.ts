@@ -1,5 +1,6 @@
 // Dirty items are write-behind items not yet flushed to the origin. They must not be lost or
 // overwritten.
+
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { WriteBehindRequest } from "../../../src/model/data-request.js";
@@ -8,6 +9,7 @@ import { namespaceId, sequence, shardId, shardTime, slot } from "../../../src/mo
 import { flushRowOf } from "../../../src/model/pending-changes.js";
 import type { Evaluation } from "../../../src/model/shard-store.js";
 import { slotOfText } from "../../../src/model/slot.js";
+import { keptTtl } from "../../../src/model/ttl-protection.js";
 import {
   deleteRequest,
   emptyResult,
@@ -15,6 +17,7 @@ import {
   identityOf,
   invalidateRequest,
   setRequest,
+  touchRequest,
 } from "./requests.js";
 import { SingleShard, type SingleShardOptions } from "./single-shard.js";
 
@@ -422,4 +425,20 @@ it.each([0, 11])("keeps an unflushed delete in a shard that is %i years old", (y
   const now = shardTime(shard.now + 60_000);
   shard.store.sweep(sequence(shard.log({ kind: "time", now })), 1000);
   expect(shard.store.readStale(id, utf8("k"), now, emptyResult(), false)).toBe("negative");
+});
+
+it.each(["dirty", "flushed"])("protects the expiry of a %s item", (state) => {
+  const shard = new WriteBehindShard();
+  shard.log({ kind: "fence", namespace: id });
+  shard.send(set("k", "1", { ttl: 5000 }));
+  const [version, expiresAt] = [shard.last, shard.now + 5000];
+  if (state === "flushed") shard.clean();
+  shard.now += 1000;
+  expect(outcomeOf(shard.evaluate(touchRequest("k")))).toBe("INVALID_ARGUMENT");
+  const condition = { kind: "if-version", version } as const;
+  shard.send(
+    writeBehindRequest("k", { kind: "set", value: utf8("2"), condition }, { ttl: keptTtl }),
+  );
+  shard.clean();
+  expect(shard.read("k")).toMatchObject({ value: "2", expiresAt });
 });

@@ -150,7 +150,9 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     const warm = await items.lookup("warm");
     expect(warm).toMatchObject({ value: "from Redis", ttlMs: expect.toSatisfy((ms) => ms <= 1e5) });
     const ifVersion = warm.status === "HIT" ? warm.version : 0;
-    expect((await items.set("warm", "changed", { ifVersion })).stored).toBe(true);
+    expect((await items.set("warm", "changed", { ifVersion, keep: true })).stored).toBe(true);
+    await expect(items.touch("warm")).rejects.toThrow("touch needs a TTL");
+    expect(await redis.ttl("warm")).toBeGreaterThan(0);
     expect((await items.set("warm", "late", { ifVersion })).stored).toBe(false);
     expect((await items.set("warm", "late", { ifAbsent: true })).stored).toBe(false);
     expect([(await items.increment("n", 2)).value, await redis.incr("n")]).toEqual([2, 3]);

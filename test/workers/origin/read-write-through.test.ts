@@ -134,6 +134,26 @@ describe.skipIf(isPostgresMissing)("a table", () => {
     expect(await users().get("200")).toBeUndefined();
   });
 
+  it("keeps the TTL and tags of its item in a compare-and-set with `keep`", async () => {
+    // The change stream may remove the item between the steps.
+    await eventually(async () => {
+      const { version } = await users().set(
+        "77",
+        { id: 77, name: "a" },
+        { ttl: "10m", tags: ["mine"] },
+      );
+      const kept = await users().set(
+        "77",
+        { id: 77, name: "b" },
+        { ifVersion: version, keep: true },
+      );
+      const ttlMs = expect.toSatisfy((ms) => ms > 300_000 && ms <= 600_001);
+      expect(await users().lookup("77")).toMatchObject({ version: kept.version, ttlMs });
+      expect((await cache.admin.describeItem("users", "77")).tags).toContain("mine");
+    });
+    expect(await row(77)).toMatchObject({ name: "b" });
+  });
+
   it("keeps a written number's precision and omitted columns", async () => {
     const parcels = cache.namespace("parcels");
     const labels = '{"b":1.50,"10":9007199254740993,"2":"\\"}"}';

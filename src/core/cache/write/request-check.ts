@@ -19,6 +19,7 @@ import type {
   TtlChoice,
 } from "../../../model/data-request.js";
 import { limits } from "../../../model/limits.js";
+import { keepsMetadata } from "../../../model/ttl-protection.js";
 
 export type RequestRefusal = {
   readonly kind: "refuse";
@@ -46,7 +47,7 @@ export function checkCondition(condition: SetCondition): RequestRefusal | undefi
 export function checkSet(request: SetRequest): RequestRefusal | undefined {
   return refusalOf(
     valueProblem(request.value) ??
-      ttlProblem(request.ttl) ??
+      (keepsMetadata(request.ttl, request.condition) ? undefined : ttlProblem(request.ttl)) ??
       numberProblem("ttl_jitter_pct", request.ttlJitterPct ?? 0, 0, 100) ??
       numberProblem("grace_ms", request.graceMs ?? 0, 0, limits.ttlMsMax) ??
       numberProblem("load_stamp", request.loadStamp ?? 0, 0, Number.MAX_SAFE_INTEGER) ??

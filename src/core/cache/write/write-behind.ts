@@ -15,6 +15,7 @@ import { limits } from "../../../model/limits.js";
 import { pendingBytes } from "../../../model/pending-changes.js";
 import { columnsMax } from "../../../model/row-value.js";
 import type { Evaluation } from "../../../model/shard-store.js";
+import { keepsMetadata } from "../../../model/ttl-protection.js";
 import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import { staleness } from "../expiry/stale.js";
@@ -52,7 +53,8 @@ export function decideWriteBehind(
   target: Target,
   { key, ttl, change, mapping }: WriteBehindRequest,
 ): Evaluation {
-  const problem = checkTtl(ttl) ?? checkChange(change);
+  const isKept = change.kind === "set" && keepsMetadata(ttl, change.condition);
+  const problem = (isKept ? undefined : checkTtl(ttl)) ?? checkChange(change);
   if (problem !== undefined) return problem;
   const isGone = change.kind === "delete";
   const isPlain = isGone || (change.kind === "set" && change.condition.kind === "none");
@@ -66,7 +68,7 @@ export function decideWriteBehind(
       ? incrementedValue(decision, target, change, parseColumnInteger)
       : undefined;
   if (typeof sum === "object") return sum;
-  const expiresAt = decision.expiry(target, ttl);
+  const expiresAt = isKept ? decision.currentExpiry(target) : decision.expiry(target, ttl);
   const status = sum === undefined ? "STORED" : "INCREMENTED";
   const existed = target.live !== none;
   const outcome: MutationOutcome = isGone

@@ -79,6 +79,13 @@ export class Decision {
     return computeExpiry({ ttl, jitterPct, config: this.namespace.config, now, hash, last });
   }
 
+  /** A live item's expiry. That of a dirty item takes effect after its flush, and is in its row. */
+  currentExpiry({ live }: Target): ShardTime {
+    const { items, dirty } = this.state;
+    const row = dirty.isEmpty ? undefined : dirty.get(this.namespace.id, items.key(live));
+    return row?.expiresAt ?? items.expiresAt(live);
+  }
+
   /** Whether the response waits for every in-sync replica, by the effective write concern. */
   isInsync(replacesLive: boolean): boolean {
     const concern = this.#writer.writeConcern ?? this.namespace.config.writeConcern;

@@ -1,8 +1,10 @@
 // Client requests and their results: validation, conditions, write concerns, TTLs and increments.
+
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../../../src/base/bytes.js";
 import type { SetCondition } from "../../../../src/model/data-request.js";
 import { limits } from "../../../../src/model/limits.js";
+import { keptTtl } from "../../../../src/model/ttl-protection.js";
 import {
   deleteRequest,
   incrementRequest,
@@ -365,5 +367,31 @@ describe("a delete", () => {
     primary.send(setRequest("k", "v", { ttl: 1 }));
     primary.now += 1;
     expect(primary.send(deleteRequest("k"))).toMatchObject({ existed: false });
+  });
+});
+
+describe("an omitted argument", () => {
+  it.each([
+    [{}, 50, "refuse"],
+    [{}, "none", 0],
+    [{ ttlDefaultMs: 700 }, 50, 1700],
+    [{ ttlMaxMs: 900 }, 50, 1900],
+  ] as const)("of a touch removes no expiry (%o, TTL %s)", (config, ttl, expected) => {
+    const primary = new SingleShard({ config: { config } });
+    primary.send(setRequest("k", "v", { ttl }));
+    const result = primary.evaluate(touchRequest("k"));
+    expect(result.kind === "apply" ? result.outcome.expiresAt : result.kind).toBe(expected);
+  });
+
+  it("of a compare-and-set with keptTtl is exactly the item's, however often it is repeated", () => {
+    const primary = new SingleShard({ config: { config: { ttlJitterPct: 50, ttlGraceMs: 1 } } });
+    primary.send(setRequest("k", "v", { ttl: 9000, ttlJitterPct: 0, tags: ["t"], graceMs: 70 }));
+    for (let round = 0; round < 20; round++) {
+      primary.now += 0.7;
+      const condition = { kind: "if-version", version: primary.last } as const;
+      const result = primary.send(setRequest("k", `${round}`, { ttl: keptTtl, condition }));
+      expect(result).toMatchObject({ records: [{ expiresAt: 10_000, tags: ["t"], graceMs: 70 }] });
+    }
+    expect(primary.refusal(setRequest("k", "v", { ttl: keptTtl }))).toContain("ttl_ms is -1");
   });
 });
