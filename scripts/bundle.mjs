@@ -32,9 +32,19 @@ async function bundleModules(entries) {
   for (const { path, text } of outputFiles) replaceFile(path, importing(text));
 }
 
+/**
+ * Properties that never cross the boundary of `holdfast/fetch`, and so may be shortened. None may
+ * be the name of an option, an export, a result's field or a member of a built-in object.
+ */
+const internalProperties = `outage writes loads until callers calls options fields loaded startedAt
+  isSilent isDown reporter wasRecovering record recordAll recordResponse recordFailure recordReport
+  recordAttempt findValue beginLoad removeValue clearValues undisputed confirm probe hasFallback
+  onUnused waitMs inNamespace everywhere number messages texts clientId running`.split(/\s+/);
+
 /** Bundles a standalone entry point, which depends on neither the others nor Node.js. */
 async function bundleAlone({ name, code }) {
-  const small = { platform: "neutral", target: "es2022", minify: true, bundle: true };
+  const mangleProps = new RegExp(`^(?:${internalProperties.join("|")})$`);
+  const small = { platform: "neutral", target: "es2022", minify: true, bundle: true, mangleProps };
   const quiet = { legalComments: "none", logLevel: "warning" };
   // Shared modules create objects on load, which are dropped only if they are known to be pure.
   const pure = ["TextEncoder", "TextDecoder", "ArrayBuffer", "DataView", "Uint8Array"];
