@@ -69,6 +69,27 @@ export const loadMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "renewal-blocks-misses",
+    rule: "PROTOCOL §C4 a renewal holds back only other refreshes",
+    at: "renewal-holds-back-only-refreshes",
+    change: alwaysTrue,
+    test: "test/driver/shard/shard-loads.test.ts",
+  },
+  {
+    name: "renewal-without-end",
+    rule: "PROTOCOL §C4 renewals end a minute after the grant",
+    at: "renewal-is-bounded",
+    change: valued("now + leaseMs"),
+    test: "test/driver/shard/shard-loads.test.ts",
+  },
+  {
+    name: "renewed-load-loses-its-permit",
+    rule: "PROTOCOL §C4 a renewal extends the load's permit",
+    at: "renewal-keeps-permit",
+    change: dropped,
+    test: "test/driver/shard/shard-loads.test.ts",
+  },
+  {
     name: "loads-without-permits",
     rule: "PROTOCOL §C5 a load needs a permit",
     at: "load-needs-permit",

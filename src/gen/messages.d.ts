@@ -10974,11 +10974,14 @@ export namespace cache {
              */
             resume?: (Uint8Array|null)|undefined;
 
+            /** The refresh is still running, so no other begins for `lease_ms`. Needs `renewable_ms`. */
+            renew?: (Uint8Array|null)|undefined;
+
             /**
-             * With a lease mode, and the token of this key's lease, if that is `pausable`. The response has
-             * no value.
+             * With a lease mode, and the token of this key's lease. `pause` and `resume` need one that is
+             * `pausable`. The response has no value.
              */
-            permit?: ("pause"|"resume")|undefined;
+            permit?: ("pause"|"resume"|"renew")|undefined;
 
             /**
              * Creates a new GetRequest instance using the specified properties.
@@ -11092,11 +11095,14 @@ export namespace cache {
                  */
                 resume?: (Uint8Array|null)|undefined;
 
+                /** The refresh is still running, so no other begins for `lease_ms`. Needs `renewable_ms`. */
+                renew?: (Uint8Array|null)|undefined;
+
                 /**
-                 * With a lease mode, and the token of this key's lease, if that is `pausable`. The response has
-                 * no value.
+                 * With a lease mode, and the token of this key's lease. `pause` and `resume` need one that is
+                 * `pausable`. The response has no value.
                  */
-                permit?: ("pause"|"resume")|undefined;
+                permit?: ("pause"|"resume"|"renew")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -11121,9 +11127,10 @@ export namespace cache {
               depth?: number|null|undefined;
               pause?: Uint8Array|null|undefined;
               resume?: Uint8Array|null|undefined;
+              renew?: Uint8Array|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
-              ({ permit?: undefined; pause?: null; resume?: null }|{ permit?: "pause"; pause: Uint8Array; resume?: null }|{ permit?: "resume"; pause?: null; resume: Uint8Array })
+              ({ permit?: undefined; pause?: null; resume?: null; renew?: null }|{ permit?: "pause"; pause: Uint8Array; resume?: null; renew?: null }|{ permit?: "resume"; pause?: null; resume: Uint8Array; renew?: null }|{ permit?: "renew"; pause?: null; resume?: null; renew: Uint8Array })
             );
 
             /** When the caller wants a load lease, which prevents cache stampedes. */
@@ -11191,6 +11198,12 @@ export namespace cache {
             pausable: boolean;
 
             /**
+             * For a refresh: the milliseconds that the load may take if it keeps sending `renew`; 0 = it
+             * cannot be renewed. A caller without a value still gets the next lease after `expires_ms`.
+             */
+            renewableMs: number;
+
+            /**
              * Creates a new Lease instance using the specified properties.
              * @param [properties] Properties to set
              * @returns Lease instance
@@ -11236,6 +11249,12 @@ export namespace cache {
 
                 /** The load counts towards `origin_concurrency`, so it should `pause` while it awaits other loads. */
                 pausable?: (boolean|null)|undefined;
+
+                /**
+                 * For a refresh: the milliseconds that the load may take if it keeps sending `renew`; 0 = it
+                 * cannot be renewed. A caller without a value still gets the next lease after `expires_ms`.
+                 */
+                renewableMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

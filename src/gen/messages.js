@@ -16487,6 +16487,7 @@ export const cache = $root.cache = (() => {
             GetRequest.prototype.depth = 0;
             GetRequest.prototype.pause = null;
             GetRequest.prototype.resume = null;
+            GetRequest.prototype.renew = null;
 
             let $oneOfFields;
 
@@ -16497,7 +16498,7 @@ export const cache = $root.cache = (() => {
             });
 
             $Object.defineProperty(GetRequest.prototype, "permit", {
-                get: $util.oneOfGetter($oneOfFields = ["pause", "resume"]),
+                get: $util.oneOfGetter($oneOfFields = ["pause", "resume", "renew"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -16546,6 +16547,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(130).bytes(message.pause);
                 if (message.resume != null && $Object.hasOwnProperty.call(message, "resume"))
                     writer.uint32(138).bytes(message.resume);
+                if (message.renew != null && $Object.hasOwnProperty.call(message, "renew"))
+                    writer.uint32(146).bytes(message.renew);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16726,6 +16729,13 @@ export const cache = $root.cache = (() => {
                             message.permit = "resume";
                             continue;
                         }
+                    case 18: {
+                            if (wireType !== 2)
+                                break;
+                            message.renew = reader.bytes();
+                            message.permit = "renew";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -16776,6 +16786,7 @@ export const cache = $root.cache = (() => {
             Lease.prototype.expiresMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Lease.prototype.ttlNegativeMs = null;
             Lease.prototype.pausable = false;
+            Lease.prototype.renewableMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             let $oneOfFields;
 
@@ -16806,6 +16817,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(32).uint64(message.ttlNegativeMs);
                 if (message.pausable != null && $Object.hasOwnProperty.call(message, "pausable") && message.pausable !== false)
                     writer.uint32(40).bool(message.pausable);
+                if (message.renewableMs != null && $Object.hasOwnProperty.call(message, "renewableMs") && (typeof message.renewableMs === "object" ? message.renewableMs.low || message.renewableMs.high : message.renewableMs !== 0))
+                    writer.uint32(48).uint64(message.renewableMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16880,6 +16893,15 @@ export const cache = $root.cache = (() => {
                                 message.pausable = value;
                             else
                                 delete message.pausable;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.renewableMs = value;
+                            else
+                                delete message.renewableMs;
                             continue;
                         }
                     }

@@ -162,9 +162,10 @@ export const errorTable = {
     redisPrefix: "BUSY",
     meaning:
       "The request timed out waiting for the origin's `origin_concurrency` or `origin_rate` " +
-      "limit, and no stale value was available. With `write_policy=write_behind`: too many " +
-      "writes are waiting to be flushed to the origin, another cluster writes to the origin, or " +
-      "a read cannot load the rest of a partly changed row.",
+      "limit, and no stale value was available, or an overloaded node rejected a load under such " +
+      "a limit. With `write_policy=write_behind`: too many writes are waiting to be flushed to " +
+      "the origin, another cluster writes to the origin, or a read cannot load the rest of a " +
+      "partly changed row.",
   },
   REQUEST_EXPIRED: {
     ...refusedFinal,

@@ -127,7 +127,8 @@ const claimResult = union({
   mismatch: struct({ version: counter() }),
 });
 
-const permitChange = struct({ action: enumOf(["pause", "resume"]), lease: counter() });
+/** Clients send `renew` only for a lease with `renewableMs`, which needs version 11. */
+const permitChange = struct({ action: enumOf(["pause", "resume", "renew"]), lease: counter() });
 
 /** The result of a load: a value, no value at the origin, or a failure. */
 const loaded = union({
@@ -284,7 +285,7 @@ export const dataRequest = union({
     needsBase: omittable(since(6, optional(flag), undefined), undefined),
     /** How many loads enclose this one; undefined if none does. */
     depth: omittable(since(10, optional(counter()), undefined), undefined),
-    /** Instead of a read: gives up the origin permit of this lease, or waits to get it back. */
+    /** Instead of a read: gives up this lease's origin permit, awaits it, or renews both. */
     permit: omittable(since(10, optional(permitChange), undefined), undefined),
     /** Lets a replica serve a hit. */
     bounded: transient<BoundedLoad>(),
@@ -418,6 +419,8 @@ const loadLease = struct({
   leaseMs: counter(),
   /** Whether the load has a permit that it can give up while it waits for nested loads. */
   isPausable: omittable(since(10, optional(flag), undefined), undefined),
+  /** For a refresh: how long it may take if it renews the lease. */
+  renewableMs: omittable(since(11, optional(counter()), undefined), undefined),
 });
 
 /** Replicas that had the write when the reply was sent. */

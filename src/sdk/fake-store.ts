@@ -51,6 +51,9 @@ type StoreFields = Pick<cache.v1.SetRequest, "tags" | "ttlJitterPct" | "graceMs"
 const { FillResponse, GetRequest, GetResponse, SetResponse, TouchResponse } = cache.v1;
 const { LeaseMode } = GetRequest;
 
+/** A renewal holds back only other refreshes. */
+type FakeLease = { readonly stamp: number; readonly until: number; renewedUntil?: number };
+
 /** The negative caching TTL, which matches a new namespace's default. */
 export const negativeMs = 1000;
 const never = Number.POSITIVE_INFINITY;
@@ -63,7 +66,7 @@ export class FakeStore {
   /** The last invalidation of each key and scope. Values loaded earlier are rejected. */
   readonly #stamps = new Map<string, number>();
   /** Load leases by key: while one runs, no other caller loads the key. */
-  readonly #leases = new Map<string, { readonly stamp: number; readonly until: number }>();
+  readonly #leases = new Map<string, FakeLease>();
   #sequence = 1;
   /** Milliseconds since the fake was created. */
   now = 0;
@@ -139,6 +142,7 @@ export class FakeStore {
   }
 
   #get(request: cache.v1.GetRequest): cache.v1.GetResponse.$Properties {
+    if (request.renew) return this.#renew(request, request.renew);
     const item = this.#liveItem(request);
     const { Status } = GetResponse;
     if (item !== undefined) {
@@ -151,7 +155,7 @@ export class FakeStore {
     const whenStale = request.lease === LeaseMode.IF_MISS_OR_STALE;
     const stale = old?.isNegative || !(request.acceptStale || whenStale) ? undefined : old;
     const wantsLease = request.lease !== LeaseMode.NONE && (stale === undefined || whenStale);
-    const lease = wantsLease ? this.#lease(request) : undefined;
+    const lease = wantsLease ? this.#lease(request, stale !== undefined) : undefined;
     if (stale !== undefined && (lease !== undefined || request.acceptStale)) {
       const onlyExpired = stale.softInvalidatedAt === never ? { ttlMs: 0 } : {};
       return { status: Status.STALE, ...this.#contentsOf(stale), ...onlyExpired, ...lease };
@@ -161,14 +165,25 @@ export class FakeStore {
   }
 
   /** Grants the key's load lease, unless another caller holds it. */
-  #lease(request: cache.v1.GetRequest): { lease: cache.v1.Lease.$Properties } | undefined {
+  #lease(
+    request: cache.v1.GetRequest,
+    isRefresh: boolean,
+  ): { lease: cache.v1.Lease.$Properties } | undefined {
     const { namespace, leaseMs } = request;
     const existing = this.#leases.get(nameOf(request));
     const isRevoked = (existing?.stamp ?? 0) < (this.#stamps.get(namespaceScope(namespace)) ?? 0);
-    if (existing !== undefined && existing.until > this.now && !isRevoked) return undefined;
+    const until = Math.max(existing?.until ?? 0, (isRefresh && existing?.renewedUntil) || 0);
+    if (until > this.now && !isRevoked) return undefined;
     const stamp = ++this.#sequence;
     this.#leases.set(nameOf(request), { stamp, until: this.now + leaseMs });
-    return { lease: { token: utf8(`${stamp}`), stamp, expiresMs: leaseMs } };
+    const renewableMs = isRefresh ? limits.loadLeaseMsMax : 0;
+    return { lease: { token: utf8(`${stamp}`), stamp, expiresMs: leaseMs, renewableMs } };
+  }
+
+  #renew(request: cache.v1.GetRequest, token: Uint8Array): cache.v1.GetResponse.$Properties {
+    const lease = this.#leases.get(nameOf(request));
+    if (lease?.stamp === Number(fromUtf8(token))) lease.renewedUntil = this.now + request.leaseMs;
+    return { status: GetResponse.Status.MISS };
   }
 
   #fill(request: cache.v1.FillRequest): cache.v1.FillResponse.$Properties {

@@ -23,6 +23,7 @@ import { coordinationResult, limitRequest, lockRequest } from "./coordination-tr
 import { asCacheError, errorMessage } from "./error-status.js";
 import { runInvalidation } from "./invalidate-call.js";
 import { invalidateResponse } from "./invalidate-translation.js";
+import { errorForRequest } from "./limited-loads.js";
 import { fillRequest, fillResponse } from "./load-translation.js";
 import { ReadYourWritesTable } from "./read-your-writes.js";
 import {
@@ -120,7 +121,7 @@ export function cacheHandlers(
       (request, deadline, reply, caller, trace) => {
         const refusal = (one: DataRequest) => checkDataAccess(context.guard, caller, one);
         const readYourWrites = connections.forPeer(reply.peer, context.clock.now());
-        const batch = { ...backend, refusal, trace, leases, readYourWrites, queue: context.queue };
+        const batch = { ...backend, refusal, trace, leases, readYourWrites, context };
         runBatch(batch, request, deadline, reply);
       },
     ),
@@ -241,7 +242,7 @@ function runBatch(
     readonly refusal: (one: DataRequest) => CacheError | undefined;
     readonly trace: TraceContext | undefined;
     readonly leases: HeldLeases;
-    readonly queue: CallContext["queue"];
+    readonly context: CallContext;
     readonly readYourWrites: ReadYourWrites | undefined;
   },
   request: cache.v1.BatchRequest,
@@ -249,6 +250,7 @@ function runBatch(
   reply: Reply<cache.v1.BatchResponse.$Properties>,
 ): void {
   const { items } = request;
+  const { context } = backend;
   checkRange("the number of items", items.length, 1, limits.batchItemsMax);
   const results: cache.v1.BatchResult.$Properties[] = new Array(items.length);
   const done: { readonly request: DataRequest; readonly executed: ShardResult }[] = [];
@@ -261,7 +263,7 @@ function runBatch(
     else for (const { request: one, executed } of done) backend.leases.onUndelivered(one, executed);
   };
   const refuse = (at: number, error: unknown): void => {
-    put(at, { error: errorMessage(asCacheError(error)) });
+    put(at, { error: errorMessage(errorForRequest(context, items[at], asCacheError(error))) });
   };
   const { trace, readYourWrites, waitsForFailover } = backend;
   const sender = reply.client;
@@ -298,7 +300,7 @@ function runBatch(
       reply.fail(error);
     }
   }
-  if (items.length > batchItemsAtOnce && backend.queue) backend.queue.runSteps(startAll());
+  if (items.length > batchItemsAtOnce && context.queue) context.queue.runSteps(startAll());
   else for (const [at, item] of items.entries()) start(at, item);
 }
 

@@ -42,12 +42,13 @@ type LoadMessage = Pick<
   | "near"
   | "depth"
 > &
-  Partial<Pick<cache.v1.GetRequest, "pause" | "resume">>;
+  Partial<Pick<cache.v1.GetRequest, "pause" | "resume" | "renew">>;
 
 /** Whether the read asks for a lease or accepts stale values. */
 export function isLoad(message: LoadMessage): boolean {
-  const { lease, acceptStale, waitMs, pause, resume } = message;
-  return lease !== LeaseMode.NONE || acceptStale || waitMs !== 0 || Boolean(pause ?? resume);
+  const { lease, acceptStale, waitMs, pause, resume, renew } = message;
+  const changesLease = Boolean(pause ?? resume ?? renew);
+  return lease !== LeaseMode.NONE || acceptStale || waitMs !== 0 || changesLease;
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when a field is out of range */
@@ -61,7 +62,7 @@ export function loadRequest(message: LoadMessage): LoadRequest {
     throw requestError("wait_ms requires lease IF_MISS or IF_MISS_OR_STALE");
   const permit = permitChangeOf(message);
   if (lease === "none" && permit !== undefined)
-    throw requestError("pause and resume require lease IF_MISS or IF_MISS_OR_STALE");
+    throw requestError("pause, resume and renew require lease IF_MISS or IF_MISS_OR_STALE");
   return {
     kind: "load",
     namespace: namespaceName(message.namespace),
@@ -76,7 +77,8 @@ export function loadRequest(message: LoadMessage): LoadRequest {
   };
 }
 
-function permitChangeOf({ pause, resume }: LoadMessage): LoadRequest["permit"] {
+function permitChangeOf({ pause, resume, renew }: LoadMessage): LoadRequest["permit"] {
+  if (renew) return { action: "renew", lease: parseLeaseToken(renew) };
   if (pause) return { action: "pause", lease: parseLeaseToken(pause) };
   return resume ? { action: "resume", lease: parseLeaseToken(resume) } : undefined;
 }
@@ -108,10 +110,12 @@ export function leaseMessage(lease: {
   readonly stamp: number;
   readonly leaseMs: number;
   readonly isPausable?: boolean | undefined;
+  readonly renewableMs?: number | undefined;
 }): cache.v1.Lease.$Properties {
-  const { stamp, leaseMs, isPausable: pausable = false } = lease;
+  const { stamp, leaseMs, isPausable: pausable = false, renewableMs = 0 } = lease;
   // Sequences never repeat, not even across epochs, so the stamp alone identifies the lease.
-  return { token: new Writer(8).varint(stamp).finish(), stamp, expiresMs: leaseMs, pausable };
+  const token = new Writer(8).varint(stamp).finish();
+  return { token, stamp, expiresMs: leaseMs, pausable, renewableMs };
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the bytes are not a lease token */

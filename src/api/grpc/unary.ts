@@ -24,9 +24,10 @@ import type { RequestQueue } from "../admission/request-queue.js";
 import { clientOf } from "./call-clients.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
+import { errorForRequest, type OriginLimits } from "./limited-loads.js";
 import { MalformedRequest } from "./malformed-request.js";
 
-export type CallContext = {
+export type CallContext = OriginLimits & {
   readonly clock: Clock;
   readonly errors: ErrorReporter;
   readonly logger: Logger;
@@ -114,7 +115,7 @@ export function unary<Request, Response>(
       isSheddable: isSheddable(path, call.request),
       isAwaited: () => !call.cancelled,
       run: () => serve(call, send),
-      reject: (error) => send(errorStatus(error)),
+      reject: (error) => send(errorStatus(errorForRequest(context, call.request, error))),
     });
   };
 }
@@ -124,7 +125,8 @@ function directHandler<Request, Response>(
   work: UnaryWork<Request, Response>,
 ): (call: ServerUnaryCall<Request, Response>, send: sendUnaryData<Response>) => void {
   return (call, send) => {
-    const fail = (error: unknown): void => send(statusOf(context, call.getPath(), error));
+    const fail = (error: unknown): void =>
+      send(statusOf(context, call.getPath(), errorForRequest(context, call.request, error)));
     if (call.request instanceof MalformedRequest) {
       fail(malformedError(call.request));
       return;

@@ -28,29 +28,12 @@ import type {
 } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import type { DerivedFills } from "./derived-fills.js";
+import { LeaseRenewals, leaseRenewalVersion } from "./lease-renewals.js";
+import type { LoadWaiters } from "./load-waiters.js";
 import type { LoadEnds } from "./permit-release.js";
 import { type PermitOutcome, type PermitWait, PermitWaits } from "./permit-waits.js";
 import { primaryChangedError, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
-
-/**
- * A node's callers that wait for a load or are blocked in a step, up to
- * `limits.loadWaitersPerNodeMax`.
- */
-export class LoadWaiters {
-  #count = 0;
-
-  /** Counts a waiter. Returns false at the limit. */
-  tryAcquire(): boolean {
-    if (this.#count >= limits.loadWaitersPerNodeMax) return false;
-    this.#count++;
-    return true;
-  }
-
-  release(): void {
-    this.#count--;
-  }
-}
 
 export type ShardLoadsOptions = {
   readonly shard: ShardId;
@@ -66,6 +49,7 @@ export type ShardLoadsOptions = {
   /** The result of the last read, for {@link reply}. */
   readonly read: ReadResult;
   readonly mayServe: () => boolean;
+  readonly state: () => { readonly clusterVersion: number };
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
   /** The reply to the last read. */
   readonly reply: (request: LoadRequest, hit: boolean, now: Instant) => GetReply;
@@ -105,6 +89,8 @@ type PermitChange = NonNullable<LoadRequest["permit"]>;
 
 type LookupResult = "hit" | "stale" | "negative" | "miss";
 
+const taken = { kind: "taken" } as const;
+
 /** The maximum age of a turn's cached clock reading. */
 const tickMs = 25;
 
@@ -135,6 +121,7 @@ export class ShardLoads {
   /** Leases that could not be delivered to their callers. */
   #undelivered: GrantedLease[] = [];
   readonly #permitWaits = new PermitWaits((wait, outcome) => this.#endPermitWait(wait, outcome));
+  readonly #renewals = new LeaseRenewals();
   #now: Instant = distantPast;
 
   constructor(options: ShardLoadsOptions) {
@@ -145,7 +132,9 @@ export class ShardLoads {
    * Responds to a load request, now or later. Returns false when this replica may not serve now.
    */
   request(request: LoadRequest, call: ShardCall): boolean {
-    if (request.permit !== undefined) return this.#changePermit(request, request.permit, call);
+    const { permit } = request;
+    if (permit?.action === "renew") return this.#renew(request, permit.lease, call);
+    if (permit !== undefined) return this.#changePermit(request, permit, call);
     const decision = this.#decide(request, call.now);
     if (decision.kind !== "wait") return this.#finish(decision, call);
     if (this.#wait(request, call))
@@ -172,6 +161,28 @@ export class ShardLoads {
     origin.resume(load, this.#addressOf(request), endsAt, call.now);
     this.#permitWaits.add({ request, call, origin, load, until: waitEndOf(request, call) });
     return true;
+  }
+
+  #renew(request: LoadRequest, stamp: number, call: ShardCall): boolean {
+    const { store, replica, loadEnds, settings, mayServe } = this.#options;
+    const { key, leaseMs } = request;
+    const { now } = call;
+    const namespace = store.resolve(request.namespace)?.id;
+    if (!namespace || !mayServe()) return this.#respondWithout(request, call, "MISS");
+    const lease = store.leaseOf({ namespace, key });
+    const isHeld = lease?.stamp === stamp;
+    if (isHeld) this.#renewals.renew(this.#hashOf(request), lease, leaseMs, replica.shardTime(now));
+    const origin = this.#originOf(request);
+    const load = this.#loadIdOf(request, stamp);
+    const until = after(now, loadMsMax(leaseMs, settings) + tickMs);
+    // After a handover, the permit would expire at the former primary while the load runs.
+    if (isHeld && origin?.knows(load) === false) {
+      loadEnds.report({ namespace, load, how: "unused" }, slotOf(key));
+      origin.begin(load, this.#addressOf(request), until, now);
+    }
+    // ⚑ renewal-keeps-permit
+    origin?.extend(load, until);
+    return this.#respondWithout(request, call, "MISS");
   }
 
   #endPermitWait({ request, call }: PermitWait, outcome: PermitOutcome): void {
@@ -359,7 +370,11 @@ export class ShardLoads {
     if (!wantsLease) return { kind: "answer", reply, requiredSequence };
     const origin = this.#options.origins.get(id);
     const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);
-    const leaseState = store.leaseAvailability(name, time, leaseMs);
+    // ⚑ renewal-holds-back-only-refreshes
+    const isRefresh = outcome !== "miss";
+    const isRenewed =
+      isRefresh && this.#renewals.covers(this.#hashOf(request), store.leaseOf(name), time);
+    const leaseState = isRenewed ? taken : store.leaseAvailability(name, time, leaseMs);
     const isPermitted =
       origin === undefined || origin.mayLoad(this.#addressOf(request), now, request.depth);
     if (leaseState.kind === "free" && isPermitted) {
@@ -370,7 +385,9 @@ export class ShardLoads {
       const load = this.#loadIdOf(request, stamp);
       origin?.begin(load, this.#addressOf(request), until, now, request.depth);
       const isPausable = origin?.limitsConcurrency || undefined;
-      const leased = { lease: { stamp, leaseMs, isPausable }, ...reply, loadStamp: stamp };
+      const renewableMs = isRefresh ? this.#renewableMs(origin, leaseMs) : undefined;
+      const lease = { stamp, leaseMs, isPausable, renewableMs };
+      const leased = { lease, ...reply, loadStamp: stamp };
       return {
         kind: "answer",
         reply: leased,
@@ -388,6 +405,13 @@ export class ShardLoads {
       return { kind: "wait", origin: leaseState.kind === "taken" ? undefined : origin };
     }
     return { kind: "answer", reply, requiredSequence };
+  }
+
+  /** No load may outlast the origin's timeout, after which a failed node's permits are reused. */
+  #renewableMs(origin: Origin | undefined, leaseMs: number): number | undefined {
+    const maxMs = origin?.timeoutMs ?? limits.loadLeaseMsMax;
+    const isSupported = this.#options.state().clusterVersion >= leaseRenewalVersion;
+    return isSupported && maxMs > leaseMs ? maxMs : undefined;
   }
 
   #lookUp(

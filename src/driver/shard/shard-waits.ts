@@ -8,9 +8,9 @@ import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity, StepRequest } from "../../model/data-request.js";
 import type { NamespaceId } from "../../model/ids.js";
 import type { ShardStore } from "../../model/shard-store.js";
+import type { LoadWaiters } from "./load-waiters.js";
 import { overloaded, primaryChangedError, ReplacedAttemptError } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
-import type { LoadWaiters } from "./shard-loads.js";
 
 /**
  * Woken steps run before any other request, as in Redis, until they have taken this much time and

@@ -19,7 +19,7 @@ import {
   parseMs,
   ttlFields,
 } from "./fetch-fields.js";
-import { warnNotStored } from "./fetch-warning.js";
+import { warnNotRefreshed, warnNotStored } from "./fetch-warning.js";
 import {
   inLoadGroup,
   isRunning,
@@ -48,6 +48,8 @@ const boundedIfDefault: ProtoField = [pb.GetRequest_boundedIfDefault, true];
 const defaultNegativeMs = 1000;
 const defaultHardMs = 10_000;
 const hardMsMax = 60_000;
+/** Renewals in the duration of one lease, so that one of them may be lost. */
+const renewalsPerLease = 3;
 /** Milliseconds between checks of another caller's load. */
 const pollMs = 10;
 /** Errors in the caller's arguments or credentials. Falling back to the origin would hide them. */
@@ -80,7 +82,7 @@ export class FetchLoad<Value> {
   readonly #loader: Loader<Value>;
   readonly #options: LoadOptions<Value>;
   readonly #hardMs: number;
-  readonly #softMs: number | undefined;
+  readonly #softMs: number;
   readonly #cacheMs: number | undefined;
   readonly #outageMs: number;
   readonly #fillFields: readonly ProtoField[];
@@ -105,8 +107,8 @@ export class FetchLoad<Value> {
     this.#options = options;
     this.#hardMs = Math.min(hardMsMax, parseMs("hardTimeout", hardTimeout));
     // Without `waitUntil`, the runtime may drop a background load, so callers wait by default.
-    const soft = options.softTimeout ?? (calls.options.waitUntil && 0);
-    this.#softMs = soft === undefined ? soft : Math.min(hardMsMax, parseMs("softTimeout", soft));
+    const soft = options.softTimeout ?? (calls.options.waitUntil ? 0 : hardMsMax);
+    this.#softMs = Math.min(this.#hardMs, parseMs("softTimeout", soft));
     const { cacheTimeout, outageTtl = calls.options.outageTtl ?? 0 } = options;
     this.#cacheMs =
       cacheTimeout === undefined
@@ -181,7 +183,8 @@ export class FetchLoad<Value> {
       if (Date.now() < until) continue;
       const isOriginBusy = reply?.number(pb.GetResponse_originBusy) === 1;
       const mayBeOrphaned = this.#calls.outage.wasRecovering(until - this.#hardMs);
-      if (isOriginBusy || this.#options.strict || !mayBeOrphaned) throw this.#timeout(isOriginBusy);
+      if (isOriginBusy || this.#options.strict || !mayBeOrphaned)
+        throw timeoutError(this.#hardMs, isOriginBusy);
       return this.#load(group, reply, cached);
     }
   }
@@ -230,8 +233,13 @@ export class FetchLoad<Value> {
     ];
     const timeoutMs = Math.min(this.#calls.timeoutMs, this.#hardMs);
     const onUnused = (reply: ProtoMessage): void => void this.#fill(leaseOf(reply), releaseFields);
-    const get = (all: readonly ProtoField[]) =>
-      this.#send("Get", all, { timeoutMs, waitMs, onUnused, hasFallback: !this.#options.strict });
+    // A retry that gets no response does not make the origin less busy.
+    let busy: unknown;
+    const onRetry = (error: Pick<CacheError, "code">): void => {
+      if (error.code === "ORIGIN_BUSY") busy = error;
+    };
+    const terms = { timeoutMs, waitMs, onUnused, onRetry, hasFallback: !this.#options.strict };
+    const get = (all: readonly ProtoField[]) => this.#send("Get", all, terms);
     const read = (all: readonly ProtoField[]) => this.#calls.writes.read(this.#item[1], all, get);
     // Without async context, any call may be the input of a running loader, which must be fresh.
     // ⚑ fetch-loader-reads-primary
@@ -248,6 +256,7 @@ export class FetchLoad<Value> {
       // The loader would miss unflushed changes, or add to the load of a busy origin.
       if (code === "ORIGIN_BUSY") throw error;
       if (this.#options.strict || callerErrors.test(code)) throw error;
+      if (busy) throw busy;
       return undefined;
     }
   }
@@ -277,12 +286,12 @@ export class FetchLoad<Value> {
     fresh: Promise<Result<Value>>,
   ): Promise<Result<Value>> {
     const { waitUntil } = this.#calls.options;
-    const settled = fresh.catch(() => cached);
+    const settled = fresh.catch((error: unknown) => {
+      warnNotRefreshed(this.#item[0], error);
+      return cached;
+    });
     waitUntil?.(settled);
-    if (this.#softMs === undefined) return settled;
-    const isInTime =
-      this.#softMs > 0 && (await raceWithTimeout(this.#softMs, [settled.then(() => true)]));
-    return isInTime ? settled : cached;
+    return (this.#softMs > 0 && (await raceWithTimeout(this.#softMs, [settled]))) || cached;
   }
 
   /** Runs the loader, and passes its outcome to the group and the cache. */
@@ -296,8 +305,7 @@ export class FetchLoad<Value> {
     const keep = isKept ? this.#calls.outage.beginLoad(group.name, this.#item[1]) : undefined;
     const load: SharedLoad = { until: Date.now() + this.#hardMs };
     group.load = load;
-    this.#calls.loads.add(load);
-    const running = this.#runLoader(lease, cached).finally(() => this.#calls.loads.delete(load));
+    const running = this.#runWithLease(lease, cached);
     const { value, bytes, fields } = await running.catch(async (error: unknown) => {
       load.outcome = { error };
       await this.#fill(lease, failed);
@@ -346,7 +354,31 @@ export class FetchLoad<Value> {
     await this.#fill(lease, releaseFields);
   }
 
-  async #runLoader(lease: Lease, cached: Value | undefined): Promise<Loaded<Value>> {
+  /** A refresh may outlast the callers' timeout, unless the application has chosen that. */
+  #runWithLease(lease: Lease, cached: Value | undefined): Promise<Loaded<Value>> {
+    const isRenewed = cached !== undefined && this.#options.hardTimeout === undefined;
+    const renewableMs = isRenewed && lease?.number(pb.Lease_renewableMs);
+    const limitMs = renewableMs || this.#hardMs;
+    const load = { until: Date.now() + limitMs };
+    const renew = (): void => {
+      this.#send("Get", [
+        [pb.GetRequest_lease, pb.GetRequest_LeaseMode_IF_MISS],
+        [pb.GetRequest_renew, lease?.bytes(pb.Lease_token)],
+      ]).catch(() => undefined);
+    };
+    const timer = renewableMs ? setInterval(renew, defaultHardMs / renewalsPerLease) : undefined;
+    this.#calls.loads.add(load);
+    return this.#runLoader(lease, cached, limitMs).finally(() => {
+      clearInterval(timer);
+      this.#calls.loads.delete(load);
+    });
+  }
+
+  async #runLoader(
+    lease: Lease,
+    cached: Value | undefined,
+    limitMs: number,
+  ): Promise<Loaded<Value>> {
     const added: string[] = [];
     let negativeTtl: Ttl | undefined;
     const expiry = new AbortController();
@@ -360,11 +392,11 @@ export class FetchLoad<Value> {
         return undefined;
       },
     });
-    const loaded = await raceWithTimeout(this.#hardMs, [
+    const loaded = await raceWithTimeout(limitMs, [
       Promise.resolve(result).then((value) => ({ value })),
     ]);
     if (loaded === undefined) {
-      const error = this.#timeout();
+      const error = timeoutError(limitMs);
       expiry.abort(error);
       throw error;
     }
@@ -435,13 +467,13 @@ export class FetchLoad<Value> {
       options,
     );
   }
+}
 
-  #timeout(isOriginBusy = false): CacheError {
-    const text = `the value was not loaded within its hardTimeout of ${this.#hardMs} ms`;
-    return new CacheError(isOriginBusy ? "ORIGIN_BUSY" : "DEADLINE_EXCEEDED", text, {
-      retryable: true,
-    });
-  }
+function timeoutError(ms: number, isOriginBusy = false): CacheError {
+  const text = `the value was not loaded within ${ms} ms; see hardTimeout`;
+  return new CacheError(isOriginBusy ? "ORIGIN_BUSY" : "DEADLINE_EXCEEDED", text, {
+    retryable: true,
+  });
 }
 
 function leaseOf(reply: ProtoMessage | undefined): Lease {

@@ -5,6 +5,7 @@ import { assertValid } from "../../model/argument-check.js";
 import { checkedArray, copyKey, type Key, slotOfKey } from "../item-fields.js";
 import { actionFor } from "./claim-action.js";
 import { abortable } from "./deadlines.js";
+import { loadInKeyOrder } from "./key-order.js";
 import { loadQueryOf } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import {
@@ -15,14 +16,9 @@ import {
   type LoadStatus,
   loadSettings,
   type ManyLoader,
+  refreshWaitMs,
 } from "./load-options.js";
-import {
-  cachedIn,
-  checkLoaderResults,
-  type KeyToLoad,
-  type LoadedValue,
-  unavailableClaim,
-} from "./loader-runs.js";
+import { cachedIn, type KeyToLoad, type LoadedValue, unavailableClaim } from "./loader-runs.js";
 import type { Loads } from "./loads.js";
 import type { Permit } from "./permit.js";
 import { outdated, unverified } from "./provenance.js";
@@ -58,10 +54,8 @@ export class BatchLoads<Value> {
     const given = new Map([...keysByName.values()].map((key) => [copyKey(key) as Name, key]));
     const distinct = [...given.keys()];
     const withOriginals: ManyLoader<Name, Value> = (subset, context) => {
-      return loader(
-        subset.map((key) => originalIfUnchanged(given.get(key), key)),
-        context,
-      );
+      const originals = subset.map((key) => originalIfUnchanged(given.get(key), key));
+      return loadInKeyOrder(originals, loader, context);
     };
     const outer = distinct.length > 0 ? currentLoader() : undefined;
     const effective = outer ? this.#loads.nestedSettings(outer, settings) : settings;
@@ -112,7 +106,7 @@ export class BatchLoads<Value> {
       else if (held && claim.originBusy) deferred.push(at);
       else if (action === "wait") {
         const singleLoader: Loader<Value> = async (context) => {
-          return checkLoaderResults([key], await loader([key], context))[0];
+          return (await loader([key], context))[0];
         };
         const query = this.#loads.queryOf(key, { ...settings, freshMs: 0 });
         waits.push(
@@ -138,7 +132,7 @@ export class BatchLoads<Value> {
       ? this.#loads.uncached.run(uncached.key, load, settings, depthWithin(outer))
       : load();
     const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
-    const softMs = isStale ? Math.max(settings.softMs, settings.freshMs) : 0;
+    const softMs = isStale ? refreshWaitMs(settings, settings.freshMs) : 0;
     // If one key has to be waited for anyway, the others get their new values too.
     const loading = isMissing ? fresh : this.#loads.runs.freshOrStale([], fresh, softMs);
     const [loaded] = await Promise.all([loading, ...waits]);

@@ -32,7 +32,7 @@ export async function withTimeout<Result>(
   let timer: NodeJS.Timeout | undefined;
   const expired = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
-      const text = `the load took longer than its hardTimeout of ${hardMs} ms`;
+      const text = `the load took longer than ${hardMs} ms; see hardTimeout and origin_timeout`;
       const error = new CacheError("DEADLINE_EXCEEDED", text);
       controller.abort(error);
       reject(error);

@@ -11,7 +11,7 @@ import type { Permit } from "./permit.js";
 
 export type PausableLease = { readonly key: Key; readonly token: Uint8Array };
 
-type Namespace = { readonly name: string; readonly parts: RunParts };
+export type LeaseNamespace = { readonly name: string; readonly parts: RunParts };
 
 /** Nested reads that hit return sooner, and so cost no further requests. */
 const graceMs = 10;
@@ -22,24 +22,26 @@ const requestMs = 1000;
  * A batch has a permit for each key, but makes one query. It therefore resumes only one: two
  * batches that each had some of theirs back would wait for each other.
  */
-export function leasePermit(namespace: Namespace, leases: readonly PausableLease[]): Permit {
+export function leasePermit(namespace: LeaseNamespace, leases: readonly PausableLease[]): Permit {
   return {
     graceMs,
     async pause() {
-      await Promise.all(leases.map(({ key, token }) => send(namespace, key, { pause: token }, 0)));
+      await Promise.all(
+        leases.map(({ key, token }) => sendLeaseChange(namespace, key, { pause: token }, 0)),
+      );
     },
     async resume(timeoutMs) {
       const [first] = leases;
       const waitMs = Math.min(Math.ceil(timeoutMs), limits.loadWaitMsMax);
       if (first === undefined || waitMs <= 0) return;
-      await send(namespace, first.key, { resume: first.token, leaseMs: waitMs }, waitMs);
+      await sendLeaseChange(namespace, first.key, { resume: first.token, leaseMs: waitMs }, waitMs);
     },
   };
 }
 
 /** If the cache fails, the loader continues, like any load without the cache. */
-function send(
-  { name, parts }: Namespace,
+export function sendLeaseChange(
+  { name, parts }: LeaseNamespace,
   key: Key,
   fields: cache.v1.GetRequest.$Properties,
   waitMs: number,

@@ -6,6 +6,7 @@ import type { Problem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { IdentitySource } from "../../model/identity-source.js";
 import type { Slot } from "../../model/ids.js";
+import { asOriginBusy, isOverload } from "../../model/shed-load.js";
 import { slotOf } from "../../model/slot.js";
 import type { Encoded } from "../../protocol/wire/request-frames.js";
 import { isAccessError } from "../access-errors.js";
@@ -232,16 +233,11 @@ export class LoadCalls<Value> {
     return validity === "valid" ? version : undefined;
   }
 
-  /**
-   * An overloaded node still grants the origin's whole limit to the requests that it serves, so
-   * those that were shed must not load as well.
-   */
+  /** Nodes translate their own refusals, but the client also sheds requests on its own. */
   #translateOverload(error: unknown): unknown {
     const { parts, name } = this.#host;
-    if (!(error instanceof CacheError) || error.code !== "OVERLOADED") return error;
-    if (parts.fallback.limiterOf(name).perSecond === undefined) return error;
-    const text = "the cache is overloaded, and loading without it would exceed the origin's limit";
-    return new CacheError("ORIGIN_BUSY", `${text}; retry later`, { cause: error });
+    const isLimited = parts.fallback.limiterOf(name).perSecond !== undefined;
+    return isLimited && isOverload(error) ? asOriginBusy(error) : error;
   }
 
   /** A caller waits no longer for the cache than it would for its own load. */

@@ -36,6 +36,8 @@ export type Claim<Value> = {
   readonly leaseMs?: number | undefined;
   /** With a lease: whether it comes with a permit that the loader can give up for a while. */
   readonly isPausable?: boolean | undefined;
+  /** With the lease for a refresh: milliseconds that it may take if it renews the lease, or 0. */
+  readonly renewableMs?: number | undefined;
   /** With LOADING: no caller is loading the value, because the origin's load limit is reached. */
   readonly originBusy?: boolean;
   /** With MISS: why this user may read but not store the value. */
@@ -138,7 +140,11 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     handlers.onLoadRate(node, reply.loadRate);
     const { loadStamp, originBusy, lease } = reply;
     const leaseField = lease
-      ? { leaseMs: lease.expiresMs, isPausable: lease.pausable === true }
+      ? {
+          leaseMs: lease.expiresMs,
+          isPausable: lease.pausable === true,
+          renewableMs: lease.renewableMs,
+        }
       : {};
     const claim = {
       status,
@@ -154,7 +160,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
 
   /** Adds the value to the claim, or changes the claim's status if the codec cannot read it. */
   #withValue(
-    { status, token, loadStamp, leaseMs, isPausable }: Claim<Value>,
+    { status, token, loadStamp, leaseMs, isPausable, renewableMs }: Claim<Value>,
     near: NearReply,
     node: string,
     from: FrameReader | Uint8Array,
@@ -178,7 +184,17 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     if (status === "HIT") this.#cacheLocally?.(near, value, node);
     const isOnlyExpired = status === "STALE" && near.ttlMs === 0;
     const { version } = near;
-    return { status, value, version, isOnlyExpired, token, loadStamp, leaseMs, isPausable };
+    return {
+      status,
+      value,
+      version,
+      isOnlyExpired,
+      token,
+      loadStamp,
+      leaseMs,
+      isPausable,
+      renewableMs,
+    };
   }
 
   onUndelivered(from: FrameReader, result: ResultFrame): void {

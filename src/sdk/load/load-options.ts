@@ -17,7 +17,7 @@ import { graceOf } from "../set-fields.js";
 
 /** The argument passed to a loader. */
 export type LoadContext<Value> = {
-  /** Aborted when the load takes longer than `hardTimeout`. */
+  /** Aborted when the load times out; see `hardTimeout`. */
   readonly signal: AbortSignal;
   /** The stale value, if one is still within its grace period. */
   readonly stale: Value | undefined;
@@ -37,7 +37,8 @@ export type Loader<Value> = (
 
 /**
  * Loads several values from the origin. Must return one result per key, in key order, with
- * undefined for missing values. Databases omit and reorder rows, so look them up in a Map.
+ * undefined for missing values. Databases omit and reorder rows, so look them up in a Map. A
+ * loader that reorders `keys` itself is called again, since the order of its results is ambiguous.
  */
 export type ManyLoader<Key, Value> = (
   keys: readonly Key[],
@@ -77,7 +78,8 @@ export type LoadOptions<Value> = {
   readonly softTimeout?: number | string | undefined;
   /**
    * The timeout of a load, whether by this caller or another. Like `timeoutMs`, it also limits the
-   * wait for the cache before falling back to the origin. Default: 10 s; maximum: 60 s.
+   * wait for the cache before falling back to the origin. Maximum: 60 s. Default: 10 s, but a
+   * background refresh may run for 60 s.
    */
   readonly hardTimeout?: number | string | undefined;
   /**
@@ -125,6 +127,8 @@ export type LoadSettings<Value> = {
   readonly graceMs: number | undefined;
   readonly softMs: number;
   readonly hardMs: number;
+  /** Whether `hardMs` also applies to a background refresh. */
+  readonly limitsRefresh: boolean;
   readonly cacheMs: number | undefined;
   readonly outageMs: number | undefined;
   readonly ttlJitterPct: number | undefined;
@@ -156,6 +160,7 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
     graceMs: graceOf(options),
     softMs: durationOf("softTimeout", softTimeout ?? 0, 0, max),
     hardMs: durationOf("hardTimeout", hardTimeout ?? loadLeaseMs, 1, max),
+    limitsRefresh: hardTimeout !== undefined,
     cacheMs:
       cacheTimeout === undefined ? undefined : durationOf("cacheTimeout", cacheTimeout, 1, max),
     outageMs:
@@ -165,6 +170,14 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
     waitOnce: options.waitOnce ?? false,
     strict: options.strict ?? false,
   };
+}
+
+/** How long the caller that refreshes a stale value waits for the new one. */
+export function refreshWaitMs(
+  { softMs, hardMs }: Pick<LoadSettings<unknown>, "softMs" | "hardMs">,
+  freshMs: number,
+): number {
+  return Math.min(hardMs, Math.max(softMs, freshMs));
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the argument is not a function */

@@ -2,13 +2,14 @@
 // stores the results in the cache.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { invalid } from "../../model/cache-error.js";
+import { inspect } from "node:util";
 import type { Key } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 import { withTimeout } from "./deadlines.js";
 import { isDeclined } from "./declined-load.js";
 import type { Flight } from "./flight.js";
 import { leasePermit } from "./lease-permit.js";
+import { type ClaimedLoad, renewDuring, renewedLimitMs } from "./lease-renewal.js";
 import type { FillOutcome, LoadCalls, LoadHost } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import type { Loader, LoadSettings, ManyLoader } from "./load-options.js";
@@ -49,6 +50,9 @@ export const unavailableClaim: Claim<never> = {
  */
 const lateTagNamespaces = new WeakMap<Router, Set<string>>();
 
+/** For each client, the namespaces whose failed refreshes have caused a warning. */
+const warnedNamespaces = new WeakMap<Router, Set<string>>();
+
 export class LoaderRuns<Value> {
   readonly #host: LoadHost<Value>;
   readonly #calls: LoadCalls<Value>;
@@ -74,10 +78,13 @@ export class LoaderRuns<Value> {
     }
     const hardMs = Math.min(settings.hardMs, claim.leaseMs ?? settings.hardMs);
     const limited = { ...settings, hardMs };
-    const running = this.newLoader([key], limited, [claim]);
+    const loads = [{ key, claim }];
+    const running = this.newLoader(loads, limited);
     try {
-      const parts = { codec: this.#host.codec, settings: limited, running, stale: claim.value };
-      loaded = await running.run(() => runLoader(loader, parts));
+      const parts = { codec: this.#host.codec, running, stale: claim.value };
+      loaded = await this.#run(running, loads, limited, (limitMs) =>
+        runLoader(loader, { settings: { ...settings, hardMs: limitMs }, ...parts }),
+      );
     } catch (error) {
       if (isDeclined(error)) this.#calls.release(key, claim);
       else this.#calls.onLoadFailed(key, claim);
@@ -97,7 +104,10 @@ export class LoaderRuns<Value> {
     return loadedValueOf(loaded, claim, running, outcome);
   }
 
-  /** Loads keys in one call and fills each. Returns the values in the same order. */
+  /**
+   * Loads keys in one call and fills each. Returns the values in the same order.
+   * @param loader is trusted to return one result for each key
+   */
   async loadMany<Name extends Key>(
     toLoad: readonly KeyToLoad<Value>[],
     loader: ManyLoader<Name, Value>,
@@ -110,16 +120,14 @@ export class LoaderRuns<Value> {
     if (toLoad.length === 0) return [];
     let loaded: LoaderResult<Value>[];
     const keys = toLoad.map(({ key }) => key as Name);
-    const claims = toLoad.map(({ claim }) => claim);
-    const running = this.newLoader(keys, settings, claims, permit);
+    const running = this.newLoader(toLoad, settings, permit);
     const ends = toLoad.map(({ key, claim }) =>
       claim === unavailableClaim ? this.#uncached.begin(key, settings) : undefined,
     );
     try {
-      const loaderResult = await running.run(() =>
-        withTimeout(settings.hardMs, (signal) => loader(keys, { signal })),
+      const values = await this.#run(running, toLoad, settings, (limitMs) =>
+        withTimeout(limitMs, (signal) => loader(keys, { signal })),
       );
-      const values = checkLoaderResults(keys, loaderResult);
       loaded = Array.from(values, (value) => loaderResultOf(value, this.#host.codec, settings));
     } catch (error) {
       for (const end of ends) end?.();
@@ -140,29 +148,43 @@ export class LoaderRuns<Value> {
     return Promise.all(filled);
   }
 
+  /** Runs a loader with its time limit. A refresh keeps its leases meanwhile. */
+  #run<Result>(
+    running: RunningLoader,
+    loads: readonly ClaimedLoad[],
+    settings: LoadSettings<Value>,
+    load: (limitMs: number) => Promise<Result>,
+  ): Promise<Result> {
+    const limitMs = renewedLimitMs(loads, settings);
+    const loading = running.run(() => load(limitMs ?? settings.hardMs));
+    if (limitMs !== undefined) renewDuring(loading, this.#host, loads, settings.hardMs);
+    return loading;
+  }
+
   /** @param localPermit set if the loader runs without the cache */
   newLoader(
-    keys: readonly Key[],
-    { hardMs, hasTags, freshMs }: LoadSettings<Value>,
-    claims: readonly Claim<Value>[],
+    loads: readonly ClaimedLoad[],
+    settings: LoadSettings<Value>,
     localPermit?: Permit,
   ): RunningLoader {
+    const { hardMs, hasTags, freshMs } = settings;
     const { name, parts } = this.#host;
     const isInput = freshMs > 0 || currentLoader()?.verifiesInputs;
     const isTagged = hasTags || isInput || lateTagNamespaces.get(parts.router)?.has(name);
-    return new RunningLoader(this.loadIdsOf(keys), {
+    return new RunningLoader(this.loadIdsOf(loads.map(({ key }) => key)), {
       hardMs,
+      limitMs: renewedLimitMs(loads, settings),
       // Without the cache, nothing is stored.
-      mayHaveTags: isTagged === true && claims.some((claim) => claim !== unavailableClaim),
-      isRefresh: claims.every(({ status }) => status !== "MISS"),
-      permit: localPermit ?? this.#leasePermit(keys, claims),
+      mayHaveTags: isTagged === true && loads.some(({ claim }) => claim !== unavailableClaim),
+      isRefresh: loads.every(({ claim }) => claim.status !== "MISS"),
+      permit: localPermit ?? this.#leasePermit(loads),
     });
   }
 
-  #leasePermit(keys: readonly Key[], claims: readonly Claim<Value>[]): Permit | undefined {
-    if (!claims.some(({ isPausable }) => isPausable)) return undefined;
-    const leases = claims.flatMap(({ token, isPausable }, at) =>
-      isPausable && token !== undefined ? { key: keys[at] as Key, token } : [],
+  #leasePermit(loads: readonly ClaimedLoad[]): Permit | undefined {
+    if (!loads.some(({ claim }) => claim.isPausable)) return undefined;
+    const leases = loads.flatMap(({ key, claim: { token, isPausable } }) =>
+      isPausable && token !== undefined ? { key, token } : [],
     );
     return leasePermit(this.#host, leases);
   }
@@ -178,8 +200,7 @@ export class LoaderRuns<Value> {
     softMs: number,
   ): Promise<Result> {
     const settled = fresh.catch((error: unknown) => {
-      const { parts, name: namespace } = this.#host;
-      parts.events.emit("loadTrouble", { namespace, what: "served-stale", error });
+      this.#reportFailedRefresh(error);
       return stale;
     });
     if (softMs === 0) return stale;
@@ -189,6 +210,19 @@ export class LoaderRuns<Value> {
     const value = await Promise.race([settled, timeout]);
     controller.abort();
     return value;
+  }
+
+  /** No caller gets this error, and the old value is served for its whole grace period. */
+  #reportFailedRefresh(error: unknown): void {
+    const { parts, name: namespace } = this.#host;
+    const isHeard = parts.events.emit("loadTrouble", { namespace, what: "served-stale", error });
+    const warned = warnedNamespaces.get(parts.router) ?? new Set();
+    if (isHeard || isDeclined(error) || warned.has(namespace)) return;
+    warnedNamespaces.set(parts.router, warned.add(namespace));
+    const what = `getOrLoad cannot refresh a value in namespace ${namespace}`;
+    const reason = error instanceof Error ? error.message : inspect(error);
+    const hint = "listen to loadTrouble for further failures";
+    process.emitWarning(`${what}, so the old one is served: ${reason}; ${hint}`);
   }
 }
 
@@ -207,19 +241,4 @@ function loadedValueOf<Value>(
   // What may be outdated must stay out of other caches too.
   const status = outcome === "suspect" ? "STALE" : provenance.status;
   return { value: value?.asCacheHit(), provenance: { ...provenance, status } };
-}
-
-/**
- * Checks the loader's results. If a missing row were simply left out, keys would get each other's
- * values.
- * @throws {CacheError} INVALID_ARGUMENT unless there is one value or undefined for each key
- */
-export function checkLoaderResults<Value>(
-  keys: readonly Key[],
-  values: readonly (Value | undefined)[],
-): readonly (Value | undefined)[] {
-  if (Array.isArray(values) && values.length === keys.length) return values;
-  const given = Array.isArray(values) ? `${values.length} values` : typeof values;
-  const text = `the loader must return one value or undefined for each of the ${keys.length} keys`;
-  throw invalid(`${text}, in key order; it returned ${given}`);
 }

@@ -20,6 +20,7 @@ import {
   type LoadOptions,
   type LoadSettings,
   loadSettings,
+  refreshWaitMs,
 } from "./load-options.js";
 import {
   type ClaimedFlight,
@@ -272,7 +273,7 @@ export class Loads<Value> {
     const load = async (permit: Permit): Promise<Value | undefined> => {
       flight.markValidFor(flight.callers);
       flight.isLoading = true;
-      const running = this.runs.newLoader([key], settings, [unavailableClaim], permit);
+      const running = this.runs.newLoader([{ key, claim: unavailableClaim }], settings, permit);
       const parts = { codec: this.host.codec, settings, running };
       const end = this.uncached.begin(key, settings);
       const loaded = await running
@@ -314,7 +315,7 @@ export class Loads<Value> {
     if (action !== "refresh") return value;
     const fresh = this.runs.loadAndFill(key, loader, settings, claimed);
     // ⚑ nested-load-awaits-refresh
-    const waitMs = Math.max(settings.softMs, freshMs);
+    const waitMs = refreshWaitMs(settings, freshMs);
     return this.runs
       .freshOrStale(cachedIn(claim), fresh, status === "STALE" ? waitMs : 0)
       .then(use);

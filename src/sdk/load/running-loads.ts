@@ -15,6 +15,8 @@ type Wait = { readonly names: readonly string[]; readonly needsFresh: boolean };
 
 type LoaderTerms = {
   readonly hardMs: number;
+  /** How long the loader may run, if that differs from `hardMs`. */
+  readonly limitMs?: number | undefined;
   readonly mayHaveTags: boolean;
   /** Whether callers get an older value while the loader runs. */
   readonly isRefresh: boolean;
@@ -63,15 +65,16 @@ export class RunningLoader {
   readonly #permit: PermitHolder | undefined;
   readonly #timesOutAt: number;
 
-  constructor(loads: readonly string[], { hardMs, mayHaveTags, isRefresh, permit }: LoaderTerms) {
+  constructor(loads: readonly string[], terms: LoaderTerms) {
+    const { hardMs, limitMs = hardMs, mayHaveTags, isRefresh, permit } = terms;
     this.#permit = permit && new PermitHolder(permit);
     this.#loads = loads;
     this.isRefresh = isRefresh;
     this.#mayHaveTags = mayHaveTags;
-    this.#timesOutAt = performance.now() + hardMs;
+    this.#timesOutAt = performance.now() + limitMs;
     this.#deadline = this.#timesOutAt;
     this.#freshBudgetMs = hardMs / 3;
-    this.#waitMsMax = isRefresh ? hardMs : missWaitMsMax;
+    this.#waitMsMax = isRefresh ? hardMs / 3 : missWaitMsMax;
     // The enclosing loader cannot go on without a missing value, so its deadline applies too.
     const outer = isRefresh ? undefined : currentLoader();
     if (outer !== undefined) this.#deadline = Math.min(this.#deadline, outer.#deadline);

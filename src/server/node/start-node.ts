@@ -193,7 +193,13 @@ async function compose(
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const local = { inspector, exports: new ShardExports(node), reload: () => reload.run() };
   const grpc = new GrpcServer({
-    context: { ...common, clock: systemClock, errors: node.errors, queue: queueOf(backend.admin) },
+    context: {
+      ...common,
+      clock: systemClock,
+      errors: node.errors,
+      queue: queueOf(backend.admin),
+      hasOriginLimit: (namespace) => node.origin(namespace) !== undefined,
+    },
     transport,
     clients: redis.services.otherClients,
     cache: { keys: data.keys, region: config.region, map: () => node.map() },

@@ -1,4 +1,5 @@
 // Load leases in the gRPC API, through unary calls and a Session stream.
+import { setTimeout as delay } from "node:timers/promises";
 import { Client, type ClientDuplexStream, credentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { cacheServiceDefinition } from "../../../src/gen/services.js";
@@ -35,6 +36,25 @@ it("grants one caller a lease and serves the others from its fill", async () => 
     expect(other).toMatchObject({ status: "HIT", value, lease: null });
   }
   expect(await fill("a", first, { value })).toMatchObject({ status: "SUPERSEDED" });
+});
+
+it("lets only the holder of a refresh's lease keep it beyond its duration", async () => {
+  const missing = await get("slow");
+  expect(missing).toMatchObject({ lease: { renewable_ms: 0 } });
+  await fill("slow", missing, { value: Buffer.from("old"), ttl_ms: 1, grace_ms: 600_000 });
+  const refresh = { lease: "IF_MISS_OR_STALE", accept_stale: true, lease_ms: 1 };
+  await eventually(async () => expect(await get("slow", {})).toMatchObject({ status: "MISS" }));
+  const stale = await get("slow", refresh);
+  expect(stale).toMatchObject({ status: "STALE", lease: { renewable_ms: 60_000 } });
+  const renew = (stale["lease"] as Message)["token"];
+  const refused = await node.expectError("CacheService.Get", { ...item("slow"), renew });
+  expect(refused.error.code).toBe("INVALID_ARGUMENT");
+  await get("slow", { lease: "IF_MISS", renew, lease_ms: 60_000 });
+  await delay(5);
+  expect(await get("slow", refresh)).toMatchObject({ status: "STALE", lease: null });
+  expect(await fill("slow", stale, { value: Buffer.from("new") })).toMatchObject({
+    status: "STORED",
+  });
 });
 
 it("returns negative entries and stale values on request", async () => {

@@ -5,8 +5,8 @@ import { expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { counter, list, message, struct, text } from "../../../src/base/schema.js";
 import type { Instant } from "../../../src/base/time.js";
+import { LoadWaiters } from "../../../src/driver/shard/load-waiters.js";
 import type { ShardCall } from "../../../src/driver/shard/shard-call.js";
-import { LoadWaiters } from "../../../src/driver/shard/shard-loads.js";
 import { ShardWaits } from "../../../src/driver/shard/shard-waits.js";
 import { payloadBytes } from "../../../src/model/atomic-operation.js";
 import {

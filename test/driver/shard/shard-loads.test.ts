@@ -1,13 +1,16 @@
 // Loads on a shard's primary: lease grants, waiters and wake-ups.
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";
+import { Origins } from "../../../src/core/control/origin/origins.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/data-request.js";
 import { PlainItem } from "../../../src/model/fast-path-item.js";
 import { epoch, namespaceId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
+import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import { ReadResult } from "../../../src/model/shard-store.js";
 import { backup, primary, self, shard, state } from "./single-primary.js";
 
@@ -59,8 +62,8 @@ function leaseOf(executed: ShardResult | undefined): number {
 }
 
 /** A primary without backups, that flushes replies after each request and tick. */
-function singlePrimary() {
-  const world = primary();
+function singlePrimary(parts: Parameters<typeof primary>[0] = {}) {
+  const world = primary(parts);
   world.driver.configure(shard(6, [self], { backups: [] }), state, instant(5));
   const send = (request: DataRequest, now?: number, deadline?: number): void => {
     world.send(request, now, deadline);
@@ -174,6 +177,87 @@ it("serves a stale value during a reload to callers that accept one", () => {
   expect(outcomes().slice(2)).toEqual(["STALE v", "STALE v lease", "STALE v"]);
   send(fill(leaseOf(responses[3]), { loaded: { kind: "value", value: utf8("w") } }), 210);
   expect(outcomes().slice(5)).toEqual(["STORED", "HIT w"]);
+});
+
+describe("the lease of a refresh", () => {
+  /** A primary whose value is stale at 200 ms, when a refresh begins with a lease of 10 s. */
+  function refreshing({ clusterVersion = 11, originTimeoutMs = 0 } = {}) {
+    const origins = new Origins(new Random(1));
+    const config = { ...defaultNamespaceConfig, originConcurrency: 5, originTimeoutMs };
+    const limited = [...state.namespaces].map(([name, one]) => [name, { ...one, config }] as const);
+    if (originTimeoutMs > 0)
+      origins.reconfigure({ ...state, namespaces: new Map(limited) }, instant(0));
+    const origin = origins.get(namespaceId(2));
+    origin?.setPermits(5, instant(0));
+    const world = singlePrimary({ origins, state: () => ({ ...state, clusterVersion }) });
+    const at = (now: number, request: DataRequest) => {
+      world.tick(now);
+      origin?.tick(instant(now));
+      world.send(request, now, now + 1000);
+      return world.responses.at(-1);
+    };
+    const refresh = load({ acceptStale: true, leaseMs: 10_000, waitMs: 0 });
+    at(10, fill(leaseOf(at(10, refresh)), { ttl: 100, graceMs: 1e6 }));
+    const granted = at(200, refresh);
+    const lease = leaseOf(granted);
+    const renew = (now: number, stamp = lease) =>
+      at(now, { ...refresh, permit: { action: "renew", lease: stamp } });
+    return { at, refresh, granted, lease, renew, origin };
+  }
+
+  it.each([
+    [{}, 60_000],
+    [{ clusterVersion: 10 }, undefined],
+    [{ originTimeoutMs: 10_000 }, undefined],
+    [{ originTimeoutMs: 30_000 }, 30_000],
+  ])("with %o is renewable for %s ms", (settings, renewableMs) => {
+    expect(refreshing(settings).granted).toMatchObject({ reply: { lease: { renewableMs } } });
+  });
+
+  it.each([
+    [0, 10_200],
+    [4, 30_000],
+    [20, 60_200],
+  ])("after %i renewals passes to the next refresh at %i ms", (renewals, endsAt) => {
+    const { at, refresh, renew } = refreshing();
+    for (let count = 1; count <= renewals && count * 5000 < endsAt; count++) renew(count * 5000);
+    expect(outcomeOf(at(endsAt - 50, refresh))).toBe("STALE v");
+    expect(outcomeOf(at(endsAt + 50, refresh))).toBe("STALE v lease");
+  });
+
+  it.each([
+    [false, "STORED"],
+    [true, "SUPERSEDED"],
+  ])("stores a late value unless it was deleted (%s)", (isDeleted, expected) => {
+    const { at, refresh, renew, lease } = refreshing();
+    const key = { namespace: "loose", key: utf8("k"), writeConcern: undefined };
+    if (isDeleted) at(5000, { kind: "delete", ...key, identity: undefined } as DataRequest);
+    for (let now = 9000; now < 50_000; now += 9000) {
+      renew(now);
+      if (!isDeleted) at(now + 8000, refresh);
+    }
+    expect(outcomeOf(at(59_000, fill(lease)))).toBe(expected);
+  });
+
+  it("is renewed only by its holder, and never for a caller without a value", () => {
+    const other = refreshing();
+    other.renew(9000, other.lease + 1);
+    expect(outcomeOf(other.at(11_000, other.refresh))).toBe("STALE v lease");
+    const { at, renew } = refreshing();
+    renew(9000);
+    expect(outcomeOf(at(11_000, load({ lease: "if-miss", waitMs: 0 })))).toBe("MISS lease");
+  });
+
+  it("keeps its origin permit while it is renewed, also one of a former primary", () => {
+    const { at, refresh, renew, origin } = refreshing({ originTimeoutMs: 30_000 });
+    renew(9000);
+    at(15_000, refresh);
+    expect(origin?.running).toBe(1);
+    origin?.tick(instant(25_000));
+    expect(origin?.running).toBe(0);
+    renew(25_000);
+    expect(origin?.running).toBe(1);
+  });
 });
 
 it("caches a negative result for loading reads only", () => {

@@ -1,8 +1,8 @@
 // Blocking operations that wait for a key to change: order and cancellation.
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
+import { LoadWaiters } from "../../../src/driver/shard/load-waiters.js";
 import type { ShardCall } from "../../../src/driver/shard/shard-call.js";
-import { LoadWaiters } from "../../../src/driver/shard/shard-loads.js";
 import { ShardWaits } from "../../../src/driver/shard/shard-waits.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import type { StepRequest } from "../../../src/model/data-request.js";

@@ -20,12 +20,12 @@ import {
 } from "../../../src/driver/journal/shard-journal.js";
 import { RoomWaits } from "../../../src/driver/shard/eviction-waiters.js";
 import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
+import { LoadWaiters } from "../../../src/driver/shard/load-waiters.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
 import { OpenRounds } from "../../../src/driver/shard/open-rounds.js";
 import { RetainedResults } from "../../../src/driver/shard/retained-results.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import { ShardDriver, type ShardDriverOptions } from "../../../src/driver/shard/shard-driver.js";
-import { LoadWaiters } from "../../../src/driver/shard/shard-loads.js";
 import { WriteThrottles } from "../../../src/driver/shard/write-throttles.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import {
@@ -160,7 +160,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
 }
 
 /** A primary whose lease the test switches on and off. */
-export function primary() {
+export function primary(parts: Partial<ShardDriverOptions> = {}) {
   const responses: ShardResult[] = [];
   const lease = { held: true };
   /** How often the driver has signaled pending work. */
@@ -168,6 +168,7 @@ export function primary() {
   const driver = standaloneDriver({
     hasLease: () => lease.held,
     markDirty: () => void dirtyCalls.count++,
+    ...parts,
   });
   driver.configure(shard(5, [self, backup]), state, instant(0));
   const send = (request: DataRequest, now = 10, deadline = 1000): boolean =>

@@ -165,6 +165,12 @@ export class Origin {
     entry.until = until;
   }
 
+  /** Postpones the deadline of a load that is still running. */
+  extend(load: string, until: Instant): void {
+    const entry = this.#loads.get(load) ?? this.#paused.get(load);
+    if (entry !== undefined && until > entry.until) entry.until = until;
+  }
+
   /** Frees the permit of a load that waits for others. */
   pause(load: string): void {
     const entry = this.#loads.get(load);
