@@ -11,6 +11,7 @@ import {
   type NamespaceSetting,
   newNamespaceConfig,
   settingRows,
+  shownSettingRows,
 } from "../../src/model/namespace-config.js";
 import {
   assignmentProblems,
@@ -35,6 +36,7 @@ import { addNamespaceRecover } from "./namespace-recover.js";
 import { addNamespaceStats } from "./namespace-stats.js";
 import { queueSettings, withQueueSettings } from "./queue-preset.js";
 
+type SettingRow = (typeof settingRows)[number];
 type WaitOption = { wait?: boolean };
 type ChangeOption = WaitOption & { dryRun?: boolean };
 type CreateOption = ChangeOption & { queue?: boolean };
@@ -317,9 +319,12 @@ function show(context: Context, namespace: NamespaceView): ExitCode {
 }
 
 function configText(config: NamespaceConfig): string {
-  return propertyTable(
-    settingRows.map(([key, setting]) => [setting.name, valueText(setting, config[key])]),
-  );
+  return propertyTable(shownSettingRows.map((row) => [row[1].name, settingText(row, config)]));
+}
+
+function settingText([key, setting]: SettingRow, config: NamespaceConfig): string {
+  const isAuto = key === "trustedOutageMs" && config.trustedOutageAuto;
+  return isAuto ? "auto" : valueText(setting, config[key]);
 }
 
 const lifetimes: readonly string[] = ["ttl_default", "ttl_max", "trusted_outage"];
@@ -355,11 +360,9 @@ function valueText(setting: NamespaceSetting, value: string | number | boolean):
 
 /** All settings with their ranges and defaults, for --help. */
 function settingsHelp(): string {
-  const rows = settingRows.map(([, setting]) => {
-    return [
-      setting.name,
-      `${setting.help} (${valueText(setting, setting.newDefault ?? setting.default)})`,
-    ] as const;
+  const rows = shownSettingRows.map((row) => {
+    const [, { name, help }] = row;
+    return [name, `${help} (${settingText(row, newNamespaceConfig)})`] as const;
   });
   return helpSection("Settings (defaults in parentheses):", rows);
 }

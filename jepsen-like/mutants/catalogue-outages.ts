@@ -53,6 +53,13 @@ export const outageMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "grace-outlasts-ttl-max",
+    rule: "§C4 no value is served stale beyond ttl_max",
+    at: "ttl-max-ends-grace",
+    change: valued('"stale"'),
+    test: "test/core/cache/expiry/grace-limits.test.ts",
+  },
+  {
     name: "successor-forgets-hang",
     rule: "§12 backups remember an interruption",
     at: "successor-remembers-hang",

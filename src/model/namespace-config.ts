@@ -166,7 +166,7 @@ const firstSettings = {
     min: 1,
     noneAllowed: true,
     default: 0,
-    help: "maximum TTL; also applies to items written with no expiry",
+    help: "maximum TTL, including the grace; also applies to items written with no expiry",
   }),
   ttlJitterPct: quantity("percent", "ttl_jitter_pct", {
     min: 0,
@@ -223,7 +223,7 @@ const laterSettings = {
     noneAllowed: true,
     default: 60_000,
     since: 2,
-    help: "restored items become stale after a longer cluster outage; `none`: never; or `auto`",
+    help: "items become stale after a longer stop or hang; `none`: never; or `auto`",
   }),
   origin: choice<OriginReads>("origin", ["none", "read_through"], {
     default: "none",
@@ -377,6 +377,9 @@ export const settingRows = Object.entries(namespaceSettings) as readonly (readon
   keyof NamespaceConfig,
   NamespaceSetting,
 ])[];
+
+/** The settings that people read and change. The others follow from these. */
+export const shownSettingRows = settingRows.filter(([key]) => key !== "trustedOutageAuto");
 
 /** A setting with a value that clusters of an earlier version cannot store. */
 export type UnsupportedSetting = { readonly what: string; readonly needed: ClusterVersion };

@@ -10,6 +10,7 @@ import {
   type NamespaceSetting,
   type Quantity,
   settingRows,
+  shownSettingRows,
 } from "./namespace-config.js";
 import { formatDuration, formatSize, parseDuration, parseSize, parseSwitch } from "./quantity.js";
 import type { SlotRange } from "./shard-map.js";
@@ -20,7 +21,7 @@ export type NamespaceParseResult =
   | { readonly ok: true; readonly config: NamespaceConfig }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-export const namespaceFieldNames: readonly string[] = settingRows.map(([, { name }]) => name);
+export const namespaceFieldNames: readonly string[] = shownSettingRows.map(([, { name }]) => name);
 
 const rowsByName = new Map(settingRows.map((row) => [row[1].name, row]));
 const namePattern = /^[A-Za-z0-9._-]+$/;
@@ -90,8 +91,8 @@ export function configToApi(config: NamespaceConfig): Record<string, string | nu
 
 /** The config as on the command line. Parsing the result gives exactly the same values. */
 export function configTexts(config: NamespaceConfig): Record<string, string> {
-  const { trusted_outage_auto: _, ...texts } = Object.fromEntries(
-    settingRows.map(([key, row]) => [row.name, valueText(row, config[key])]),
+  const texts = Object.fromEntries(
+    shownSettingRows.map(([key, row]) => [row.name, valueText(row, config[key])]),
   );
   return config.trustedOutageAuto ? { ...texts, trusted_outage: "auto" } : texts;
 }

@@ -165,7 +165,9 @@ describe("the API representation", () => {
     fc.assert(
       fc.property(anyConfig(), (config) => {
         const api = configToApi(config);
-        expect(Object.keys(api)).toEqual(namespaceFieldNames);
+        expect(new Set(Object.keys(api))).toEqual(
+          new Set([...namespaceFieldNames, "trusted_outage_auto"]),
+        );
         expect(configFromApi(api, defaultNamespaceConfig)).toEqual({ ok: true, config });
         const text = Object.entries(api).map(([name, value]) => `${name}=${value}`);
         expect(parseNamespaceAssignments(text, defaultNamespaceConfig)).toEqual({

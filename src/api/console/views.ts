@@ -8,7 +8,7 @@ import type {
 } from "../../core/control/state/control-state.js";
 import { reportedKind } from "../../core/control/state/history.js";
 import { healthOf } from "../../model/cluster-health.js";
-import { settingRows } from "../../model/namespace-config.js";
+import { shownSettingRows } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
 import { sameMember } from "../../model/shard-map.js";
 import type { StatusReport } from "../../service/admin/admin-service.js";
@@ -131,7 +131,7 @@ export function namespaceViews({ namespaces }: ControlState, viewer: Viewer): Na
   }));
 }
 
-export const settingViews: readonly SettingView[] = settingRows.map(([, setting]) => {
+export const settingViews: readonly SettingView[] = shownSettingRows.map(([, setting]) => {
   const { name, help, kind } = setting;
   const words = kind === "choice" ? setting.allowed : kind === "toggle" ? ["true", "false"] : [];
   return { name, help, words };

@@ -66,10 +66,7 @@ export function outageRecords(
  */
 export function interruptionRecords(state: ControlState, durationMs: number): StaleRecord[] {
   const isAffected = ({ config }: NamespaceRecord): boolean =>
-    config.trustedOutageMs > 0 &&
-    durationMs > config.trustedOutageMs &&
-    !isOutageAuto(config, state.clusterVersion) &&
-    !isUnevictable(config);
+    config.trustedOutageMs > 0 && durationMs > config.trustedOutageMs && !isUnevictable(config);
   return [...state.namespaces.values()]
     .filter(isAffected)
     .map(({ id }) => ({ kind: "distrust-loaded", namespaces: [id] }));

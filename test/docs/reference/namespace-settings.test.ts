@@ -4,7 +4,7 @@ import { durationText, sizeText } from "../../../cli/output/table.js";
 import {
   type NamespaceSetting,
   newNamespaceConfig,
-  settingRows,
+  shownSettingRows,
 } from "../../../src/model/namespace-config.js";
 import { configTexts } from "../../../src/model/namespace-schema.js";
 import { code, expectSection, table } from "../generated.js";
@@ -33,7 +33,7 @@ function defaultText(setting: NamespaceSetting): string {
 }
 
 it("lists every namespace setting with its values and default", () => {
-  const rows = settingRows.map(([, setting]) => {
+  const rows = shownSettingRows.map(([, setting]) => {
     return [code(setting.name), setting.help, acceptedValues(setting), defaultText(setting)];
   });
   const headers = ["Setting", "Meaning", "Values", "Default"];

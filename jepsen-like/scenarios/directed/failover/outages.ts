@@ -175,9 +175,9 @@ export const outageScenarios: readonly Directed[] = [
   },
   {
     name: "outage-hang-of-all",
-    rule: "§12 a hang beyond an explicit trusted_outage makes evictable, tagged items stale",
+    rule: "§12 a hang beyond trusted_outage makes evictable, tagged items stale",
     script(stage) {
-      const stale = "explicit tagged,minute tagged";
+      const stale = "explicit tagged,minute tagged,automatic tagged";
       checkStaleAfter(stage, 0, stale, () => hang(stage, stage.others(), 70_000));
     },
   },

@@ -562,12 +562,18 @@ const isolated: Directed = {
   },
 };
 
+/** Only an item with a grace is served stale. */
+export function setWithGrace(stage: Stage, key: string): void {
+  const request = setRequest(key, stage.value(), { graceMs: 60_000 });
+  stage.assume(statusText(call(stage, stage.primary(0), request)) === "STORED", "a stored item");
+}
+
 /**
  * The home region deletes a key that others still hold, then is partitioned beyond their timeout.
  */
 function deleteAndPartition(stage: Stage, key: string): void {
   const { home, abroad } = sides(stage);
-  stage.set(key);
+  setWithGrace(stage, key);
   stage.runFor(500);
   const rules = abroad.map((to) => stage.drop({ to, replication: aboutShard(0) }));
   const { ending } = stage.perform({ key, action: { f: "delete" }, at: [stage.primary(0)] });

@@ -8,7 +8,7 @@ import type { Directed } from "../directed.js";
 import { call, getRequest, setRequest, statusText } from "../fixture/parts.js";
 import type { Stage } from "../fixture/stage.js";
 import { requireRemovals } from "./one-region.js";
-import { staleReadStatus, threeRegions } from "./regions.js";
+import { setWithGrace, staleReadStatus, threeRegions } from "./regions.js";
 
 /** The cells that a script checks, quoted from the documentation. */
 export type Cells = {
@@ -231,11 +231,13 @@ const fromReplicas: TableCase = {
   cells: { fails: gone, serves: successors, reads: "other regions; old items count as stale" },
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "stale" }),
   script(stage) {
+    const graceful = stage.keyIn(0, "graceful");
+    setWithGrace(stage, graceful);
     const [key = ""] = loseHome(stage).keys();
     const actual = stage.get(key, { at: stage.others(...stage.region("eu")) });
     stage.demand(actual === undefined, "I23", `a plain read finds ${actual}`);
-    const old = staleReadStatus(stage, 0, key);
-    stage.demand(old === "STALE", "I22", `a stale read gets ${old}`);
+    const old = [key, graceful].map((one) => staleReadStatus(stage, 0, one)).join();
+    stage.demand(old === "MISS,STALE", "I22", `stale reads without and with a grace get ${old}`);
   },
 };
 

@@ -16,10 +16,7 @@ import type { Sequence, ShardTime } from "../../../model/ids.js";
 
 /** The sequence and shard time of a soft invalidation. */
 const softMark = struct({ sequence: counter<Sequence>(), time: double<ShardTime>() });
-export type SoftMark = ValueOf<typeof softMark> & {
-  /** The minimum time for which the value may be served, regardless of its own grace period. */
-  readonly graceMs?: number;
-};
+export type SoftMark = ValueOf<typeof softMark>;
 
 /** The serialized soft invalidations of one namespace. */
 export const softMarks = struct({
@@ -41,12 +38,6 @@ export const softMarks = struct({
   copiesDistrusted: since(11, optional(softMark), undefined),
 });
 type SoftMarks = ValueOf<typeof softMarks>;
-
-/**
- * After an outage, all keys are requested at once. Callers get stale values while fresh ones are
- * gradually loaded.
- */
-const outageGraceMs = 60_000;
 
 /**
  * The limit on tracked tags. The newest discarded mark applies to all untracked tags. All replicas
@@ -78,15 +69,15 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** Makes everything stale, since invalidations may be missing. */
-  distrust({ sequence, time }: SoftMark): void {
-    this.newest = sequence;
-    this.distrusted = { sequence, time, graceMs: outageGraceMs };
+  distrust(mark: SoftMark): void {
+    this.newest = mark.sequence;
+    this.distrusted = mark;
   }
 
   /** Distrusts only the items that have tags or were stored by a load. */
-  distrustLoaded({ sequence, time }: SoftMark): void {
-    this.newest = sequence;
-    this.loadedDistrusted = { sequence, time, graceMs: outageGraceMs };
+  distrustLoaded(mark: SoftMark): void {
+    this.newest = mark.sequence;
+    this.loadedDistrusted = mark;
   }
 
   /** Distrusts the same items, and those that have a TTL. */
@@ -96,9 +87,9 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** Distrusts the items that were stored by a load and, if `withTtl`, those that have a TTL. */
-  distrustCopies({ sequence, time }: SoftMark, withTtl: boolean): void {
-    this.newest = sequence;
-    this.copiesDistrusted = { sequence, time, graceMs: outageGraceMs };
+  distrustCopies(mark: SoftMark, withTtl: boolean): void {
+    this.newest = mark.sequence;
+    this.copiesDistrusted = mark;
     if (withTtl) this.expiringDistrusted = this.copiesDistrusted;
   }
 
@@ -167,16 +158,12 @@ export class SoftStamps implements SoftMarks {
     this.forgotten = forgotten;
     this.#tags.clear();
     for (const [tag, mark] of tags) this.#tags.set(tag, mark);
-    this.distrusted = withOutageGrace(distrusted);
-    this.loadedDistrusted = withOutageGrace(loadedDistrusted);
-    this.expiringDistrusted = withOutageGrace(expiringDistrusted);
-    this.copiesDistrusted = withOutageGrace(from.copiesDistrusted);
+    this.distrusted = distrusted;
+    this.loadedDistrusted = loadedDistrusted;
+    this.expiringDistrusted = expiringDistrusted;
+    this.copiesDistrusted = from.copiesDistrusted;
     const outages = [distrusted, loadedDistrusted, from.copiesDistrusted];
     const marks = [whole, gap, forgotten, ...outages, ...this.#tags.values()];
     this.newest = Math.max(0, ...marks.map((mark) => mark?.sequence ?? 0)) as Sequence;
   }
-}
-
-function withOutageGrace(mark: SoftMark | undefined): SoftMark | undefined {
-  return mark && { ...mark, graceMs: outageGraceMs };
 }

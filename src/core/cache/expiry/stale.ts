@@ -22,14 +22,17 @@ export function staleness(
   const { items } = state;
   const softened = namespace.softenedBy(item);
   if (softened !== undefined) {
-    const graceMs = Math.max(items.optionalFields(item).graceMs, softened.graceMs ?? 0);
-    const isPastGrace = softened.time + graceMs <= now;
+    const isPastGrace = softened.time + items.optionalFields(item).graceMs <= now;
     // A negative entry is never served stale, since the origin may now have the value.
     if (isPastGrace || items.expiresAt(item) === neverFresh) return "miss";
   }
   // Without a grace period, an item misses on expiry, even before a TIME record.
   if (items.endsAt(item) <= now && items.expiresAt(item) !== 0) return "miss";
-  return items.expiresAt(item) === neverFresh ? "negative" : "stale";
+  if (items.expiresAt(item) === neverFresh) return "negative";
+  // Checked on reading, since a renewed TTL or a lowered `ttl_max` leaves the stored grace as it is.
+  const { ttlMaxMs } = namespace.config;
+  // ⚑ ttl-max-ends-grace
+  return ttlMaxMs > 0 && state.writtenAt(item) + ttlMaxMs <= now ? "miss" : "stale";
 }
 
 /**

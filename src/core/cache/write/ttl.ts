@@ -4,6 +4,7 @@
 import { mix32 } from "../../../base/hash.js";
 import type { TtlChoice } from "../../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
+import { loadedTtlMax } from "../../../model/loaded-ttl.js";
 import type { StoredConfig } from "../../../model/namespace-config.js";
 
 /** The inputs of an expiry. */
@@ -35,6 +36,21 @@ function boundedTtl(choice: TtlChoice, config: StoredConfig): number {
   const requested = choice === "none" ? 0 : choice === "default" ? config.ttlDefaultMs : choice;
   if (config.ttlMaxMs === 0) return requested;
   return requested === 0 ? config.ttlMaxMs : Math.min(requested, config.ttlMaxMs);
+}
+
+/** Shortens the TTL of a loaded value, so that its grace also fits within `ttl_max`. */
+export function ttlBeforeGrace(
+  choice: TtlChoice,
+  graceMs: number,
+  config: StoredConfig,
+): TtlChoice {
+  if (graceMs === 0 || config.ttlMaxMs === 0) return choice;
+  return Math.min(boundedTtl(choice, config), loadedTtlMax(config, graceMs));
+}
+
+/** The part of a grace that fits within `ttl_max` after the remaining TTL. */
+export function boundedGrace(graceMs: number, ttlMs: number, { ttlMaxMs }: StoredConfig): number {
+  return ttlMaxMs === 0 ? graceMs : Math.min(graceMs, Math.max(0, Math.floor(ttlMaxMs - ttlMs)));
 }
 
 /** Whether a new expiry comes before the old one; 0 means never. */
