@@ -31,8 +31,8 @@ export type GlobalOptions = {
   /** If undefined, the profile or the environment applies. */
   readonly endpointsOnly: true | undefined;
   readonly output: OutputFormat;
-  /** Undefined means the command's own default. */
-  readonly timeout: DurationArgument | undefined;
+  /** In milliseconds. Undefined means the command's own default. */
+  readonly timeout: number | undefined;
   readonly namespace: string | undefined;
   /** All values of `--namespace`, for the commands that take several. */
   readonly namespaces?: readonly string[] | undefined;
@@ -42,15 +42,12 @@ export type GlobalOptions = {
   readonly profile: string | undefined;
 };
 
-/** A duration, and its text on the command line. */
-export type DurationArgument = { readonly ms: number; readonly text: string };
-
 /** The default limit on waiting for a change to become effective, in milliseconds. */
 const waitTimeoutMs = 30_000;
 
 export class Context implements AsyncDisposable {
   readonly terminal: Terminal;
-  readonly options: Omit<GlobalOptions, "timeout"> & { readonly timeout: number | undefined };
+  readonly options: GlobalOptions;
   /** Colours for stdout. */
   readonly colours: Colours;
   /** Accepts control codes, which progress indicators need. */
@@ -68,9 +65,7 @@ export class Context implements AsyncDisposable {
   constructor(terminal: Terminal, options: GlobalOptions) {
     this.terminal = escapingTerminal(terminal);
     this.#screen = terminal;
-    const { timeout } = options;
-    const ms = timeout === undefined ? undefined : this.toMillis("--timeout ", timeout);
-    this.options = { ...options, timeout: ms };
+    this.options = options;
     this.colours = coloursFor(terminal.outIsTerminal, terminal.env);
   }
 
@@ -178,23 +173,6 @@ export class Context implements AsyncDisposable {
       write(output === "" ? "" : `${output}\n`);
     }
     return exitCodes.ok;
-  }
-
-  /**
-   * Converts a duration to milliseconds. A bare number means milliseconds, and prints a note, since
-   * users may expect seconds.
-   * @param name the text before it on the command line, such as `--ttl `
-   */
-  toMillis(name: string, { ms, text }: DurationArgument): number {
-    if (this.isBareNumber(text)) {
-      const unit = ms === 1 ? "millisecond" : "milliseconds";
-      this.note(`cachectl: ${name}${ms} is read as ${ms} ${unit}; write ${ms}s for seconds`);
-    }
-    return ms;
-  }
-
-  isBareNumber(text: string): boolean {
-    return /^\s*[1-9]\d*\s*$/.test(text);
   }
 
   /**

@@ -1,6 +1,8 @@
 // The `--key-file` option: reads keys from files or stdin, so that sensitive keys do not appear in
 // the process list or shell history.
 
+import { namedKey } from "../src/model/key-name.js";
+import type { Key } from "../src/sdk/index.js";
 import type { Context } from "./context.js";
 import { UsageError } from "./exit-code.js";
 import { readText } from "./saved-file.js";
@@ -11,15 +13,15 @@ export type KeyFileFlag = { readonly keyFile?: boolean };
 export const keyFileHelp = "treat each <key> as a file containing the key; `-` reads stdin";
 
 /**
- * The command's keys: the arguments, or with `--key-file` the contents of the named files, without
+ * The keys that the arguments name, or with `--key-file` the contents of those files, without
  * trailing whitespace.
  */
 export async function readKeys(
   context: Context,
   args: readonly string[],
   { keyFile = false }: KeyFileFlag,
-): Promise<readonly string[]> {
-  if (!keyFile) return args;
+): Promise<readonly Key[]> {
+  if (!keyFile) return args.map(namedKey);
   if (args.filter((arg) => arg === "-").length > 1) {
     throw new UsageError("only one key can be read from stdin (`-`)");
   }
@@ -32,7 +34,7 @@ export async function readKeys(
             "as one key; for a list, use --keys-from of `invalidate` or `delete`",
         );
       }
-      return key;
+      return namedKey(key);
     }),
   );
 }

@@ -2,6 +2,7 @@
 // completely before its first key is used. Messages name lines, since keys may be secret.
 
 import type { Command } from "commander";
+import { isKeysOutput, keyName, namedKey } from "../src/model/key-name.js";
 import { limits } from "../src/model/limits.js";
 import type { Key } from "../src/sdk/index.js";
 import type { Context } from "./context.js";
@@ -26,7 +27,7 @@ export function withKeyListOptions(command: Command): Command {
     .option("--keys-from <file>", "read one key per line; `-` reads stdin (repeatable)", collect)
     .option(
       "--key-format <format>",
-      "format of --keys-from: lines (literal; the default), or json as `keys` writes it",
+      "format of --keys-from, if not the plain output of `keys`: lines (literal), or json",
       choiceOption(keyFormats),
     );
 }
@@ -47,7 +48,7 @@ export async function readKeyList(
   if (args.length > 0 || keyFile) {
     throw new UsageError("--keys-from cannot be combined with key arguments or --key-file");
   }
-  const keys = new Map<string, Key>();
+  const keys = new Map<string, readonly Key[]>();
   for (const path of new Set(keysFrom)) {
     const lines = (await readText(context.terminal, path)).split(/\r*\n|\r/);
     const placeOf = (at: number): string => `line ${at + 1} of ${path === "-" ? "stdin" : path}`;
@@ -56,36 +57,52 @@ export async function readKeyList(
         keys.set(line, parseLine(line, keyFormat, placeOf(at)));
     }
   }
-  return [...keys.values()];
+  return [...keys.values()].flat();
 }
 
 function isBlank(line: string): boolean {
   return line.trim() === "";
 }
 
-function parseLine(line: string, format: KeyFormat | undefined, place: string): Key {
-  // Such space is usually unintended, and the intended key would silently stay.
-  if (format === undefined && line !== line.trim()) {
+function parseLine(line: string, format: KeyFormat | undefined, place: string): Key[] {
+  if (format === "json") return parseJsonLine(line, place).map((key) => checkedKey(key, place));
+  if (format === "lines") return [checkedKey(line, place)];
+  // Taken as a key, either kind of line would silently leave the intended key in place.
+  if (line !== line.trim()) {
     const fix = "remove it, or pass --key-format lines if it is part of the key";
     throw new UsageError(`${place} begins or ends with white space; ${fix}`);
   }
-  const key = format === "json" ? parseJsonKey(line.trim()) : line;
-  if (key === undefined) {
-    const expected = 'a JSON string, or {"key": "…", "encoding": "utf8" or "base64"}';
-    throw new UsageError(`${place} is not a key: expected ${expected}`);
+  if (isKeysOutput(line)) {
+    const fix = "pass --key-format json, or --key-format lines if it is the key itself";
+    throw new UsageError(`${place} is JSON as \`keys\` writes it; ${fix}`);
   }
+  return [checkedKey(namedKey(line), place)];
+}
+
+function checkedKey(key: Key, place: string): Key {
   const bytes = Buffer.byteLength(key);
   if (bytes > 0 && bytes <= limits.keyBytesMax) return key;
   throw new UsageError(`${place} has a key of ${bytes} bytes; expected 1 to ${limits.keyBytesMax}`);
 }
 
-function parseJsonKey(line: string): Key | undefined {
-  let parsed: string | { key?: unknown; encoding?: unknown } | null;
+type JsonKey = string | { key?: unknown; encoding?: unknown; keys?: unknown } | null;
+
+/** One key, or all those of `keys --output json`. */
+function parseJsonLine(line: string, place: string): Key[] {
+  let parsed: JsonKey;
   try {
-    parsed = JSON.parse(line);
+    parsed = JSON.parse(line.trim());
   } catch {
-    return undefined;
+    parsed = null;
   }
+  const list = typeof parsed === "object" ? parsed?.keys : undefined;
+  const keys = (Array.isArray(list) ? list : [parsed]).map(parseJsonKey);
+  if (keys.every((key) => key !== undefined)) return keys;
+  const expected = 'a JSON string, or {"key": "…", "encoding": "utf8" or "base64"}';
+  throw new UsageError(`${place} is not a key: expected ${expected}`);
+}
+
+function parseJsonKey(parsed: JsonKey): Key | undefined {
   const { key, encoding = "utf8" } = typeof parsed === "string" ? { key: parsed } : (parsed ?? {});
   if (typeof key !== "string" || (encoding !== "utf8" && encoding !== "base64")) return undefined;
   const bytes = Buffer.from(key, encoding);
@@ -99,8 +116,14 @@ export function keyRecord(key: Key): { key: string; encoding: "utf8" | "base64" 
   return { key: value, encoding };
 }
 
+/** The key as a user can pass it to the next command. */
+export function nameOf(key: Key): string {
+  return keyName(Buffer.from(key));
+}
+
 /** @throws {UsageError} if the format cannot represent the key */
-export function keyLine(key: Key, format: KeyFormat): string {
+export function keyLine(key: Key, format: KeyFormat | undefined): string {
+  if (format === undefined) return nameOf(key);
   const record = keyRecord(key);
   if (format === "json") {
     // ASCII survives any terminal, and the pipes of Windows PowerShell.

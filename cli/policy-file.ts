@@ -14,6 +14,7 @@ import {
 } from "yaml";
 import { canonicalName } from "../src/model/namespace-schema.js";
 import { type Policy, parsePolicy, type SettingTexts } from "../src/model/policy.js";
+import { unitProblems } from "../src/model/setting-units.js";
 import { type Grant, isRole, namespacesByRole, roles } from "../src/model/user.js";
 import { UsageError } from "./exit-code.js";
 import { tooDeepLine, tooDeepText, yamlDepthMax } from "./yaml-depth.js";
@@ -105,7 +106,11 @@ export class PolicyFile {
 
   #readSettings(path: string, entry: Entry): SettingTexts {
     const settings = Array.from(this.#readMapping(path, entry), ([name, value]) => {
-      return [name, this.#readScalar(`${path}.${canonicalName(name)}`, value)];
+      const text = this.#readScalar(`${path}.${canonicalName(name)}`, value);
+      for (const problem of unitProblems({ [name]: text })) {
+        this.#fail(value.line, `${path}.${problem}`);
+      }
+      return [name, text];
     });
     return Object.fromEntries(settings);
   }

@@ -33,7 +33,7 @@ import { addStatus } from "./commands/status.js";
 import { addUser } from "./commands/user.js";
 import { addVersion } from "./commands/version.js";
 import { addWorker } from "./commands/worker.js";
-import { Context, type DurationArgument, type GlobalOptions } from "./context.js";
+import { Context, type GlobalOptions } from "./context.js";
 import { type ExitCode, exitCodes, toFailure, UsageError } from "./exit-code.js";
 import { nextStep, withEquivalent } from "./hints.js";
 import { coloursFor } from "./output/colour.js";
@@ -47,7 +47,7 @@ type ParsedGlobals = {
   readonly endpointsOnly?: true;
   readonly output: OutputFormat;
   readonly json?: boolean;
-  readonly timeout?: DurationArgument;
+  readonly timeout?: number;
   readonly namespace?: readonly string[];
   readonly proxy?: boolean;
   readonly profile?: string;

@@ -5,8 +5,13 @@ import type { Command } from "commander";
 import { InvalidArgumentError, Option } from "commander";
 import { limits } from "../src/model/limits.js";
 import { findChoice } from "../src/model/namespace-schema.js";
-import { parseDuration, parseSize } from "../src/model/quantity.js";
-import type { Context, DurationArgument } from "./context.js";
+import {
+  durationProblem,
+  parseDuration,
+  parseDurationWithUnit,
+  parseSize,
+} from "../src/model/quantity.js";
+import type { Context } from "./context.js";
 import { type ExitCode, UsageError } from "./exit-code.js";
 
 /** The positional arguments and options of an invocation. */
@@ -26,10 +31,11 @@ export type RegisterVerb = <Options>(
   },
 ) => void;
 
-/** Parses a positive duration such as 10m. {@link Context.toMillis} converts it. */
-export function durationOption(text: string): DurationArgument {
-  const ms = parseDuration(text);
-  if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) return { ms, text };
+/** A positive duration such as 10m, in milliseconds. */
+export function durationOption(text: string): number {
+  const ms = parseDurationWithUnit(text);
+  if (ms !== parseDuration(text)) throw new InvalidArgumentError(`${durationProblem(text)}.`);
+  if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) return ms;
   throw new InvalidArgumentError("Expected a positive duration such as 500ms, 10s or 2h.");
 }
 

@@ -22,6 +22,9 @@ declare class TextDecoder {
   decode(input?: Uint8Array | ArrayBuffer, options?: { stream?: boolean }): string;
 }
 
+declare function atob(base64: string): string;
+declare function btoa(bytes: string): string;
+
 declare function structuredClone<T>(value: T, options?: { transfer?: ArrayBuffer[] }): T;
 
 /** Without `timeout()`: the pure layers get deadlines from the ports, never from the host. */

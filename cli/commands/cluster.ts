@@ -9,6 +9,7 @@ import {
   parseClusterSettings,
 } from "../../src/model/cluster-settings.js";
 import { canonicalName } from "../../src/model/namespace-schema.js";
+import { unitProblems } from "../../src/model/setting-units.js";
 import type { ClusterSettingsView, VersionView } from "../../src/sdk/index.js";
 import { withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
@@ -198,7 +199,8 @@ function parseAssignments(args: readonly string[]): Readonly<Record<string, stri
     settings[name] = arg.slice(equals + 1);
   }
   const parsed = parseClusterSettings(settings);
-  if ("problems" in parsed) throw new UsageError(parsed.problems.join("; "));
+  const problems = [...unitProblems(settings), ...("problems" in parsed ? parsed.problems : [])];
+  if (problems.length > 0) throw new UsageError(problems.join("; "));
   return settings;
 }
 

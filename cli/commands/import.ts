@@ -26,7 +26,7 @@ import {
   slotWarning,
 } from "../../src/workers/importer/index.js";
 import { withYesOption, type YesOption } from "../accept-loss.js";
-import type { Context, DurationArgument } from "../context.js";
+import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
 import type { ProgressBar } from "../output/progress.js";
 import { countText, table } from "../output/table.js";
@@ -44,7 +44,7 @@ type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
 type ForceOption = { readonly force?: boolean };
 type PhaseOptions = ForceOption &
   YesOption & {
-    readonly maxPause?: DurationArgument;
+    readonly maxPause?: number;
     readonly acceptLoss?: boolean;
   };
 
@@ -402,14 +402,13 @@ async function acceptLostSlots(context: Context, namespace: NamespaceView): Prom
 async function setAllPhases(
   context: Context,
   turn: "switch" | "back",
-  { force = false, maxPause, acceptLoss = false, yes }: PhaseOptions,
+  { force = false, maxPause: maxPauseMs, acceptLoss = false, yes }: PhaseOptions,
 ) {
   if (force && acceptLoss) {
     throw new UsageError(
       "--force keeps the source's data and --accept-loss replaces it; choose one",
     );
   }
-  const maxPauseMs = maxPause && context.toMillis("--max-pause", maxPause);
   const namespaces = await namespacesInProgress(context);
   if (turn === "switch") await confirmEviction(context, yes);
   const outcome =

@@ -15,6 +15,7 @@ import { keyFileHelp } from "../key-file.js";
 import {
   changeInBatches,
   type KeyListFlags,
+  nameOf,
   readKeyList,
   withKeyListOptions,
 } from "../key-list.js";
@@ -90,7 +91,7 @@ async function runInvalidate(context: Context, call: Call<Flags>): Promise<ExitC
   const record = { ...receiptRecord(receipt), namespace, ...counts };
   return context.emit(record, () => {
     if (isList && keys.length === 0) return "the list has no keys; nothing was invalidated";
-    const result = resultText(keys.map(String), call.options, namespace);
+    const result = resultText(keys, call.options, namespace);
     const existed = counts?.existed ?? undefined;
     const found = existed === undefined ? "" : `, of which ${existed || "none"} existed`;
     return `${result}${found}; ${receiptText(receipt)}`;
@@ -152,7 +153,7 @@ function receiptRecord(receipt: Receipt) {
 }
 
 /** @param namespace null means all namespaces */
-function resultText(keys: readonly string[], flags: Flags, namespace: string | null): string {
+function resultText(keys: readonly Key[], flags: Flags, namespace: string | null): string {
   const { tag: tags = [], all, soft, keyFile, keysFrom } = flags;
   const isSecret = keyFile || keysFrom !== undefined;
   const named = tags.length > 0 ? namesText("tag", tags) : namesText("key", keys, isSecret);
@@ -160,7 +161,9 @@ function resultText(keys: readonly string[], flags: Flags, namespace: string | n
   const where = namespace === null ? "all namespaces" : `namespace ${namespace}`;
   const result = soft ? `marked ${what} as stale in ${where}` : `invalidated ${what} in ${where}`;
   if (hasPattern(tags)) return `${result} (patterns are not expanded; repeat --tag for each tag)`;
-  return hasPattern(keys) ? `${result} (patterns are not expanded; use --tag or --all)` : result;
+  return hasPattern(keys.map(nameOf))
+    ? `${result} (patterns are not expanded; use --tag or --all)`
+    : result;
 }
 
 function receiptText(receipt: Receipt): string {

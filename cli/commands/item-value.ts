@@ -1,9 +1,10 @@
 // The output of `cachectl get`: the exact bytes of a string, or the elements of a Redis collection.
 
 import { CacheError } from "../../src/model/cache-error.js";
-import type { ItemView, Lookup } from "../../src/sdk/index.js";
+import type { ItemView, Key, Lookup } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
+import { nameOf } from "../key-list.js";
 import { jsonBytes } from "../output/json.js";
 import { escapedText } from "../output/key-text.js";
 
@@ -12,7 +13,7 @@ type Hit = Extract<Lookup<Uint8Array>, { status: "HIT" }>;
 /** Every stored collection starts with this byte, and no UTF-8 text does. */
 const collectionByte = 0xff;
 
-export async function showItem(context: Context, key: string, hit: Hit): Promise<ExitCode> {
+export async function showItem(context: Context, key: Key, hit: Hit): Promise<ExitCode> {
   const { value, version, ageMs, node, ttlMs = null } = hit;
   const isText = context.options.output === "table";
   const item = isText && value[0] !== collectionByte ? undefined : await describe(context, key);
@@ -28,12 +29,16 @@ export async function showItem(context: Context, key: string, hit: Hit): Promise
     const { type, length, elements } = item;
     const truncation = elements.length < length ? `; showing the first ${elements.length}` : "";
     context.note(`cachectl: ${type} of length ${length}${truncation}`);
-    return context.emit({ status: "HIT", key, ...collectionRecord(item), ...metadata }, () =>
-      elements.map((parts) => parts.map(escapedText).join("\t")).join("\n"),
+    return context.emit(
+      { status: "HIT", key: nameOf(key), ...collectionRecord(item), ...metadata },
+      () => elements.map((parts) => parts.map(escapedText).join("\t")).join("\n"),
     );
   }
   if (!isText)
-    return context.emit({ status: "HIT", key, ...jsonBytes(value), ...metadata }, () => "");
+    return context.emit(
+      { status: "HIT", key: nameOf(key), ...jsonBytes(value), ...metadata },
+      () => "",
+    );
   context.terminal.out(value);
   // Files and other programs get exactly the stored bytes.
   if (context.terminal.outIsTerminal) context.terminal.out("\n");
@@ -41,7 +46,7 @@ export async function showItem(context: Context, key: string, hit: Hit): Promise
 }
 
 /** Undefined if the item has just expired, or has no primary. */
-async function describe(context: Context, key: string): Promise<ItemView | undefined> {
+async function describe(context: Context, key: Key): Promise<ItemView | undefined> {
   try {
     return await context.client.admin.describeItem(context.namespace, key);
   } catch (error) {

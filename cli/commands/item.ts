@@ -3,9 +3,9 @@
 import type { Command } from "commander";
 import { limits } from "../../src/model/limits.js";
 import { isUnevictable, type NamespaceConfig } from "../../src/model/namespace-config.js";
-import { parseDuration } from "../../src/model/quantity.js";
-import type { SetOptions } from "../../src/sdk/index.js";
-import type { Context, DurationArgument } from "../context.js";
+import { durationProblem, parseDuration, parseDurationWithUnit } from "../../src/model/quantity.js";
+import type { Key, SetOptions } from "../../src/sdk/index.js";
+import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { hasPattern, isResourceWord, noteTagList, resourceHint } from "../hints.js";
 import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
@@ -13,6 +13,7 @@ import {
   changeInBatches,
   type KeyListFlags,
   keyRecord,
+  nameOf,
   readKeyList,
   withKeyListOptions,
 } from "../key-list.js";
@@ -56,7 +57,7 @@ function addGet(program: Command, register: RegisterVerb): void {
       if (lookup.status === "MISS") {
         context.note(`cachectl: no such key in namespace ${context.namespace}`);
         noteMistake(context, "get", call);
-        context.emit({ status: "MISS", key, value: null }, () => "");
+        context.emit({ status: "MISS", key: nameOf(key), value: null }, () => "");
         return exitCodes.notFound;
       }
       return showItem(context, key, lookup);
@@ -67,7 +68,7 @@ function addGet(program: Command, register: RegisterVerb): void {
 
 type SetFlags = KeyFileFlag & {
   /** False for --no-ttl. */
-  ttl?: DurationArgument | false;
+  ttl?: number | false;
   tag?: readonly string[];
   ifAbsent?: boolean;
   ifPresent?: boolean;
@@ -111,7 +112,7 @@ function addSet(program: Command, register: RegisterVerb): void {
       const name = namesText("key", [key], call.options.keyFile);
       const item = `${name} in namespace ${context.namespace}`;
       const current = version === 0 ? "does not exist" : `exists with version ${version}`;
-      context.emit({ status, key, version, achieved }, () =>
+      context.emit({ status, key: nameOf(key), version, achieved }, () =>
         stored
           ? `stored ${item}, version ${version}, on ${countText(achieved, "replica")}`
           : `not stored: condition not met; the key ${current}`,
@@ -137,8 +138,7 @@ function setOptions(context: Context, flags: SetFlags): SetOptions {
   noteTagList(context, tags);
   return {
     tags,
-    ttl:
-      flags.ttl === false ? "none" : flags.ttl && withUnit(context.toMillis("--ttl ", flags.ttl)),
+    ttl: flags.ttl === false ? "none" : flags.ttl && withUnit(flags.ttl),
     ifAbsent: flags.ifAbsent,
     ifPresent: flags.ifPresent,
     ifVersion: flags.ifVersion,
@@ -258,7 +258,7 @@ function addTtl(program: Command, register: RegisterVerb): void {
     async (context, call): Promise<ExitCode> => {
       const key = await keyOf(context, call);
       const requested = call.args[1];
-      const choice = requested === undefined ? undefined : ttlArgument(context, requested);
+      const choice = requested === undefined ? undefined : ttlArgument(requested);
       const items = await context.items();
       const lookup =
         choice === undefined
@@ -273,7 +273,7 @@ function addTtl(program: Command, register: RegisterVerb): void {
       if (!exists) context.note(`cachectl: no such key in namespace ${context.namespace}`);
       if (!exists) noteMistake(context, "ttl", call);
       const status = exists ? (touched === undefined ? "HIT" : "TOUCHED") : "MISS";
-      context.emit({ status, key, ttlMs: remainingMs ?? null }, () => {
+      context.emit({ status, key: nameOf(key), ttlMs: remainingMs ?? null }, () => {
         if (!exists) return "";
         if (remainingMs === undefined) return touched ? "removed the TTL" : "does not expire";
         return `${touched ? "set the TTL to " : ""}${durationText(remainingMs)}`;
@@ -294,7 +294,7 @@ function noteMistake(context: Context, verb: string, { args, options }: Call<Key
   if (hint !== undefined) context.note(`cachectl: ${hint}`);
 }
 
-async function keyOf(context: Context, call: Call<KeyFileFlag>): Promise<string> {
+async function keyOf(context: Context, call: Call<KeyFileFlag>): Promise<Key> {
   const [key = ""] = await readKeys(context, [argument(call, 0)], call.options);
   return key;
 }
@@ -313,11 +313,10 @@ function withUnit(ms: number): `${number}ms` {
   return `${ms}ms`;
 }
 
-function ttlArgument(context: Context, text: string): `${number}ms` | "none" | "default" {
+function ttlArgument(text: string): `${number}ms` | "none" | "default" {
   if (text === "none" || text === "default") return text;
-  const ms = parseDuration(text);
-  if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) {
-    return withUnit(context.toMillis("", { ms, text }));
-  }
+  const ms = parseDurationWithUnit(text);
+  if (ms !== parseDuration(text)) throw new UsageError(`the TTL ${durationProblem(text)}`);
+  if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) return withUnit(ms);
   throw new UsageError(`invalid TTL "${text}": expected a duration such as 10m, none or default`);
 }

@@ -1,10 +1,11 @@
 // `cachectl keys`: lists the keys of a namespace, filtered by glob pattern or prefix.
 
 import type { Command } from "commander";
+import { namedKey } from "../../src/model/key-name.js";
 import { CacheError, type Key, type KeysOptions } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { exitCodes, UsageError } from "../exit-code.js";
-import { type KeyFormat, keyFormats, keyLine, keyRecord } from "../key-list.js";
+import { type KeyFormat, keyFormats, keyLine, keyRecord, nameOf } from "../key-list.js";
 import { choiceOption, integerOption, type RegisterVerb } from "../verb.js";
 
 type Flags = { readonly prefix?: string; readonly limit: number; readonly keyFormat?: KeyFormat };
@@ -20,7 +21,7 @@ export function addKeys(program: Command, register: RegisterVerb): void {
     .option("--prefix <text>", "list only keys with this prefix")
     .option(
       "--limit <n>",
-      "maximum number of keys; unless given, pipes and files get all in plain output",
+      "maximum number of keys; unless given, pipes and files get all",
       integerOption(1, 1_000_000),
       limitDefault,
     )
@@ -37,16 +38,18 @@ export function addKeys(program: Command, register: RegisterVerb): void {
         throw new UsageError("--key-format cannot be combined with --output");
       }
       const items = await context.items();
-      const options: KeysOptions = { pattern: call.args[0], prefix };
-      const max = command.getOptionValueSource("limit") === "default" ? undefined : limit;
+      const options: KeysOptions = { pattern: call.args[0], prefix: prefix && namedKey(prefix) };
+      const isShown = keyFormat === undefined && context.terminal.outIsTerminal;
+      // The next program would take a truncated list for the whole.
+      const max =
+        isShown || command.getOptionValueSource("limit") !== "default" ? limit : undefined;
       const noteEmpty = (): void => {
         const what = (options.pattern ?? prefix) === undefined ? "keys" : "matching keys";
         context.note(`cachectl: no ${what} in namespace ${context.namespace}`);
       };
       const isPlain = context.options.output === "table";
-      // The next program would take a truncated list for the whole.
-      if (keyFormat !== undefined || (isPlain && !context.terminal.outIsTerminal)) {
-        const lineOf = keyFormat === undefined ? plainLine : (key: Key) => keyLine(key, keyFormat);
+      if (isPlain && !isShown) {
+        const lineOf = (key: Key): string => keyLine(key, keyFormat);
         const count = await writeList(context, items.keys(options), lineOf, max).catch(
           throwAsRefused,
         );
@@ -56,7 +59,7 @@ export function addKeys(program: Command, register: RegisterVerb): void {
       const list = async () => {
         const keys: (string | Uint8Array)[] = [];
         for await (const key of items.keys(options)) {
-          if (keys.length === limit) return { keys, isTruncated: true };
+          if (keys.length === max) return { keys, isTruncated: true };
           keys.push(key);
         }
         return { keys, isTruncated: false };
@@ -68,17 +71,11 @@ export function addKeys(program: Command, register: RegisterVerb): void {
       if (isTruncated) context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
       if (keys.length === 0 && isPlain) noteEmpty();
       const record = { keys: keys.map(keyRecord), complete: !isTruncated };
-      context.emit(record, () => keys.map(plainLine).join("\n"));
+      context.emit(record, () => keys.map(nameOf).join("\n"));
       return exitCodes.ok;
     },
     { namespace: true },
   );
-}
-
-/** Escaped, so that each key takes one line. */
-function plainLine(one: Key): string {
-  const { key, encoding } = keyRecord(one);
-  return encoding === "utf8" ? JSON.stringify(key).slice(1, -1) : `base64:${key}`;
 }
 
 /** Streams the list in whole lines, at the pace of its reader. Returns the number of keys seen. */

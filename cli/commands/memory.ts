@@ -2,6 +2,7 @@
 // memory between namespaces.
 
 import type { Command } from "commander";
+import { namedKey } from "../../src/model/key-name.js";
 import type { MemoryContents, MemoryReport, PatternGroup } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
@@ -34,7 +35,7 @@ async function show(context: Context, prefix: string | undefined): Promise<ExitC
   const { timeout: timeoutMs } = context.options;
   const namespace = prefix === undefined ? context.options.namespace : context.namespace;
   const report = await context.query("memory samples", (admin, options) =>
-    admin.memory.report({ ...options, namespace, prefix, timeoutMs }),
+    admin.memory.report({ ...options, namespace, prefix: prefix && namedKey(prefix), timeoutMs }),
   );
   return context.emit(reportRecord(report), () => {
     const text = memoryText(report, { isSingle: namespace !== undefined, prefix });

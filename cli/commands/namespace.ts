@@ -6,11 +6,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import { deletionRisk, flushRisk, settingsRisk } from "../../src/model/item-loss.js";
 import {
-  isUnevictable,
   type NamespaceConfig,
   type NamespaceSetting,
   newNamespaceConfig,
-  settingRows,
+  type settingRows,
   shownSettingRows,
 } from "../../src/model/namespace-config.js";
 import {
@@ -20,9 +19,10 @@ import {
   configToApi,
   namespaceNameProblem,
   parseNamespaceAssignments,
+  withDefaultSize,
 } from "../../src/model/namespace-schema.js";
 import { fieldChanges, type PolicyChange } from "../../src/model/policy.js";
-import { parseDuration } from "../../src/model/quantity.js";
+import { unitProblems } from "../../src/model/setting-units.js";
 import { CacheError, type ChangeView, type NamespaceView } from "../../src/sdk/index.js";
 import { estimateLoss, sendAccepting, withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
@@ -86,10 +86,11 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     const name = checkedName(argument(call, 0));
     const args = call.args.slice(1);
     const assignments = call.options.queue ? withQueueSettings(context, args) : args;
-    const config = checkedConfig(assignments, newNamespaceConfig);
+    const isAutomatic = withDefaultSize(parseFields(assignments))["max_bytes"] === "auto";
+    const base = { ...newNamespaceConfig, maxBytesPct: isAutomatic ? 100 : 0 };
+    const config = checkedConfig(assignments, base);
     const { dryRun } = call.options;
     const { admin } = context.client;
-    await warnOfBareNumbers(context, assignments, config);
     const work = admin.createNamespace(name, parseFields(assignments), { dryRun });
     const change = await context.change(`creating ${name}`, work);
     await warnOfFewItems(context, name, config);
@@ -116,7 +117,6 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     const before = await admin.namespace(name);
     const config = checkedConfig(assignments, before.config);
     const { dryRun } = call.options;
-    await warnOfBareNumbers(context, assignments, config);
     const change = await sendAccepting(context, {
       ...call.options,
       send: (acceptLoss) => {
@@ -265,8 +265,9 @@ function checkedName(name: string): string {
 /** Applies the assignments to `base`. */
 function checkedConfig(assignments: readonly string[], base: NamespaceConfig): NamespaceConfig {
   const parsed = parseNamespaceAssignments(assignments, base);
-  if (parsed.ok) return parsed.config;
-  throw new UsageError(parsed.problems.join("; "));
+  const problems = parsed.ok ? unitProblems(parseFields(assignments)) : parsed.problems;
+  if (parsed.ok && problems.length === 0) return parsed.config;
+  throw new UsageError(problems.join("; "));
 }
 
 function parseFields(assignments: readonly string[]): Record<string, string> {
@@ -299,7 +300,12 @@ function showPlan(
 
 /** A new namespace is compared with the defaults. */
 function changeOf(name: string, config: NamespaceConfig, before?: NamespaceConfig): PolicyChange {
-  const differing = fieldChanges(configTexts(before ?? newNamespaceConfig), configTexts(config));
+  const isNewAuto = before === undefined && config.maxBytesPct === 100;
+  const after = {
+    ...configTexts(config),
+    ...(isNewAuto && { max_bytes: "auto", max_bytes_pct: "0" }),
+  };
+  const differing = fieldChanges(configTexts(before ?? newNamespaceConfig), after);
   const fields = before ? differing : differing.map((field) => ({ ...field, from: "" }));
   return { kind: "namespace", name, action: before ? "update" : "create", fields };
 }
@@ -325,30 +331,6 @@ function configText(config: NamespaceConfig): string {
 function settingText([key, setting]: SettingRow, config: NamespaceConfig): string {
   const isAuto = key === "trustedOutageMs" && config.trustedOutageAuto;
   return isAuto ? "auto" : valueText(setting, config[key]);
-}
-
-const lifetimes: readonly string[] = ["ttl_default", "ttl_max", "trusted_outage"];
-
-/** Explains how durations without a unit are interpreted, and asks for confirmation. */
-async function warnOfBareNumbers(
-  context: Context,
-  assignments: readonly string[],
-  config: NamespaceConfig,
-): Promise<void> {
-  for (const [name, text] of Object.entries(parseFields(assignments))) {
-    const isDuration = settingRows.some(([, { kind, name: rowName }]) => {
-      return kind === "ms" && rowName === name && !name.endsWith("_ms");
-    });
-    const ms = isDuration ? parseDuration(text) : undefined;
-    if (ms === undefined) continue;
-    const isBare = context.isBareNumber(text);
-    context.toMillis(`${name}=`, { ms, text });
-    if (!isBare) continue;
-    if (isUnevictable(config) && lifetimes.includes(name) && context.terminal.ask === undefined) {
-      throw new UsageError(`${name} needs a unit, since it ends items that cannot be loaded again`);
-    }
-    await context.confirm(`Set ${name} to ${durationText(ms)}?`);
-  }
 }
 
 function valueText(setting: NamespaceSetting, value: string | number | boolean): string {

@@ -4,7 +4,6 @@
 import type { Command } from "commander";
 import { adminName, grantProblem, isRole, roles, userNameProblem } from "../../src/model/user.js";
 import type { GrantView, UserView } from "../../src/sdk/index.js";
-import type { DurationArgument } from "../context.js";
 import { UsageError } from "../exit-code.js";
 import { table, timeText } from "../output/table.js";
 import { argument, type Call, collect, durationOption, type RegisterVerb } from "../verb.js";
@@ -122,11 +121,10 @@ function addToken(user: Command, register: RegisterVerb): void {
     .description("create a token for a user; it is printed only once")
     .argument("<name>")
     .option("--expires <duration>", "lifetime, such as 90d (default: no expiry)", durationOption);
-  register<{ expires?: DurationArgument }>(token, async (context, call) => {
+  register<{ expires?: number }>(token, async (context, call) => {
     const name = parseName(call);
     const { expires } = call.options;
-    const expiresAt =
-      expires === undefined ? undefined : Date.now() + context.toMillis("--expires ", expires);
+    const expiresAt = expires === undefined ? undefined : Date.now() + expires;
     const creating = context.client.admin.users.newToken(name, { expiresAt });
     const issued = await context.change(`creating a token for ${name}`, creating);
     return context.emit({ name, ...issued, expiresAt: expiresAt ?? null }, () => issued.token);

@@ -18,7 +18,8 @@ export function addWorker(program: Command, register: RegisterVerb): void {
     if (!isRegisteredKind(kind)) {
       throw new UsageError(`the kind must be ${registeredKinds.join(" or ")}, not "${kind}"`);
     }
-    await context.change("forgetting the worker", context.client.admin.forgetWorkers(kind, names));
+    const work = context.client.admin.forgetWorkers(kind, names.length === 0 ? "all" : names);
+    await context.change("forgetting the worker", work);
     const which = names.length === 0 ? "all" : names.join(", ");
     return context.emit({ kind, names }, () => `${kind} workers forgotten: ${which}`);
   });

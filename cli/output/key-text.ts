@@ -1,5 +1,7 @@
 // Formats cache keys for tables: truncated to one line, with control characters escaped.
 
+import { keyName } from "../../src/model/key-name.js";
+import type { Key } from "../../src/sdk/index.js";
 import { jsonBytes } from "./json.js";
 import { countText } from "./table.js";
 
@@ -7,7 +9,7 @@ import { countText } from "./table.js";
 const keyCharactersMax = 60;
 
 export function keyText(key: Uint8Array): string {
-  const text = escapedText(key);
+  const text = keyName(key);
   return text.length > keyCharactersMax ? `${text.slice(0, keyCharactersMax)}…` : text;
 }
 
@@ -19,7 +21,7 @@ export function escapedText(bytes: Uint8Array): string {
 }
 
 /** Names a single key or tag, and counts several. Keys from a file may be secret. */
-export function namesText(noun: "key" | "tag", names: readonly string[], isSecret = false): string {
+export function namesText(noun: "key" | "tag", names: readonly Key[], isSecret = false): string {
   const [name = ""] = names;
   if (isSecret || names.length !== 1) return countText(names.length, noun);
   return `${noun} "${keyText(Buffer.from(name))}"`;

@@ -7501,7 +7501,7 @@ export namespace cache {
             /** cdc or purge. */
             kind: string;
 
-            /** Namespaces for cdc, and CDNs or proxies for purge; empty = all. */
+            /** Namespaces for cdc, and CDNs or proxies for purge. */
             names: string[];
 
             /** ForgetWorkersRequest requestId. */
@@ -7509,6 +7509,9 @@ export namespace cache {
 
             /** ForgetWorkersRequest basisIndex. */
             basisIndex: number;
+
+            /** Forgets every worker of the kind. Exactly one of this and `names` is required. */
+            all: boolean;
 
             /**
              * Creates a new ForgetWorkersRequest instance using the specified properties.
@@ -7545,7 +7548,7 @@ export namespace cache {
                 /** cdc or purge. */
                 kind?: (string|null)|undefined;
 
-                /** Namespaces for cdc, and CDNs or proxies for purge; empty = all. */
+                /** Namespaces for cdc, and CDNs or proxies for purge. */
                 names?: (string[]|null)|undefined;
 
                 /** ForgetWorkersRequest requestId */
@@ -7553,6 +7556,9 @@ export namespace cache {
 
                 /** ForgetWorkersRequest basisIndex */
                 basisIndex?: (number|null)|undefined;
+
+                /** Forgets every worker of the kind. Exactly one of this and `names` is required. */
+                all?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -14830,7 +14836,7 @@ export namespace cache {
             /** What to invalidate. A list that does not belong to the scope must be empty. */
             enum Scope {
 
-                /** Inferred from the lists. If both are empty, the WHOLE NAMESPACE is invalidated. */
+                /** Inferred from the lists. If both are empty, the request is rejected. */
                 SCOPE_UNSPECIFIED = 0,
 
                 /** The listed keys. An empty list removes nothing. */

@@ -11450,6 +11450,7 @@ export const cache = $root.cache = (() => {
             ForgetWorkersRequest.prototype.names = $util.emptyArray;
             ForgetWorkersRequest.prototype.requestId = "";
             ForgetWorkersRequest.prototype.basisIndex = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            ForgetWorkersRequest.prototype.all = false;
 
             ForgetWorkersRequest.create = function(properties) {
                 return new ForgetWorkersRequest(properties);
@@ -11471,6 +11472,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(26).string(message.requestId);
                 if (message.basisIndex != null && $Object.hasOwnProperty.call(message, "basisIndex") && (typeof message.basisIndex === "object" ? message.basisIndex.low || message.basisIndex.high : message.basisIndex !== 0))
                     writer.uint32(32).uint64(message.basisIndex);
+                if (message.all != null && $Object.hasOwnProperty.call(message, "all") && message.all !== false)
+                    writer.uint32(40).bool(message.all);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11537,6 +11540,15 @@ export const cache = $root.cache = (() => {
                                 message.basisIndex = value;
                             else
                                 delete message.basisIndex;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.all = value;
+                            else
+                                delete message.all;
                             continue;
                         }
                     }

@@ -5,9 +5,11 @@ import { nearestName } from "../base/spelling.js";
 import { limits } from "./limits.js";
 import {
   defaultNamespaceConfig,
+  isUnevictable,
   type Letters,
   type NamespaceConfig,
   type NamespaceSetting,
+  newNamespaceConfig,
   type Quantity,
   settingRows,
   shownSettingRows,
@@ -82,6 +84,25 @@ export function configFromApi(
     ([name, value]) => [canonicalName(name), value] as const,
   );
   return parseFields(new Map(named), base, []);
+}
+
+/**
+ * Adds `max_bytes=auto` to a new namespace's settings that name no size. A namespace that rejects
+ * writes when it is full keeps a fixed size, as does one whose size the balancer moves.
+ */
+export function withDefaultSize(
+  settings: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
+  const fields = new Map(
+    Object.entries(settings).map(([name, text]) => [canonicalName(name), text]),
+  );
+  if (fields.has("max_bytes") || fields.has("max_bytes_pct")) return settings;
+  const parsed = parseFields(fields, newNamespaceConfig, [], rangeProblems);
+  if (!parsed.ok) return settings;
+  const { config } = parsed;
+  const isFixed =
+    isUnevictable(config) || config.writePolicy === "write_behind" || config.balance === "auto";
+  return isFixed ? settings : { max_bytes: "auto", ...settings };
 }
 
 /** The config with API names: every field, enums as text, sizes in bytes, durations in ms. */

@@ -88,7 +88,11 @@ function writesOf(redis: ReturnType<RedisNode["client"]>): Record<string, Write>
     "gRPC Set": grpc("Set", fullSet),
     "gRPC Touch": grpc("Touch", plainSet),
     "gRPC Increment": grpc("Increment", (one) => ({ ...plainSet(one), delta: one.number })),
-    "gRPC Invalidate": grpc("Invalidate", ({ namespace, tags }) => ({ namespace, tags })),
+    "gRPC Invalidate": grpc("Invalidate", ({ namespace, tags }) => ({
+      namespace,
+      tags,
+      scope: "TAGS",
+    })),
     "gRPC Limit": grpc("Limit", (one) => ({
       ...plainSet(one),
       max: one.number,

@@ -262,29 +262,7 @@ describe("items", () => {
     });
   });
 
-  it("accept a duration without a unit and report how it was interpreted", async () => {
-    const set = await cachectl([...at, "set", "k", "v", "--ttl", "60000"]);
-    expect([set.code, set.err]).toEqual([
-      0,
-      "cachectl: --ttl 60000 is read as 60000 milliseconds; write 60000s for seconds\n",
-    ]);
-    expect((await cachectlJson([...at, "ttl", "k"])).json).toMatchObject({ ttlMs: 60_000 });
-    expect((await cachectl([...at, "set", "k", "v", "--ttl", "60s"])).err).toBe("");
-    expect((await cachectl([...at, "ttl", "k", "5"])).err).toMatch(/^cachectl: 5 is read as 5 m/);
-    const config = ["namespace", "create", "users", "ttl_default=9", "max_staleness_ms=9"];
-    expect((await cachectl([...at, ...config])).err).toBe(
-      "cachectl: ttl_default=9 is read as 9 milliseconds; write 9s for seconds\n",
-    );
-  });
-
-  it("prompt before setting a unitless number or removing a healthy node", async () => {
-    const set = [...at, "namespace", "set", "default", "ttl_default=10"];
-    const no = await cachectl(set, { confirms: false });
-    expect([no.code, no.err]).toEqual([2, expect.stringMatching(/nothing was changed\n$/)]);
-    const before = await cachectl([...at, "namespace", "get", "default"]);
-    expect((await cachectl(set, { confirms: true })).code).toBe(0);
-    const after = await cachectl([...at, "namespace", "get", "default"]);
-    expect(after.out).not.toBe(before.out);
+  it("prompt before removing a healthy node", async () => {
     const remove = await cachectl([...at, "node", "remove", "n3"], { confirms: false });
     expect([remove.code, remove.err]).toEqual([2, expect.stringMatching(/^n3 is healthy/)]);
   });

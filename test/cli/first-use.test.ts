@@ -1,6 +1,5 @@
 // What `cachectl` says about the usual mistakes of a new user, on a real node.
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { warned } from "../../src/sdk/unknown-options.js";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 import { cachectl } from "./run-cachectl.js";
 
@@ -22,6 +21,10 @@ it.each([
   ["namespace get a b", /usage: cachectl namespace get \[options\] <name>/],
   ["set k v --tag a,b", /repeat --tag.*\nstored/],
   ["invalidate -", /--keys-from -\ninvalidated key "-"/],
+  [
+    "namespace create f",
+    /^created namespace f\n +max_bytes: auto\n +eviction: adaptive \(default\)\n$/,
+  ],
   ["namespace create a max_bytes=1mb", /max_bytes: 1mb\n +eviction: adaptive \(default\)/],
   ["namespace create b max_bytes=1mb max_items=19", /one_slot=true\ncreated/],
   ["namespace create c max_bytes=1mb max_items=5 one_slot=true", /^created/],
@@ -33,20 +36,4 @@ it.each([
 it("warns of a small item limit in a policy file", async () => {
   const policy = "namespaces: { e: { max_bytes: 1mb, max_items: 5 } }";
   expect(await run("apply --dry-run -f -", policy)).toContain("one_slot=true");
-});
-
-it("warns only once of a TTL without a unit", async () => {
-  warned.clear();
-  expect(await run("set k v --ttl 60")).toContain("write 60s for seconds");
-  expect(await run("ttl k 60")).toContain("write 60s for seconds");
-  expect([...warned]).toEqual([]);
-});
-
-it("logs one warning for flushes without a scope", async () => {
-  using warn = vi.spyOn(node.running.node.options.ports.logger, "warn");
-  const warnings = () => warn.mock.calls.filter(([text]) => text.includes("scope"));
-  await run("invalidate --all");
-  expect(warnings()).toHaveLength(0);
-  for (const _ of [1, 2]) await node.call("CacheService.Invalidate", { namespace: "default" });
-  expect(warnings()).toHaveLength(1);
 });

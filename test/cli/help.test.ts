@@ -4,12 +4,12 @@ import { expect, it } from "vitest";
 import { makeProgram } from "../../cli/program.js";
 import type { Terminal } from "../../cli/terminal.js";
 import { clusterSettingHelp } from "../../src/model/cluster-settings.js";
-import { settingRows } from "../../src/model/namespace-config.js";
+import { shownSettingRows } from "../../src/model/namespace-config.js";
 import { cachectl } from "./run-cachectl.js";
 
 type Row = readonly [name: string, description: string];
 
-const namespaceRows = settingRows.map(([, { name, help }]): Row => [name, help]);
+const namespaceRows = shownSettingRows.map(([, { name, help }]): Row => [name, help]);
 const settingsOf: Readonly<Record<string, readonly Row[]>> = {
   "namespace create": namespaceRows,
   "namespace set": namespaceRows,

@@ -83,7 +83,7 @@ it("lists every key to a pipe, and reports how many of them existed", async () =
     1001,
     expect.stringMatching(/at 1000/),
   ]);
-  expect(JSON.parse((await run("keys -o json")).out).keys).toHaveLength(1000);
+  expect(JSON.parse((await run("keys -o json")).out).keys).toHaveLength(1500);
   expect((await run("keys --limit 2")).out).toMatch(/^(.+\n){2}$/);
   const { out: list, err } = await run("keys draft:*");
   expect(err).toBe("");

@@ -150,7 +150,7 @@ it("changes a risky setting that the file names, and resets harmless ones", asyn
   );
   const { out, err } = await run("apply -f -", "namespaces: { risky: { eviction: lru } }");
   expect(out).toMatch(/risky\n +eviction: none → lru\n +ttl_max: 1h → none\n$/);
-  expect(err).toContain("keeping max_bytes_pct=100");
+  expect(err).toBe("");
 });
 
 it("prunes unflushed changes only if forced, also after write-behind has ended", async () => {

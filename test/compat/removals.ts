@@ -37,6 +37,8 @@ export const removals: readonly Removal[] = [
     },
   },
   { step: "failover --force", lines: { "cachectl.txt": ["cachectl shard failover --force"] } },
+  { step: "A gRPC `Invalidate` without keys, tags or `scope`" },
+  { step: "A typed duration needs a unit" },
   { step: "cached(client, query)" },
   { step: "Drizzle" },
   { step: "holdfast_namespace_" },

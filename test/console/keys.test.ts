@@ -100,7 +100,10 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
     await remove("Delete…", "2 keys");
     expect(await select(page, `u:${markup}`)).toMatch(/string.*\d h.*<b>people<\/b>.*<img/s);
     await remove("Invalidate tag", "1 key");
-    await select(page, `0x${binary.toString("hex", 0, 100)}…`);
+    const shown = `base64:${binary.toString("base64", 0, 200)}…`;
+    await page.getByLabel("Key prefix").fill(shown);
+    await page.keyboard.press("Enter");
+    await select(page, shown);
     await remove("Invalidate…", "0 keys");
     expect((await shop.getMany(["other", "untouched"])).map(Boolean)).toEqual([false, true]);
   });

@@ -174,7 +174,7 @@ export const rpcCases: Readonly<Record<Rpc, RpcCase | readonly RpcCase[]>> = {
   upgradeCluster: { ...plain, refusal: "CONFLICT" },
   addLinks: fixed({ names: ["us"] }),
   removeLink: afterCall("addLinks", { names: ["us"] }, { name: "us" }),
-  forgetWorkers: fixed({ kind: "cdc" }),
+  forgetWorkers: fixed({ kind: "cdc", all: true }),
   createUser: fixed({ name: "ada" }),
   deleteUser: withUser(),
   changeGrants: withUser({ add: [{ role: "reader", namespaces: "*" }] }),

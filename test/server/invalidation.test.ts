@@ -123,7 +123,10 @@ it("waits until a silent near cache can no longer serve, or reports it", async (
 it("does not wait for near caches when waiting only for a region", async () => {
   const receipt = await items().invalidateKeys(["a"], { wait: "region" });
   expect(receipt.shards).toMatchObject([{ outcome: "DONE", missing: [] }]);
-  const { status: code } = await node.expectError("CacheService.Invalidate", { wait: "ALL" });
+  const { status: code } = await node.expectError("CacheService.Invalidate", {
+    scope: "NAMESPACE",
+    wait: "ALL",
+  });
   expect(code).toBe(status.INVALID_ARGUMENT);
 });
 

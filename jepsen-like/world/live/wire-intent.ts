@@ -117,7 +117,7 @@ async function sendInvalidation(
 ): Promise<Result> {
   const request = {
     namespace,
-    tags: tag === "" ? [] : [tag],
+    ...(tag === "" ? { scope: InvalidateRequest.Scope.NAMESPACE } : { tags: [tag] }),
     wait: InvalidateRequest.Wait.IN_SYNC,
   };
   const reply = await callUnary(service.invalidate, request, target);

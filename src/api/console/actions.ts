@@ -5,6 +5,7 @@ import type { IncomingMessage } from "node:http";
 import type { Permission } from "../../model/access.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
+import { unitProblems } from "../../model/setting-units.js";
 import type { Action } from "./view.js";
 import type { Viewer } from "./viewer.js";
 
@@ -98,6 +99,8 @@ export function parseTarget({ target }: Fields): string {
 function parseConfig(value: unknown): Record<string, string> {
   const entries = typeof value === "object" && value !== null ? Object.entries(value) : [];
   if (entries.length === 0) throw invalid("config must name the settings to change");
+  const problems = unitProblems(Object.fromEntries(entries));
+  if (problems.length > 0) throw invalid(problems.join("; "));
   return Object.fromEntries(
     entries.map(([name, one]) => {
       if (typeof one === "string") return [name, one];

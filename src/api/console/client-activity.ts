@@ -13,7 +13,7 @@ import { visibleClients } from "../resp/client-list.js";
 import type { RedisListener } from "../resp/listener.js";
 import type { ClientsView } from "./view.js";
 import type { Viewer } from "./viewer.js";
-import { keyText } from "./views.js";
+import { displayText } from "./views.js";
 
 /** `namespaces` are those that the user may read. */
 const request = message(
@@ -110,7 +110,7 @@ export class ClientActivity {
       slow: slow.slice(0, slowCommandsMax).map(({ namespace = "", time, us, ...entry }) => ({
         node,
         namespace,
-        command: keyText(utf8(entry.args.map(bytesOf).map(keyText).join(" "))),
+        command: shortText(utf8(entry.args.map(bytesOf).map(shortText).join(" "))),
         client: entry.name.slice(0, nameLengthMax) || entry.address,
         time,
         us,
@@ -132,4 +132,8 @@ function redisFields({ namespace, name, library }: Client) {
     name: name.slice(0, nameLengthMax),
     library: `${library.name} ${library.version}`.trim().slice(0, nameLengthMax),
   };
+}
+
+function shortText(bytes: Uint8Array): string {
+  return displayText(bytes, 200);
 }

@@ -2,9 +2,9 @@
 // actions require authorization.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { utf8 } from "../../base/bytes.js";
 import type { Permission } from "../../model/access.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
+import { namedPrefix } from "../../model/key-name.js";
 import { limits } from "../../model/limits.js";
 import { redactedReport, visibleReport } from "../../model/statistics/memory-report.js";
 import { authenticateRequest } from "../admission/caller.js";
@@ -129,7 +129,7 @@ export class Console {
 
   #sendMemory(request: IncomingMessage, response: ServerResponse, viewer: Viewer): void {
     const query = new URLSearchParams(request.url?.slice(memoryPath.length));
-    const [namespace, prefix] = [query.get("namespace") ?? "", utf8(query.get("prefix") ?? "")];
+    const [namespace, prefix] = [query.get("namespace") ?? "", prefixOf(query)];
     // Memory sizes by prefix would reveal key names.
     const isAllowed = prefix.length > 0 ? viewer.canRead(namespace) : viewer.canSee(namespace);
     if (namespace !== "" && !isAllowed) throw readDenied(viewer);
@@ -151,8 +151,7 @@ export class Console {
     const { keys } = this.#source;
     if (path === itemPath)
       return keys.item({ namespace, id: parseTarget(await readFields(request)) });
-    const prefix = utf8(query.get("prefix") ?? "");
-    return keys.search({ namespace, prefix, cursor: Number(query.get("cursor")) });
+    return keys.search({ namespace, prefix: prefixOf(query), cursor: Number(query.get("cursor")) });
   }
 
   async #runAction(
@@ -203,4 +202,8 @@ function sendError(response: ServerResponse, { code, message }: CacheError): voi
 function send(response: ServerResponse, status: number, body: object): void {
   const type = { "content-type": "application/json", "cache-control": "no-store" };
   response.writeHead(status, type).end(JSON.stringify(body));
+}
+
+function prefixOf(query: URLSearchParams): Uint8Array {
+  return Buffer.from(namedPrefix(query.get("prefix") ?? ""));
 }

@@ -8,6 +8,7 @@ import type {
 } from "../../core/control/state/control-state.js";
 import { reportedKind } from "../../core/control/state/history.js";
 import { healthOf } from "../../model/cluster-health.js";
+import { shortKeyName } from "../../model/key-name.js";
 import { shownSettingRows } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
 import { sameMember } from "../../model/shard-map.js";
@@ -240,7 +241,7 @@ export function hotKeyView(one: HotKeyReport): HotKeyView {
 }
 
 export function keyText(key: Uint8Array): string {
-  return displayText(key, 200);
+  return shortKeyName(key, 200);
 }
 
 /** Truncated UTF-8 text, or hexadecimal digits if the bytes are not text. */

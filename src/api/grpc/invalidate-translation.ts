@@ -42,7 +42,6 @@ export function parseInvalidation(
     keys: keys.map(keyField),
     tags: tagsField(tags, limits.invalidateTargetsMax),
     wholeNamespace: isWholeNamespace(message),
-    lacksScope: message.scope === Scope.SCOPE_UNSPECIFIED,
     soft,
     copyOnly,
     slots: message.slots.length === 0 ? undefined : slotsOf(message),
@@ -79,8 +78,16 @@ function namespacesOf(message: cache.v1.InvalidateRequest): string[] {
   return [...new Set([namespace, ...namespaces])].map((name) => namespaceName(name));
 }
 
-function isWholeNamespace({ scope, keys, tags }: cache.v1.InvalidateRequest): boolean {
-  if (scope === Scope.SCOPE_UNSPECIFIED) return keys.length === 0 && tags.length === 0;
+function isWholeNamespace({ scope, keys, tags, fromLink }: cache.v1.InvalidateRequest): boolean {
+  if (scope === Scope.SCOPE_UNSPECIFIED) {
+    if (keys.length > 0 || tags.length > 0) return false;
+    if (fromLink) return true;
+    // Neither guess is safe: the caller's list may be empty, or it may mean the whole namespace.
+    throw requestError(
+      "the request has no keys, tags or scope; set scope to KEYS or TAGS for a list that may be " +
+        "empty, or to NAMESPACE to invalidate every item",
+    );
+  }
   if (![Scope.KEYS, Scope.TAGS, Scope.NAMESPACE].includes(scope)) {
     throw requestError(`unknown scope ${scope}; use KEYS, TAGS or NAMESPACE`);
   }

@@ -7,7 +7,7 @@ import {
   invalidationServiceDefinition,
   originServiceDefinition as origins,
 } from "../../gen/services.js";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, invalid } from "../../model/cache-error.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import { callUnary, checkRoundTrip } from "../call/unary-call.js";
 import { type Key, keyBytes } from "../item-fields.js";
@@ -469,15 +469,18 @@ export class AdminClient {
   /**
    * Ends the health warning about retired workers. A running worker registers again.
    * @param names namespaces for `cdc`, and CDNs or proxies for `purge`, each as `USER/NAME` on a
-   *   secure cluster; empty means all
+   *   secure cluster; or `"all"`
    * @throws {CacheError} NOT_FOUND if a name is not registered
    */
   async forgetWorkers(
     kind: "cdc" | "purge",
-    names: readonly string[],
+    names: readonly string[] | "all",
     options: AdminOptions = {},
   ): Promise<ChangeView> {
-    return this.#calls.change(admin.forgetWorkers, { kind, names: [...names] }, options);
+    // The previous release would forget all.
+    if (names.length === 0) throw invalid('names is empty; to forget every worker, pass "all"');
+    const which = names === "all" ? { all: true } : { names: [...names] };
+    return this.#calls.change(admin.forgetWorkers, { kind, ...which }, options);
   }
 
   /** Ends the report that a namespace skipped a link's flush during its import. Its items stay. */

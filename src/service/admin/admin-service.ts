@@ -40,6 +40,7 @@ import {
   includesField,
   namespaceNameProblem,
   parseNamespaceAssignments,
+  withDefaultSize,
 } from "../../model/namespace-schema.js";
 import { reportedReturns } from "./awaited-nodes.js";
 import { ControlReader, flagIfUnconfirmed, type StateAge } from "./control-reader.js";
@@ -272,10 +273,11 @@ export class AdminService {
   ): void {
     const problem = namespaceNameProblem(request.name);
     const { settings } = this.#node.state;
-    let parsed = this.#configOf(request.config, newNamespaceConfig);
+    const given = withDefaultSize(request.config);
+    let parsed = this.#configOf(given, newNamespaceConfig);
     if (settings.oneSlotDatabases && parsed.ok && parsed.config.redisDb > 0) {
       // This is only a default, and a namespace with an origin cannot have it.
-      const inOneSlot = this.#configOf(request.config, { ...newNamespaceConfig, oneSlot: true });
+      const inOneSlot = this.#configOf(given, { ...newNamespaceConfig, oneSlot: true });
       if (inOneSlot.ok) parsed = inOneSlot;
     }
     if (problem !== undefined) respond(refusedChange("INVALID_ARGUMENT", problem));

@@ -30,7 +30,12 @@ import {
 import type { ChangePropagation } from "./change-propagation.js";
 import type { ClusterAdmin } from "./cluster-admin.js";
 import type { LossCheck } from "./loss-check.js";
-import { keepAccess, keepRiskySettings, ownershipWarnings } from "./policy-safeguards.js";
+import {
+  keepAccess,
+  keepRiskySettings,
+  ownershipWarnings,
+  withDefaultSizes,
+} from "./policy-safeguards.js";
 
 export type PolicyRequest = {
   readonly policy: Policy;
@@ -186,7 +191,8 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
   if ((policy.namespaces?.length ?? 0) > namespacesMax || (policy.users?.length ?? 0) > usersMax) {
     return invalid([`a policy can have at most ${namespacesMax} namespaces and ${usersMax} users`]);
   }
-  const { namespaces = [], users = [] } = policy;
+  const { users = [] } = policy;
+  const namespaces = withDefaultSizes(policy.namespaces ?? [], state.namespaces);
   const retained = request.force ? undefined : keepRiskySettings(namespaces, state.namespaces);
   const retainedUsers = prunesUsers ? keepAccess(users, state.users, request.caller) : undefined;
   const warnings = [...(retained?.warnings ?? []), ...(retainedUsers?.warnings ?? [])];

@@ -12,7 +12,12 @@ import {
   type NamespaceConfig,
   newNamespaceConfig,
 } from "../../model/namespace-config.js";
-import { canonicalName, configFromApi, configTexts } from "../../model/namespace-schema.js";
+import {
+  canonicalName,
+  configFromApi,
+  configTexts,
+  withDefaultSize,
+} from "../../model/namespace-schema.js";
 import type { PolicyNamespace, PolicyUser, SettingTexts } from "../../model/policy.js";
 import { parseSwitch } from "../../model/quantity.js";
 import { linksOf } from "../../model/settings.js";
@@ -24,6 +29,17 @@ export type Safeguarded<T> = {
 };
 
 const defaults = configTexts(newNamespaceConfig);
+
+/** The automatic size is the default only where it resizes no existing namespace. */
+export function withDefaultSizes(
+  declared: readonly PolicyNamespace[],
+  namespaces: ControlState["namespaces"],
+): PolicyNamespace[] {
+  return declared.map(({ name, settings }) => {
+    const isAutomatic = (namespaces.get(name)?.config.maxBytesPct ?? 100) === 100;
+    return { name, settings: isAutomatic ? withDefaultSize(settings) : settings };
+  });
+}
 
 /** Adds the current values of omitted settings whose reset could lose data. */
 export function keepRiskySettings(

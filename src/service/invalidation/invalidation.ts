@@ -34,8 +34,6 @@ export type Invalidation = WaitOptions & {
   readonly keys: readonly Uint8Array[];
   readonly tags: readonly string[];
   readonly wholeNamespace: boolean;
-  /** Whether the caller named no scope, so that an empty list means the whole namespace. */
-  readonly lacksScope?: boolean;
   /** Whether the items may still be served as stale, within their grace period. */
   readonly soft: boolean;
   /** For keys and tags: affects only items that can be loaded again. */
@@ -89,7 +87,6 @@ const traceMs = 10_000;
 const responseReserveMs = 50;
 /** Keys are hashed and copied several times, so very long ones are deleted over several turns. */
 const keyBytesPerTurn = 512 * 1024;
-const scopeWarningEveryMs = 60_000;
 
 export class InvalidationService {
   readonly #node: DataNode;
@@ -101,7 +98,6 @@ export class InvalidationService {
    */
   readonly #slowRounds: Rounds<Invalidation, InvalidationResult>;
   #isStopped = false;
-  #warnedOfScopeAt = Number.NEGATIVE_INFINITY;
   readonly #slots: OneSlots;
   /** The near caches that subscribe to this node's shards. */
   readonly subscriptions: Subscriptions;
@@ -131,20 +127,11 @@ export class InvalidationService {
 
   /** Invalidates the targets. Calls `respond` once, by the deadline at the latest. */
   invalidate(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
-    const { trace, wholeNamespace, lacksScope, fromLink } = invalidation;
-    if (wholeNamespace && lacksScope && !fromLink) this.#warnOfScope(invalidation.namespace);
+    const { trace } = invalidation;
     this.#begin(
       invalidation,
       trace === undefined ? respond : this.#withTraceLog(trace, invalidation, respond),
     );
-  }
-
-  #warnOfScope(namespace: string): void {
-    const { clock, logger } = this.#node;
-    if (clock.now() - this.#warnedOfScopeAt < scopeWarningEveryMs) return;
-    this.#warnedOfScopeAt = clock.now();
-    const hint = "set scope to KEYS, TAGS or NAMESPACE, or upgrade the SDK";
-    logger.warn("Invalidate without keys, tags or scope flushes a namespace", { namespace, hint });
   }
 
   /** Wraps `respond` to log the invalidation with its trace. */

@@ -191,7 +191,7 @@ describe("data", () => {
     expect(byKey["shards"]).toHaveLength(1);
     expect(await get("t2")).toMatchObject({ status: "MISS" });
     await set("t3", "3");
-    await node.call("CacheService.Invalidate", { namespace: "default" });
+    await node.call("CacheService.Invalidate", { namespace: "default", scope: "NAMESPACE" });
     expect(await get("t3")).toMatchObject({ status: "MISS" });
   });
 });
@@ -522,7 +522,10 @@ describe("topology", () => {
     await untilUpdates(1);
     expect(updates[0]).toMatchObject({ full: true });
     expect(updates[0]?.["shards"]).toHaveLength(8);
-    await node.call("AdminService.CreateNamespace", { name: "watched" });
+    await node.call("AdminService.CreateNamespace", {
+      name: "watched",
+      config: { max_bytes: "8mb" },
+    });
     await untilUpdates(2);
     expect(updates[1]).toMatchObject({
       full: false,

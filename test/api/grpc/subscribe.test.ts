@@ -91,7 +91,7 @@ it("delivers every change in shard order and signals when it has caught up", asy
   await node.call("CacheService.Touch", { ...item("{a}1"), ttl_ms: 5000 });
   await node.call("CacheService.Invalidate", { namespace: "default", tags: ["red"] });
   await node.call("CacheService.Delete", item("{a}1"));
-  await node.call("CacheService.Invalidate", { namespace: "default" });
+  await node.call("CacheService.Invalidate", { namespace: "default", scope: "NAMESPACE" });
   await subscriber.probe(8);
   expect(
     subscriber.events.map(({ key, tag, whole_namespace: whole }) => whole || tag || `${key}`),

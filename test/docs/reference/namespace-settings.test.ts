@@ -27,7 +27,7 @@ function defaultText(setting: NamespaceSetting): string {
   const value = setting.newDefault ?? setting.default;
   if (value === 0 && "noneAllowed" in setting && setting.noneAllowed) return "`none`";
   if (setting.name === "max_bytes")
-    return `\`${sizeText(Number(value))}\`; \`auto\` in \`default\``;
+    return `\`auto\`; [in some cases](../concepts/eviction.md) \`${sizeText(Number(value))}\``;
   if (kind === "bytes") return `\`${sizeText(Number(value))}\``;
   return `\`${kind === "ms" ? durationText(Number(value)) : value}\``;
 }

@@ -63,14 +63,24 @@ it("keeps items without a TTL in a gap, even if they get one later", async () =>
   const carts = ["small", "large", "touched", "changed"];
   for (const key of carts) await redis.hset(key, ...(key === "small" ? ["a", "b"] : fields));
   await redis.set("page", "old", "EX", 600);
-  await node.call("CacheService.Invalidate", { namespace: "carts", local: true, gap: true });
+  await node.call("CacheService.Invalidate", {
+    namespace: "carts",
+    scope: "NAMESPACE",
+    local: true,
+    gap: true,
+  });
   expect(await redis.get("page")).toBeNull();
   for (const key of ["small", "large"]) await redis.expire(key, 600);
   await cache.namespace("carts").touch("touched", { ttl: "10m" });
   await redis.multi().hset("changed", "a", "b").expire("changed", 600).exec();
   const sizes = carts.map(async (key) => (await redis.hkeys(key)).length);
   expect(await Promise.all(sizes)).toEqual([1, 2000, 2000, 2001]);
-  await node.call("CacheService.Invalidate", { namespace: "carts", local: true, gap: true });
+  await node.call("CacheService.Invalidate", {
+    namespace: "carts",
+    scope: "NAMESPACE",
+    local: true,
+    gap: true,
+  });
   expect(await redis.exists(...carts)).toBe(0);
 });
 
@@ -83,7 +93,13 @@ it.each([
   const remainingAfter = async (...gaps: boolean[]) => {
     await items.set("page", Buffer.from("old"), { ttl: "1m" });
     for (const gap of gaps) {
-      await node.call("CacheService.Invalidate", { namespace, local: true, gap, mode });
+      await node.call("CacheService.Invalidate", {
+        namespace,
+        scope: "NAMESPACE",
+        local: true,
+        gap,
+        mode,
+      });
     }
     expect(await items.get("page")).toBeUndefined();
     return (await items.limit(mode, { max: 10, per: "30m" })).remaining;

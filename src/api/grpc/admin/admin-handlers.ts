@@ -253,7 +253,9 @@ function voterHandlers(
           if (error === undefined) reply.ok({});
           else reply.fail(error);
         };
-        admin.changeVoters({ ...request, lead: leader }, deadline, respond, by);
+        // Even an empty change would turn auto_voters off.
+        if (add.length + remove.length === 0 && leader === undefined) respond(undefined);
+        else admin.changeVoters({ ...request, lead: leader }, deadline, respond, by);
       },
     ),
   };

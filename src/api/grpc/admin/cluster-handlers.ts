@@ -52,9 +52,10 @@ export function clusterHandlers(
     }),
     forgetWorkers: changeHandler<cache.v1.ForgetWorkersRequest>(
       context,
-      ({ kind, names }, ...rest) => {
+      ({ kind, names, all }, ...rest) => {
         if (!isRegisteredKind(kind)) throw invalid(`kind must be ${registeredKinds.join(" or ")}`);
         checkRange("names", names.length, 0, registeredJobsMax[kind]);
+        if (all === names.length > 0) throw invalid("exactly one of names and all is required");
         admin.change({ kind: "forget-jobs", jobKind: kind, names }, ...rest);
       },
     ),

@@ -29,7 +29,7 @@ export function staleness(
   // Without a grace period, an item misses on expiry, even before a TIME record.
   if (items.endsAt(item) <= now && items.expiresAt(item) !== 0) return "miss";
   if (items.expiresAt(item) === neverFresh) return "negative";
-  // Checked on reading, since a renewed TTL or a lowered `ttl_max` leaves the stored grace as it is.
+  // Checked on reading, since a renewal or a lowered `ttl_max` leaves the stored grace as it is.
   const { ttlMaxMs } = namespace.config;
   // ⚑ ttl-max-ends-grace
   return ttlMaxMs > 0 && state.writtenAt(item) + ttlMaxMs <= now ? "miss" : "stale";
