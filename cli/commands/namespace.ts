@@ -303,7 +303,7 @@ function changeOf(name: string, config: NamespaceConfig, before?: NamespaceConfi
   const isNewAuto = before === undefined && config.maxBytesPct === 100;
   const after = {
     ...configTexts(config),
-    ...(isNewAuto && { max_bytes: "auto", max_bytes_pct: "0" }),
+    ...(isNewAuto && { max_bytes: "auto", max_bytes_pct: "none" }),
   };
   const differing = fieldChanges(configTexts(before ?? newNamespaceConfig), after);
   const fields = before ? differing : differing.map((field) => ({ ...field, from: "" }));
