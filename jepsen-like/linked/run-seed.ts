@@ -25,6 +25,8 @@ type Fault = (run: Run, source: Region, target: Region) => Promise<() => unknown
 
 /** Generous, since the machine may be busy. */
 const waitMsMax = 60_000;
+/** For how long the values of a failed-over client may be old, once nobody builds on them. */
+const cappedMs = 10_500;
 
 const faults: Readonly<Record<string, Fault>> = {
   async stall(_run, source) {
@@ -110,22 +112,20 @@ async function runRound(run: Run, name: string): Promise<void> {
     stop.abort();
     await Promise.all(load);
   }
+  if (name === "failover") await delay(cappedMs);
   for (const region of [eu, us]) {
     demand(!region.worker.hasCrashed, "crash", () => `the worker in ${region.name} has ended`);
     await shop.check(region, name);
   }
 }
 
-/** Twice, since a region repeats for failed-over clients what the other one has delivered. */
 async function untilDelivered({ eu, us }: Run): Promise<void> {
   const hasDelivered = async ({ client }: Region): Promise<boolean> => {
     if (!(await client.admin.links()).some(({ isConnected }) => isConnected)) return false;
     await client.namespace("shop").invalidateTags(["unused"], { wait: "all", timeoutMs: 10_000 });
     return true;
   };
-  for (let pass = 0; pass < 2; pass++) {
-    await Promise.all([eu, us].map((one) => until("a delivery", () => hasDelivered(one))));
-  }
+  await Promise.all([eu, us].map((one) => until("a delivery", () => hasDelivered(one))));
 }
 
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {

@@ -1,6 +1,6 @@
 // Mutation tests for the invalidations that links repeat (PROTOCOL §20).
 
-import { alwaysFalse, alwaysTrue, type Change, dropped, replaced, valued } from "./change.js";
+import { alwaysFalse, type Change, dropped, replaced, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 type Row = readonly [at: string, change: Change, proof: string, rule: string];
@@ -57,71 +57,17 @@ const rows: Readonly<Record<string, Row>> = {
     "link-order-restart",
     "logs that are read late are a backlog",
   ],
-  "link-ignores-failover": [
-    "link-repeats-for-failover",
-    dropped,
+  "failover-keeps-ttl": [
+    "failover-caps-ttl",
+    valued("3_600_000"),
     "link-failover-lag",
-    "a cluster repeats its invalidations for failed-over clients",
+    "a failed-over client caps the TTL of what it loads",
   ],
-  "link-always-repeats": [
-    "link-repeats-on-demand",
-    alwaysTrue,
-    "link-no-failover",
-    "it repeats nothing without such a client",
-  ],
-  "failover-unannounced": [
-    "failover-is-announced",
-    alwaysTrue,
-    "link-failover-lag",
-    "a failed-over client announces itself",
-  ],
-  "link-trusts-announcement-order": [
-    "link-repeats-before-announcement",
-    valued("[]"),
-    "link-failover-late",
-    "an announcement covers the invalidations just before it",
-  ],
-  "link-forgets-clients": [
-    "link-recalls-announcement",
-    valued("[]"),
-    "link-failover-ended",
-    "a new worker learns of an announcement before its position",
-  ],
-  "link-omits-unread-announcements": [
-    "link-logs-unread-announcements",
+  "cap-stays-inside": [
+    "cap-spreads-outward",
     valued("false"),
-    "link-failover-unread",
-    "announcements are logged without a worker too",
-  ],
-  "link-recalls-forever": [
-    "link-forgets-old-announcements",
-    alwaysTrue,
-    "link-failover-long-ago",
-    "an announcement older than ttl_max is not recalled",
-  ],
-  "link-rereads-announcement": [
-    "link-ignores-known-announcement",
-    alwaysFalse,
-    "link-failover-long-ago",
-    "a new stream does not prolong the repeats",
-  ],
-  "link-omits-local": [
-    "link-logs-local",
-    valued("[]"),
-    "link-failover-cdc",
-    "local invalidations are logged for the repeats",
-  ],
-  "link-forgets-repeats": [
-    "link-resumes-repeats",
-    dropped,
-    "link-failover-cdc",
-    "a restarted worker makes its predecessor's repeats",
-  ],
-  "link-repeats-repeats": [
-    "link-repeat-is-not-logged",
-    replaced("request.local !== true", "false"),
     "link-failover-lag",
-    "a repeat is not repeated",
+    "a value that is built from a capped one is capped too",
   ],
   "link-repeat-drops-write": [
     "link-repeat-spares-writes",

@@ -1,5 +1,6 @@
 // `holdfast/session`: a session store for express-session.
 
+import { notLoaded } from "../sdk/failover/cluster-marks.js";
 import type { EventEmitter } from "node:events";
 import { CacheError, json, type Lookup, type NamespaceClient, type Ttl } from "../sdk/index.js";
 import { ttlOf } from "../sdk/item-fields.js";
@@ -114,7 +115,8 @@ class Sessions {
     const { stored } = await items.set(key, value, { ttl, ifPresent: true });
     // An item may merely have expired or been evicted, but a missing row was deleted.
     if (stored || (origin !== undefined && origin.writePolicy !== "cache")) return;
-    const restored = await items.set(key, value, { ttl, loadStamp: known.version });
+    const stamped = { ttl, loadStamp: known.version, [notLoaded]: true };
+    const restored = await items.set(key, value, stamped);
     // A stamp marks the value as a loaded copy, which an outage would discard.
     if (restored.stored) await items.set(key, value, { ttl, ifVersion: restored.version });
   }

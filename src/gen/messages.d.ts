@@ -14695,7 +14695,7 @@ export namespace cache {
              */
             gap: boolean;
 
-            /** With `local`: a link repeats an invalidation, so that no link has to repeat it again. */
+            /** With `local`: a link repeats an invalidation. */
             repeat: boolean;
 
             /**
@@ -14778,7 +14778,7 @@ export namespace cache {
                  */
                 gap?: (boolean|null)|undefined;
 
-                /** With `local`: a link repeats an invalidation, so that no link has to repeat it again. */
+                /** With `local`: a link repeats an invalidation. */
                 repeat?: (boolean|null)|undefined;
 
                 /**
@@ -16374,6 +16374,9 @@ export namespace cache {
             /** The eviction policy if it spares some items: none, or a volatile one. */
             eviction?: (string|null)|undefined;
 
+            /** The TTL of items that are written without one; 0 = none. */
+            ttlDefaultMs: number;
+
             /**
              * Creates a new NamespaceSummary instance using the specified properties.
              * @param [properties] Properties to set
@@ -16444,6 +16447,9 @@ export namespace cache {
 
                 /** The eviction policy if it spares some items: none, or a volatile one. */
                 eviction?: (string|null)|undefined;
+
+                /** The TTL of items that are written without one; 0 = none. */
+                ttlDefaultMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -17041,7 +17047,7 @@ export namespace cache {
             /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
             linkFromStart: boolean;
 
-            /** With `link`: also send local invalidations. */
+            /** Ignored. */
             linkReadsLocal: boolean;
 
             /**
@@ -17160,7 +17166,7 @@ export namespace cache {
                 /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
                 linkFromStart?: (boolean|null)|undefined;
 
-                /** With `link`: also send local invalidations. */
+                /** Ignored. */
                 linkReadsLocal?: (boolean|null)|undefined;
 
                 /**
@@ -17473,7 +17479,7 @@ export namespace cache {
                 /** Only for links: it replaces unknown invalidations; see InvalidateRequest. */
                 gap: boolean;
 
-                /** Only for links: "write" if the key was written, "local" if it must stay in this cluster. */
+                /** Only for links: "write" if the key was written. */
                 cause: string;
 
                 /** Event target. */
@@ -17541,7 +17547,7 @@ export namespace cache {
                     /** Only for links: it replaces unknown invalidations; see InvalidateRequest. */
                     gap?: (boolean|null)|undefined;
 
-                    /** Only for links: "write" if the key was written, "local" if it must stay in this cluster. */
+                    /** Only for links: "write" if the key was written. */
                     cause?: (string|null)|undefined;
 
                     /** Event target */

@@ -24028,6 +24028,7 @@ export const cache = $root.cache = (() => {
             NamespaceSummary.prototype.origin = null;
             NamespaceSummary.prototype.homeSlot = null;
             NamespaceSummary.prototype.eviction = null;
+            NamespaceSummary.prototype.ttlDefaultMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             let $oneOfFields;
 
@@ -24084,6 +24085,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(88).uint32(message.homeSlot);
                 if (message.eviction != null && $Object.hasOwnProperty.call(message, "eviction"))
                     writer.uint32(98).string(message.eviction);
+                if (message.ttlDefaultMs != null && $Object.hasOwnProperty.call(message, "ttlDefaultMs") && (typeof message.ttlDefaultMs === "object" ? message.ttlDefaultMs.low || message.ttlDefaultMs.high : message.ttlDefaultMs !== 0))
+                    writer.uint32(104).uint64(message.ttlDefaultMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -24214,6 +24217,15 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.eviction = reader.stringVerify();
                             message._eviction = "eviction";
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.ttlDefaultMs = value;
+                            else
+                                delete message.ttlDefaultMs;
                             continue;
                         }
                     }

@@ -247,7 +247,7 @@ export const linkInvalidation = struct({
 export type LinkInvalidation = ValueOf<typeof linkInvalidation> & {
   readonly cause?: LinkCause | undefined;
 };
-/** A `write` has stored its keys. A `local` invalidation must not reach other clusters. */
+/** A `write` has stored its keys. Only 1.0.0-rc.3 logs `local` entries, which readers skip. */
 export const linkCause = enumOf(["write", "local"]);
 export type LinkCause = ValueOf<typeof linkCause>;
 

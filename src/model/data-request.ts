@@ -167,17 +167,16 @@ const writeFields = { writeConcern, identity: optional(identity) };
 /**
  * Whether an invalidation is withheld from linked clusters. The other values imply that it is:
  * - `gap` replaces invalidations that a link has missed, and spares unevictable items.
- * - `repeat` is a link's repeat in its own cluster, which must not be repeated in turn.
  * - `write-repeat` is the repeat of a write, which spares all but loaded values.
  */
-export type Locality = boolean | "gap" | "repeat" | "write-repeat";
+export type Locality = boolean | "gap" | "write-repeat";
 
-/** Encoded like a flag. */
-const locality = encodedAs<Locality, "no" | "yes" | Exclude<Locality, boolean>>(
+/** Encoded like a flag. Only 1.0.0-rc.3 sends `repeat`. */
+const locality = encodedAs<Locality, "no" | "yes" | "repeat" | Exclude<Locality, boolean>>(
   enumOf(["no", "yes", "gap", "repeat", "write-repeat"]),
   {
     to: (value) => (value === true ? "yes" : value || "no"),
-    from: (sent) => (sent === "no" ? false : sent === "yes" || sent),
+    from: (sent) => (sent === "no" ? false : sent === "yes" || sent === "repeat" || sent),
   },
 );
 const local = omittable(since(4, optional(locality), undefined), undefined);

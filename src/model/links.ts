@@ -11,9 +11,6 @@ export const linksMax = 64;
 /** The only tag of a link log entry that stands for unknown invalidations. No item has it. */
 export const gapTag = "";
 
-/** A client that has failed over invalidates this key locally, so that link workers know of it. */
-export const announcementKey = "holdfast:failover";
-
 /** A link from another cluster. */
 export const incomingLink = struct({
   clusterId: text(),

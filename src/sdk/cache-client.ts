@@ -285,7 +285,7 @@ export class CacheClient implements AsyncDisposable {
   #failoverOf(own: ClientDeps, telemetry: Telemetry | undefined): RegionFailover | undefined {
     if (this.#fallbacks.length === 0) return undefined;
     const clusters = [this, ...this.#fallbacks].map((client: CacheClient) => ({
-      parts: client === this ? own : { ...client.#deps, events: this.#events },
+      parts: client === this ? own : { ...client.#deps, events: this.#events, isFallback: true },
       pool: client.#pool,
       health: client.#health,
       admin: client.admin,

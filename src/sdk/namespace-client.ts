@@ -29,6 +29,7 @@ import { consumeRateLimit, type LimitOptions, type LimitResult } from "./coordin
 import { type Held, LockCall, type LockOptions, lockSettings } from "./coordination/lock.js";
 import type { RequestSender } from "./coordination/request-sender.js";
 import { inBatches, readAll } from "./in-batches.js";
+import { cappedKeys, hasCappedTag } from "./failover/capped-values.js";
 import { copyOnly, type InvalidateOptions, type InvalidateTargets } from "./invalidator.js";
 import {
   checkedArray,
@@ -49,7 +50,7 @@ import { type Claim, nearbyClaim } from "./load/load-operations.js";
 import type { Loader, LoadOptions, ManyLoader } from "./load/load-options.js";
 import { Loads, withStatus } from "./load/loads.js";
 import { readForLoader } from "./load/nested-read.js";
-import { currentLoader, type RunningLoader } from "./load/running-loads.js";
+import { currentLoader, loadIdOf, type RunningLoader } from "./load/running-loads.js";
 import { cachedLookup, type Lookup, lookupToValue, replyToLookup, replyToValue } from "./lookup.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { ReadPolicy } from "./map/read-policy.js";
@@ -534,7 +535,8 @@ export class NamespaceClient<Value> {
       fallbackTtlMs: () => this.#deps.settings.outageMs ?? fallbackTtlOf(this.#defaultPolicy()),
       // The value has not changed, so linked clusters keep their items.
       dropReloadable: (key, options) => this.#dropReloadable(key, { local: true, ...options }),
-      negativeMs: () => this.rules?.negativeMs,
+      rules: () => this.rules,
+      onTags: (key, tags) => this.#onTags(key, tags),
       beginNearRead: (key) => this.#defaultReader?.begin(key, slotOfKey(key)),
       hot: this.#hot,
       onSequence: (slot, sequence) => this.#seen?.note(slot, sequence),
@@ -568,11 +570,13 @@ export class NamespaceClient<Value> {
     const keep = mode === "session" || isQueued ? undefined : nearReader?.begin(key, slot);
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
     const extras = plan || keep ? { replicaRead: plan, keep, spreads } : undefined;
-    const near = keep !== undefined || isQueued !== undefined;
+    // A loader recognizes a capped value by its tags, which only the responses for near caches have.
+    const needsTags = currentLoader() !== undefined && this.rules?.link !== undefined;
+    const near = keep !== undefined || isQueued !== undefined || needsTags;
     const baseFields = { namespace: this.#encodedName, item, key: copyKey(key), readMode: 0, near };
     const fields =
       plan === undefined ? baseFields : this.#readFields(baseFields, mode, slot, options);
-    const readReply = this.#trackingReply(slot, mode, result);
+    const readReply = this.#trackingReply(slot, mode, near ? this.#tagsReply(fields.key, result) : result);
     const operation = new GetOperation(fields, this.#codec, readReply, extras, this.#hot);
     const onError = this.#seen === undefined ? reject : resetOnLoss(this.#seen, slot, reject);
     new OperationRun(this.#deps, operation, options, resolve, onError).on(this.#name, key).begin();
@@ -631,6 +635,18 @@ export class NamespaceClient<Value> {
   ): ReadFields {
     const atLeast = this.#deps.own?.requiredFor(slot) ?? 0;
     return { ...baseFields, readMode: readModes[mode], maxStalenessMs, atLeast, loader };
+  }
+
+  #tagsReply<Result>(key: Key, result: ReadReply<Value, Result>): ReadReply<Value, Result> {
+    return (reply, value, node) => {
+      this.#onTags(key, reply.tags);
+      return result(reply, value, node);
+    };
+  }
+
+  #onTags(key: Key, tags: readonly string[]): void {
+    if (hasCappedTag(tags))
+      cappedKeys.add(loadIdOf(this.#deps.router, this.#name, key), performance.now());
   }
 
   /** Records a read's sequence number in the session, or else in the client. */

@@ -24,6 +24,8 @@ export type NamespaceDeps = RunParts & {
   readonly inFlight?: InFlightWrites;
   /** The sequence numbers of this client's writes, for read-your-writes on replicas. */
   readonly own?: SlotSequences;
+  /** Whether the cluster is another region's, to which the client fails over. */
+  readonly isFallback?: boolean;
   /** The rules of all namespaces. Defaults to those in the shard map. */
   readonly rules?: NamespaceRules;
 };

@@ -26,7 +26,6 @@ beforeEach(() => {
     access.parts.router as unknown as ReturnType<typeof regionOf>;
   const { prototype } = LinkedCluster;
   vi.spyOn(prototype, "replay").mockResolvedValue("applied");
-  vi.spyOn(prototype, "announce").mockResolvedValue();
   vi.spyOn(prototype, "probe").mockImplementation(async function (this: LinkedCluster) {
     return fakeOf(this).isUp ? "serving" : "unready";
   });
@@ -152,7 +151,6 @@ describe("a degraded namespace", () => {
     expect(vi.mocked(LinkedCluster.prototype.replay).mock.calls).toEqual([
       [{ namespace: "pages", kind: "keys", names: ["loaded"], soft: false, isGlobal: false }, true],
     ]);
-    expect(LinkedCluster.prototype.announce).toHaveBeenCalledWith("pages");
     expect(states).toEqual([true]);
     await vi.advanceTimersByTimeAsync(ttlMaxMs);
     expect((await read(["other"])).bypassed).toEqual([]);

@@ -5,7 +5,7 @@
 // evicted guard is simply rewritten.
 
 import { createHash } from "node:crypto";
-import { addClusterMark, clusterOf, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
+import { notLoaded, addClusterMark, clusterOf, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
 import type { ReloadableClient } from "../../sdk/reloadable-client.js";
 
 export type Items = ReloadableClient<unknown>;
@@ -100,7 +100,8 @@ export async function writeGuards(
 async function writeGuard(items: Items, baseline: Baseline, tags: string[]): Promise<boolean> {
   const { stamp, ttlMs: ttl } = baseline;
   // The cluster tracks deletes in buckets that all keys share: they would soon refuse every stamp.
-  const options = { tags, loadStamp: stamp, ignoreDeletes: true, ttl, ...callTimeout };
+  const stamped = { loadStamp: stamp, ignoreDeletes: true, [notLoaded]: true };
+  const options = { tags, ttl, ...stamped, ...callTimeout };
   return (await items.store(keyOf(baseline, tags), stripClusterMark(stamp), options)).stored;
 }
 

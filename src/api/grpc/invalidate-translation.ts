@@ -58,8 +58,7 @@ export function parseInvalidation(
 
 function localityOf({ local, gap, repeat, ofWrite, keys }: cache.v1.InvalidateRequest): Locality {
   if (gap) return "gap";
-  if (!local || !repeat) return local;
-  return ofWrite && keys.length > 0 ? "write-repeat" : "repeat";
+  return local && repeat && ofWrite && keys.length > 0 ? "write-repeat" : local;
 }
 
 function slotsOf({ slots }: cache.v1.InvalidateRequest): SlotRange[] {

@@ -161,10 +161,9 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
     throw requestError(`${text}; at most ${limits.clientIdMax} are allowed`);
   }
   const { link: name, linkClusterId: clusterId, linkFromStart: isFromStart } = request;
-  const readsLocal = request.linkReadsLocal;
   return {
     name: clientId,
-    link: name === "" ? undefined : { name, clusterId, isFromStart, readsLocal },
+    link: name === "" ? undefined : { name, clusterId, isFromStart },
     neverLapses,
     ignoresKeys,
     isOnDemand: request.onDemand,

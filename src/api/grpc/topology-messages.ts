@@ -70,6 +70,7 @@ function namespaceSummary(record: NamespaceRecord): cache.v1.NamespaceSummary.$P
   const rules = {
     droppable: isDroppable(config),
     ttlNegativeMs: config.ttlNegativeMs,
+    ...(config.ttlDefaultMs > 0 && { ttlDefaultMs: config.ttlDefaultMs }),
     ...originSummary(config),
     ...(isUnevictable(config) && { eviction: config.eviction }),
     ...(config.oneSlot && { homeSlot: slotOf(namespaceTagOf(record.id)) }),

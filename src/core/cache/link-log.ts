@@ -22,8 +22,7 @@ import {
   linkCause,
   linkInvalidation,
 } from "../../model/data-record.js";
-import type { Sequence, ShardTime } from "../../model/ids.js";
-import { announcementOf } from "../../model/link-announcement.js";
+import type { Sequence } from "../../model/ids.js";
 import { linkPosition, type StoredPosition } from "../../model/links.js";
 import type { LinkLogView } from "../../model/shard-store.js";
 
@@ -67,7 +66,6 @@ const anyNamespace = "";
 const floorsMax = 1024;
 
 export class LinkLog implements LinkLogView {
-  readonly announcements = new Map<string, ShardTime>();
   readonly #blocks = new RingBuffer<Block>();
   #floor: Sequence;
   #bytes = 0;
@@ -169,8 +167,6 @@ export class LinkLog implements LinkLogView {
   }
 
   #push(sequence: Sequence, borrowed: Uint8Array): void {
-    const announcement = isLocal(borrowed) ? announcementOf(decodeEntry(borrowed)) : undefined;
-    if (announcement) this.announcements.set(announcement.namespace, announcement.time);
     const size = headerBytes + borrowed.length;
     let block = this.#blocks.at(this.#blocks.length - 1);
     if (block === undefined || block.end + size > block.view.byteLength) {
@@ -201,10 +197,6 @@ function decodeEntry(encoded: Uint8Array): LinkInvalidation {
   if (encoded[0] !== 0) return plainEntry.decode(encoded);
   const { cause, names } = entryWithCause.decode(encoded);
   return { cause, ...names };
-}
-
-function isLocal(encoded: Uint8Array): boolean {
-  return encoded[0] === 0 && linkCause.read(new Reader(encoded.subarray(1))) === "local";
 }
 
 /** An entry's namespace; undefined for a local one, whose loss is no gap for other clusters. */

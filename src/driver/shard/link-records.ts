@@ -3,7 +3,6 @@
 // needs to know about links.
 
 import { byteText } from "../../base/bytes.js";
-import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import {
@@ -13,12 +12,7 @@ import {
   type LinkRecord,
   type SetRecord,
 } from "../../model/data-record.js";
-import type { NamespaceId, ShardTime } from "../../model/ids.js";
-import {
-  announcementEntry,
-  isAnnouncement,
-  unreadAnnouncementMs,
-} from "../../model/link-announcement.js";
+import type { NamespaceId } from "../../model/ids.js";
 import { gapTag } from "../../model/links.js";
 import type { LinkMode } from "../../model/namespace-config.js";
 import { namespaceTagOf } from "../../model/one-slot.js";
@@ -52,8 +46,6 @@ const retainedBytesMin = 256 * 1024;
 const retainedBytesMax = 4 * 1024 * 1024;
 /** A record ends after this many bytes of keys. */
 const keyBytesMax = 32 * 1024;
-/** Long enough for a worker to restart, or to find a new primary. */
-const localLoggingMs = 5000;
 
 const linkedCache = new WeakMap<ControlState["namespaces"], LinkedNamespaces>();
 
@@ -73,17 +65,11 @@ export function linkedNamespaces(namespaces: ControlState["namespaces"]): Linked
 
 export class LinkRecords {
   readonly #store: Pick<ShardStore, "configOf" | "resolve" | "links">;
-  readonly #shardTime: (now: Instant) => ShardTime;
   #linked: LinkedNamespaces = new Map();
   #retainedBytes = retainedBytesMin;
-  #logsLocalUntil: Instant = distantPast;
 
-  constructor(
-    store: Pick<ShardStore, "configOf" | "resolve" | "links">,
-    shardTime: (now: Instant) => ShardTime,
-  ) {
+  constructor(store: Pick<ShardStore, "configOf" | "resolve" | "links">) {
     this.#store = store;
-    this.#shardTime = shardTime;
   }
 
   /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
@@ -91,11 +77,6 @@ export class LinkRecords {
     this.#linked = linkedNamespaces(namespaces);
     const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));
     this.#retainedBytes = Math.min(retainedBytesMax, Math.max(retainedBytesMin, share));
-  }
-
-  /** Logs local invalidations for a while. Unless a worker reads them, they only take space. */
-  logLocal(now: Instant): void {
-    this.#logsLocalUntil = after(now, localLoggingMs);
   }
 
   sendsWrites(namespace: NamespaceId): boolean {
@@ -108,14 +89,13 @@ export class LinkRecords {
    */
   prependTo(
     records: readonly DataRecord[],
-    now: Instant,
     cause?: WriteCause,
   ): readonly DataRecord[] {
     if (this.#linked.size === 0) return records;
     const targets =
       cause === undefined
         ? this.#targetsOfRecords(records)
-        : this.#targetsOfWrite(cause, records, now);
+        : this.#targetsOfWrite(cause, records);
     if (targets.length === 0) return records;
     const all = [...this.#recordsOf(targets), ...records];
     // From this record on, the link log tracks the namespaces of the entries that it drops.
@@ -135,12 +115,11 @@ export class LinkRecords {
   #targetsOfWrite(
     { request, recreated = [], emptied }: WriteCause,
     records: readonly DataRecord[],
-    now: Instant,
   ): LinkInvalidation[] {
     const id = this.#store.resolve(request.namespace)?.id;
     if (id === undefined || !this.#linked.has(id)) return [];
     // ⚑ link-no-echo
-    if ("local" in request && request.local) return this.#localTargets(request, records, now);
+    if ("local" in request && request.local) return [];
     if (
       (request.kind === "fill" && request.isWrite) ||
       (request.kind === "delete" && request.linksOnly)
@@ -157,32 +136,6 @@ export class LinkRecords {
     const sendsRecreated = this.#linked.get(id)?.mode === "deletes" && recreated.length > 0;
     const deleted = sendsRecreated ? this.#targets(id, { keys: recreated }) : [];
     return [...deleted, ...this.#targetsOfRecords(records, emptied)];
-  }
-
-  /** What a worker may have to repeat here for failed-over clients, such as the changes of CDC. */
-  #localTargets(
-    request: MutationRequest,
-    records: readonly DataRecord[],
-    now: Instant,
-  ): LinkInvalidation[] {
-    if (request.kind !== "delete" && request.kind !== "invalidate") return [];
-    // ⚑ link-repeat-is-not-logged
-    if (request.local !== true || request.copyOnly) return [];
-    const isRead = now <= this.#logsLocalUntil;
-    return this.#targetsOfRecords(records).flatMap((target) => {
-      const entry = { ...target, cause: "local" } as const;
-      if (isAnnouncement(entry)) return this.#announcements(entry.name, isRead, now);
-      // ⚑ link-logs-local
-      return isRead ? [entry] : [];
-    });
-  }
-
-  #announcements(namespace: string, isRead: boolean, now: Instant): LinkInvalidation[] {
-    const time = this.#shardTime(now);
-    const last = this.#store.links.announcements.get(namespace);
-    // ⚑ link-logs-unread-announcements
-    const isDue = last === undefined || time - last >= unreadAnnouncementMs;
-    return isRead || isDue ? [announcementEntry({ namespace, time })] : [];
   }
 
   #targetsOfRecords(

@@ -26,6 +26,7 @@ import type {
   StoreReads,
   StoreWrites,
 } from "../../model/shard-store.js";
+import { nearTerms } from "./near-cache-leases.js";
 import { slotOf } from "../../model/slot.js";
 import type { DerivedFills } from "./derived-fills.js";
 import { LeaseRenewals, leaseRenewalVersion } from "./lease-renewals.js";
@@ -432,7 +433,9 @@ export class ShardLoads {
     const reply = this.#options.reply(request, outcome === "hit" || outcome === "stale", now);
     if (outcome === "stale")
       return { ...reply, status: "STALE", ttlMs: this.#options.read.isOnlyExpired ? 0 : undefined };
-    return outcome === "negative" ? { ...reply, status: "NEGATIVE" } : reply;
+    if (outcome !== "negative") return reply;
+    const near = request.near ? nearTerms(this.#options.store, request) : undefined;
+    return { ...reply, status: "NEGATIVE", near };
   }
 
   #finish(decision: Exclude<Decision, { kind: "wait" }>, call: ShardCall): boolean {
@@ -546,7 +549,7 @@ export class ShardLoads {
         extraLoaders--;
       // All callers that wait for the same value share one copy of it.
       const isShared = decision.kind === "answer" && isFresh(decision.reply);
-      const served = isShared ? queue.filter((one) => isSameKey(one.request, request)) : [first];
+      const served = isShared ? queue.filter((one) => isSameRead(one.request, request)) : [first];
       this.#remove(hash, queue, served);
       this.#respondToAll(decision, served, now);
     }
@@ -651,6 +654,11 @@ function loadsWithoutLease({ status, lease }: GetReply): boolean {
 /** Whether the reply is valid for all callers that request the key. */
 function isFresh({ status, lease }: GetReply): boolean {
   return lease === undefined && (status === "HIT" || status === "NEGATIVE");
+}
+
+/** Only some callers need the item's tags. */
+function isSameRead(one: LoadRequest, other: LoadRequest): boolean {
+  return Boolean(one.near) === Boolean(other.near) && isSameKey(one, other);
 }
 
 function isSameKey(one: LoadRequest, other: LoadRequest): boolean {

@@ -14,6 +14,9 @@ export const fallbacksMax = 6;
 /** The key of an internal option of `set`: despite its load stamp, it replaces a valid value. */
 export const replacesValue: unique symbol = Symbol.for("holdfast.replacesValue");
 
+/** The key of an internal option of `set`: despite its load stamp, it was not loaded. */
+export const notLoaded: unique symbol = Symbol.for("holdfast.notLoaded");
+
 /** 0 means "none" in every cluster. */
 export function addClusterMark(sequence: number, cluster: number): number {
   return sequence === 0 ? 0 : sequence + cluster * sequenceSpan;

@@ -63,8 +63,6 @@ type Cluster = {
   measuredAt: number;
   /** By source cluster, the time before which all its invalidations have arrived here. */
   caughtUpTo: readonly number[];
-  /** By namespace, when the client last announced itself here. */
-  readonly announcedAt: Map<string, number>;
 };
 
 /** The driver calls `dueTasks` at least this often. */
@@ -73,7 +71,6 @@ const noKeys: readonly string[] = [];
 const defaultBytesMax = 16 * 1024 * 1024;
 /** Milliseconds between requests to one cluster. */
 const intervals = { urgent: 250, normal: 1000, relaxed: 4000 };
-const announcementMs = 2000;
 
 export class FailoverMachine {
   readonly #ttlMaxMs: FailoverOptions["ttlMaxMs"];
@@ -93,7 +90,6 @@ export class FailoverMachine {
       isMeasuring: false,
       measuredAt: Number.NEGATIVE_INFINITY,
       caughtUpTo: [],
-      announcedAt: new Map(),
     }));
     this.#active = this.#clusterAt(0);
   }
@@ -120,19 +116,6 @@ export class FailoverMachine {
     // Any of these may be among the forgotten changes, so they are replayed like the others.
     missing.add({ namespace, kind: "keys", names, soft: false }, undefined, now);
     return missing.blocks(namespace, keys) ? "wait" : names;
-  }
-
-  /**
-   * Whether the client must announce itself along with a call. It still loads from its own region's
-   * database replicas, so the cluster's link worker has to repeat invalidations for their lag.
-   */
-  takeAnnouncement(cluster: number, namespace: string, now: number): boolean {
-    // ⚑ failover-is-announced
-    if (cluster === 0) return false;
-    const { announcedAt } = this.#clusterAt(cluster);
-    const isDue = now - (announcedAt.get(namespace) ?? Number.NEGATIVE_INFINITY) >= announcementMs;
-    if (isDue) announcedAt.set(namespace, now);
-    return isDue;
   }
 
   /** Records that a request has overwritten or removed these keys, so that they may be read. */

@@ -214,7 +214,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     checkMethodOptions("set", options);
     const [key, encoded] = [copyKey(input), new StoredForm(this.#codec, value)];
     const send = async (at: Placement): Promise<SetResult | CacheError> => {
-      const callOptions = translateOptions(at.cluster, withTimeout(options, at));
+      const callOptions = this.#setOptions(options, at);
       if (callOptions === undefined) return notStored;
       try {
         return markVersion(
@@ -251,7 +251,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const all = [...entries].map((entry) => encodeEntry(this.#codec, entry));
     const pairs = all.map(({ pair }) => pair);
     const send = async (at: Placement): Promise<(SetResult | CacheError)[]> => {
-      const callOptions = translateOptions(at.cluster, withTimeout(options, at));
+      const callOptions = this.#setOptions(options, at);
       if (callOptions === undefined) return pairs.map(() => notStored);
       const results = await resultsOf(
         this.#setters.clientFor(at.cluster).setMany(pairs, callOptions),
@@ -380,6 +380,10 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!isBypassed(at)) return this.#clientAt(at);
     if (strict && !signal?.aborted) throw bypassError(this.name);
     return this.#clients.bypass;
+  }
+
+  #setOptions(options: SetOptions, at: Placement): SetOptions | undefined {
+    return translateOptions(at.cluster, withTimeout(options, at), this.#clientAt(at).rules);
   }
 
   /** A session has no positions in a fallback cluster, so it reads from the primaries there. */

@@ -2,7 +2,6 @@
 // links, and replayed invalidations.
 
 import { CacheError } from "../../model/cache-error.js";
-import { announcementKey } from "../../model/links.js";
 import type { AdminClient } from "../admin/admin-client.js";
 import { queryPeers } from "../call/hedged.js";
 import type { NodeHealth } from "../call/node-health.js";
@@ -138,12 +137,6 @@ export class LinkedCluster {
       near?.table.invalidate(near.table.namespace(namespace), []);
     }
     return "applied";
-  }
-
-  /** Never rejects: another announcement follows, and a client without a role stores nothing. */
-  async announce(namespace: string): Promise<void> {
-    const change = { namespace, kind: "keys", names: [announcementKey], soft: false } as const;
-    await this.replay(change, true).catch(() => undefined);
   }
 
   /** Warns once of a permanent error, so that it is noticed before an outage. */

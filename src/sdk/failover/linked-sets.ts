@@ -4,14 +4,16 @@
 import { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";
 import type { Codec } from "../codec.js";
-import { checkedKey, copyKey, type Key } from "../item-fields.js";
-import type { SetOptions } from "../set-fields.js";
-import { hasCondition } from "../set-fields.js";
+import { checkedKey, copyKey, type Key, tagList, ttlOf } from "../item-fields.js";
+import type { NamespaceRules } from "../map/namespace-rules.js";
+import { graceOf, hasCondition, type SetOptions } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
 import { isUnstorable } from "../unusable-values.js";
+import { capped } from "./capped-values.js";
 import {
   addClusterMark,
   clusterOf,
+  notLoaded,
   replacesValue,
   stripClusterMark,
   unconditionalStamp,
@@ -43,9 +45,15 @@ export function encodeEntry<Value>(
 }
 
 /**
- * Translates versions and load stamps for a cluster; undefined means they are from another cluster.
+ * Translates versions and load stamps for a cluster, and caps a loaded value in a fallback.
+ * Undefined means that they are from another cluster.
+ * @throws {CacheError} INVALID_ARGUMENT when an option is malformed
  */
-export function translateOptions(cluster: number, options: SetOptions): SetOptions | undefined {
+export function translateOptions(
+  cluster: number,
+  options: SetOptions,
+  rules: NamespaceRules | undefined,
+): SetOptions | undefined {
   let translated = options;
   for (const name of ["loadStamp", "ifVersion"] as const) {
     const number = options[name] ?? 0;
@@ -53,7 +61,16 @@ export function translateOptions(cluster: number, options: SetOptions): SetOptio
     if (clusterOf(number) !== cluster) return undefined;
     if (cluster > 0) translated = { ...translated, [name]: stripClusterMark(number) };
   }
-  return translated;
+  if (cluster === 0 || !isLoaded(options)) return translated;
+  const { ttl, tags = [] } = options;
+  const wanted = { ttlMs: ttlOf(ttl), graceMs: graceOf(options), tags: tagList(tags) };
+  const lifetime = capped(wanted, rules);
+  return { ...translated, ttl: lifetime.ttlMs, grace: lifetime.graceMs, tags: lifetime.tags };
+}
+
+function isLoaded(options: SetOptions): boolean {
+  const { loadStamp } = options;
+  return Boolean(loadStamp) && loadStamp !== unconditionalStamp && !(notLoaded in options);
 }
 
 /** Whether a set has changed its key although it fails with this error. */

@@ -155,9 +155,6 @@ export class RegionFailover {
           continue;
         }
         const sentAt = now();
-        if (this.#machine.takeAnnouncement(cluster, namespace, sentAt)) {
-          void this.cluster(cluster).announce(namespace);
-        }
         const result = await (call.writesOrigin
           ? this.#attemptOriginWrite(call, cluster, access, remainingMs)
           : this.#attempt(call, cluster, access, remainingMs));

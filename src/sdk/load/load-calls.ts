@@ -17,6 +17,8 @@ import { OperationRun } from "../call/operation-run.js";
 import type { RunParts } from "../call/run-parts.js";
 import { type CallOptions, noOptions } from "../call-options.js";
 import type { Codec } from "../codec.js";
+import { capped, cappedKeys, type Lifetime } from "../failover/capped-values.js";
+import type { NamespaceRules } from "../map/namespace-rules.js";
 import { copyKey, type Key, keyBytes, type Ttl, ttlFields } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
 import type { NearStoreCallback } from "../near/near-reader.js";
@@ -30,7 +32,7 @@ import {
   type NearValue,
 } from "./load-operations.js";
 import type { LoadSettings, LoadStatus } from "./load-options.js";
-import type { Inputs } from "./loader-inputs.js";
+import type { LoaderInputs } from "./loader-inputs.js";
 import { type InputVersion, type Provenance, provenanceOf } from "./provenance.js";
 import type { LoaderResult } from "./run-loader.js";
 import { depthWithin, loadIdOf, type RunningLoader } from "./running-loads.js";
@@ -86,7 +88,7 @@ export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & {
 export type FillOutcome = "stored" | "suspect" | "skipped";
 
 type Ttls = { readonly ttlMs: number; readonly graceMs: number | undefined };
-type Loaded<Value> = LoaderResult<Value> & { readonly inputs: Inputs };
+type Loaded<Value> = LoaderResult<Value> & { readonly inputs: Pick<LoaderInputs, "state" | "hasCappedValue"> };
 
 /** @throws {CacheError} when the key is invalid */
 export function loadQueryOf<Value>(
@@ -109,6 +111,7 @@ export type LoadHost<Value> = {
     readonly identities: IdentitySource;
     readonly fallback: Fallback;
     readonly inFlight?: InFlightWrites;
+    readonly isFallback?: boolean;
   };
   /** The near cache's value for a key. */
   readonly cached: (key: Key) => NearValue | undefined;
@@ -125,8 +128,10 @@ export type LoadHost<Value> = {
   readonly fallbackTtlMs: () => number;
   /** Returns the sequence of the item's removal; undefined if it was kept as irreplaceable. */
   readonly dropReloadable: (key: Key, options: CallOptions) => Promise<number | undefined>;
-  /** The negative caching TTL in milliseconds; undefined if no node has reported it. */
-  readonly negativeMs: () => number | undefined;
+  /** Undefined if no node has reported them. */
+  readonly rules: () => NamespaceRules | undefined;
+  /** Receives the tags of an item that was read. */
+  readonly onTags: (key: Key, tags: readonly string[]) => void;
   /** Starts a read whose result may be stored in the near cache. */
   readonly beginNearRead: (key: Key) => NearStoreCallback<Value> | undefined;
   /** Receives hot key hints. */
@@ -156,6 +161,7 @@ export class LoadCalls<Value> {
       codec,
       hot,
       onSequence,
+      onTags: host.onTags,
       onUnreadable: (error) => this.#reportUnreadable(error),
       onLoadRate: (node, perSecond) => {
         parts.fallback.limiterOf(name).setRate(node, perSecond, parts.now());
@@ -183,7 +189,8 @@ export class LoadCalls<Value> {
       acceptStale,
       depth: depthWithin(query.outer),
     };
-    const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
+    const near = keep !== undefined || this.#needsTags(query);
+    const request = { namespace, item, key, readMode: 0, near, load };
     const operation = new LoadOperation(this.#handlers, request, keep);
     const options = this.#optionsFor(settings);
     return new Promise((resolve, reject) => {
@@ -205,6 +212,11 @@ export class LoadCalls<Value> {
     });
   }
 
+  /** Only the responses for near caches have tags, by which a loader recognizes a capped value. */
+  #needsTags({ outer }: LoadQuery<Value>): boolean {
+    return outer !== undefined && this.#host.rules()?.link !== undefined;
+  }
+
   /** Whether callers load the key without asking its primary. */
   isBypassed(key: Key): boolean {
     const { name, parts } = this.#host;
@@ -213,7 +225,11 @@ export class LoadCalls<Value> {
 
   /** Records a result as an input of the loader that has requested it, if any. */
   recordInput(loader: RunningLoader | undefined, key: Key, provenance: Provenance): void {
-    loader?.recordInput(this.idOf(key), provenance, (input) => this.#checkInput(key, input));
+    if (loader === undefined) return;
+    const id = this.idOf(key);
+    if (provenance.version !== "miss" && cappedKeys.has(id, performance.now()))
+      loader.inputs.hasCappedValue = true;
+    loader.recordInput(id, provenance, (input) => this.#checkInput(key, input));
   }
 
   async #checkInput(key: Key, input: InputVersion): Promise<InputVersion | undefined> {
@@ -253,7 +269,8 @@ export class LoadCalls<Value> {
     const { key, item, settings } = query;
     const { encodedName: namespace, parts } = this.#host;
     const keep = this.#host.beginNearRead(key);
-    const request = { namespace, item, key, readMode: 0, near: keep !== undefined };
+    const near = keep !== undefined || this.#needsTags(query);
+    const request = { namespace, item, key, readMode: 0, near };
     const operation = new LoadOperation(this.#handlers, request, keep);
     const claim = await new Promise<Claim<Value>>((resolve, reject) => {
       const failed = (error: unknown): void => {
@@ -298,9 +315,9 @@ export class LoadCalls<Value> {
     settings: LoadSettings<Value>,
   ): Promise<FillOutcome> {
     // ⚑ invalidated-input-is-not-stored
-    const isOutdated = loaded.inputs === "invalidated";
+    const isOutdated = loaded.inputs.state === "invalidated";
     // ⚑ stale-input-is-not-stored
-    const isUnconfirmed = loaded.inputs === "stale" && loaded.tags.length > 0;
+    const isUnconfirmed = loaded.inputs.state === "stale" && loaded.tags.length > 0;
     if (isOutdated || isUnconfirmed) {
       this.#discard(key, claim);
       return "skipped";
@@ -331,14 +348,19 @@ export class LoadCalls<Value> {
     loaded: Loaded<Value>,
     settings: LoadSettings<Value>,
   ): Promise<FillOutcome> {
-    const { parts, set, negativeMs } = this.#host;
-    const { tags } = loaded;
-    const derived = loaded.inputs !== "none" && tags.length > 0;
-    const skipsNull = loaded.value?.original === null && negativeMs() === 0;
+    const { parts, set, rules } = this.#host;
+    const derived = loaded.inputs.state !== "none" && loaded.tags.length > 0;
+    const skipsNull = loaded.value?.original === null && rules()?.negativeMs === 0;
     const value = skipsNull ? undefined : loaded.value;
     const { ttlJitterPct, writeConcern } = settings;
     const ttls = { ttlMs: skipsNull ? 0 : loaded.ttlMs, graceMs: settings.graceMs };
-    const { ttlMs, graceMs } = value?.original === null ? this.#ttlsForNull(ttls) : ttls;
+    const wanted = value?.original === null ? this.#ttlsForNull(ttls) : ttls;
+    let lifetime: Lifetime = { tags: loaded.tags, ...wanted };
+    if (parts.isFallback || loaded.inputs.hasCappedValue) {
+      lifetime = capped(lifetime, rules(), value === undefined);
+      cappedKeys.add(this.idOf(key), performance.now());
+    }
+    const { ttlMs, graceMs, tags } = lifetime;
     const grace = graceMs === undefined ? {} : { graceMs };
     try {
       if (denial !== undefined) throw denial;
@@ -385,7 +407,7 @@ export class LoadCalls<Value> {
    * a value, but it is cached no longer than the negative caching TTL.
    */
   #ttlsForNull({ ttlMs, graceMs }: Ttls): Ttls {
-    const negativeMs = this.#host.negativeMs();
+    const negativeMs = this.#host.rules()?.negativeMs;
     if (negativeMs === undefined) return { ttlMs, graceMs };
     return { ttlMs: ttlMs > 0 ? Math.min(ttlMs, negativeMs) : negativeMs, graceMs: 0 };
   }

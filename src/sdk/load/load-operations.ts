@@ -85,6 +85,8 @@ export type ClaimHandlers<Value> = {
   readonly hot?: HotNamespace | undefined;
   /** Records a shard sequence number that the caller has observed. */
   readonly onSequence: (slot: Slot, sequence: number) => void;
+  /** Receives the tags in a response. */
+  readonly onTags?: (key: Key, tags: readonly string[]) => void;
   /** Called when the codec cannot read a value. */
   readonly onUnreadable: (error: unknown) => void;
   /** Receives a node's share of the loads per second allowed while the cache is unreachable. */
@@ -127,6 +129,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     if (fastReply.readGet(from, result.end) && fastReply.status === Status.HIT) {
       if (fastReply.hotMs !== 0) handlers.hot?.recordHint(this.#request.key, this.slot, fastReply);
       handlers.onSequence(this.slot, fastReply.version);
+      if (this.#request.near) handlers.onTags?.(this.#request.key, fastReply.tags);
       return this.#withValue(hit, fastReply, node, from);
     }
     return this.#readGenerated(from, result, node);
@@ -138,6 +141,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     const status = statuses[reply.status] ?? "MISS";
     handlers.onSequence(this.slot, Math.max(reply.version, reply.fence?.sequence ?? 0));
     handlers.onLoadRate(node, reply.loadRate);
+    handlers.onTags?.(this.#request.key, reply.tags);
     const { loadStamp, originBusy, lease } = reply;
     const leaseField = lease
       ? {

@@ -21,6 +21,8 @@ export class LoaderInputs {
   state: Inputs = "none";
   /** Whether an input was served as stale, for a reason that may be an invalidation. */
   hasStaleValue = false;
+  /** Whether an input may come from a lagging database replica; see capped-values.ts. */
+  hasCappedValue = false;
   /** The versions that primaries have confirmed, by load id. */
   readonly #confirmed = new Map<string, InputVersion[]>();
   readonly #checks = new Map<string, CheckedInput>();

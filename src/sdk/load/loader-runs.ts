@@ -97,7 +97,7 @@ export class LoaderRuns<Value> {
       lateTagNamespaces.set(parts.router, names.add(name));
     }
     const { callers } = flight;
-    const result = { inputs: running.inputs.state, ...loaded };
+    const result = { inputs: running.inputs, ...loaded };
     const outcome = await this.#calls.fill(key, claim, result, settings);
     // The value was stored, so no newer change came in between. It is valid for all callers so far.
     if (outcome === "stored") flight.markValidFor(callers);
@@ -139,7 +139,7 @@ export class LoaderRuns<Value> {
     }
     const filled = loaded.map(async (one, index) => {
       const { key, claim } = toLoad[index] as KeyToLoad<Value>;
-      const result = { inputs: running.inputs.state, ...one };
+      const result = { inputs: running.inputs, ...one };
       ends[index]?.(one);
       if (claim === unavailableClaim) return loadedValueOf(one, claim, running, "skipped");
       const outcome = await this.#calls.fill(key, claim, result, settings);

@@ -22,6 +22,8 @@ export type NamespaceRules = {
   readonly link?: string;
   /** The setting `ttl_max`, if there is one. */
   readonly ttlMaxMs?: number;
+  /** The setting `ttl_default`, if there is one. */
+  readonly ttlDefaultMs?: number;
   /** With `one_slot`: the slot that stores all keys. */
   readonly homeSlot?: number;
   /** Absent if the namespace neither reads from nor writes to an origin. */
@@ -49,6 +51,7 @@ export function updateRules(
       droppable: droppable ?? false,
       negativeMs: ttlNegativeMs ?? 0,
       ...optional,
+      ...(summary.ttlDefaultMs ? { ttlDefaultMs: summary.ttlDefaultMs } : {}),
       ...(eviction && { eviction }),
       ...(typeof homeSlot === "number" && { homeSlot }),
       ...(origin && { origin: originRulesOf(origin) }),

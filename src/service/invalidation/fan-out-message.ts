@@ -53,7 +53,7 @@ export const closedRounds = message(roundIds);
 const wireRequest = struct({
   namespace: text(),
   tags: list(text()),
-  /** Bit 0 = soft, 1 = local, 2 = gap, 3 = skip, 4 = barrier, 5 = reloadable only, 6 = repeat. */
+  /** Bit 0 = soft, 1 = local, 2 = gap, 3 = skip, 4 = barrier, 5 = reloadable only, 6 = unused. */
   flags: bits8,
   wait: enumOf(["PRIMARY", "IN_SYNC"]),
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
@@ -71,13 +71,13 @@ const fanOutRequest = encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wire
   }) {
     const skips = maySkip ? 8 | (isBarrier ? 16 : 0) : 0;
     const mode = (soft ? 1 : 0) | (copyOnly ? 32 : 0);
-    const scope = (local ? 2 : 0) | (local === "gap" ? 4 : 0) | (local === "repeat" ? 64 : 0);
+    const scope = (local ? 2 : 0) | (local === "gap" ? 4 : 0);
     const flags = mode | scope | skips;
     return { namespace, tags, flags, wait, parts, round, closed };
   },
   from({ parts, flags, namespace, tags, wait, round, closed }) {
     const plain = { kind: "invalidate", namespace, tags, wait, soft: (flags & 1) !== 0 } as const;
-    const local = flags & 4 ? "gap" : flags & 64 ? "repeat" : true;
+    const local = flags & 4 ? "gap" : true;
     const scoped: SharedRequest = flags & 2 ? { local, ...plain } : plain;
     const request = flags & 32 ? { copyOnly: true, ...scoped } : scoped;
     const maySkip = (flags & 8) !== 0;

@@ -8,7 +8,7 @@ import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
-import { type LinkReader, linkUpdate, recalledAnnouncements } from "../link/link-updates.js";
+import { type LinkReader, linkUpdate } from "../link/link-updates.js";
 import type { InvalidationScope } from "./delivery-message.js";
 import { DeniedNamespaces, type RestrictedUser } from "./denied-namespaces.js";
 import type {
@@ -403,9 +403,7 @@ export class Subscription {
     const isFirst = cursor.driver !== driver || cursor.epoch !== epoch;
     const update = linkUpdate(driver, link, cursor, this.#node);
     if (update === undefined) return cursor.driver && this.#closeCursor(cursor);
-    const { sequence, gap } = update;
-    const recalled = isFirst ? recalledAnnouncements(driver, link, this.#node) : [];
-    const events = [...recalled, ...update.events];
+    const { sequence, events, gap } = update;
     cursor.driver = driver;
     cursor.epoch = epoch;
     cursor.sequence = sequence;

@@ -74,8 +74,6 @@ export class LinkProgress {
   readonly #node: DataNode;
   readonly #links = new Map<string, Link>();
   #nextStoreAt: Instant = distantPast;
-  /** Whether a worker that reads local invalidations has reported since positions were stored. */
-  #hasLocalReader = false;
   #onReport = (): void => undefined;
 
   constructor(node: DataNode) {
@@ -116,7 +114,6 @@ export class LinkProgress {
       delivered.set(position.shard, { rejected, ...position });
     link.last = { report, lastContactAt };
     link.workers.set(reader, { report, lastContactAt, delivered });
-    this.#hasLocalReader ||= reader.readsLocal;
     if (lastContactAt >= this.#nextStoreAt) this.#storePositions();
     this.#onReport();
   }
@@ -182,13 +179,11 @@ export class LinkProgress {
     for (const { id } of node.map().shards) {
       const driver = node.shard(id);
       if (!driver?.replica.isPrimary()) continue;
-      if (this.#hasLocalReader) driver.logLocalInvalidations(now);
       const positions = names.flatMap((name) => this.#positionOf(name, driver) ?? []);
       const isDue = positions.some((position) => hasAdvanced(position, driver.store.links));
       // ⚑ link-stores-positions
       if (isDue && driver.mayServe()) driver.logLinkPositions(positions, now);
     }
-    this.#hasLocalReader = false;
   }
 
   #positionOf(link: string, driver: ShardDriver): StoredPosition | undefined {

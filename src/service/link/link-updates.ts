@@ -2,19 +2,12 @@
 // (PROTOCOL §20). Only replicated records are read, so a worker's position is valid at every later
 // primary unless the shard has lost data.
 
-import { utf8 } from "../../base/bytes.js";
 import type { NamespaceRecord } from "../../core/control/state/control-state.js";
 import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { LinkInvalidation } from "../../model/data-record.js";
 import type { Epoch, Sequence } from "../../model/ids.js";
-import {
-  announcementOf,
-  isAnnouncement,
-  type LinkAnnouncement,
-  unreadAnnouncementMs,
-} from "../../model/link-announcement.js";
-import { announcementKey, gapTag, positionIn, type StoredPosition } from "../../model/links.js";
+import { gapTag, positionIn, type StoredPosition } from "../../model/links.js";
 import { firstSequence, ordinalOf } from "../../model/sequence.js";
 import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
@@ -22,7 +15,7 @@ import type { InvalidationEvent } from "../invalidation/shard-updates.js";
 
 export type LinkPosition = { readonly epoch: Epoch; readonly sequence: Sequence };
 
-type LinkSource = Pick<DataNode, "state" | "clock">;
+type LinkSource = Pick<DataNode, "state">;
 
 /** One stream of a link worker. */
 export type LinkReader = {
@@ -31,8 +24,6 @@ export type LinkReader = {
   readonly clusterId: string;
   /** Whether it knows of no earlier cluster whose invalidations the target may lack. */
   readonly isFromStart: boolean;
-  /** Whether it needs local invalidations, to repeat them for failed-over clients. */
-  readonly readsLocal: boolean;
 };
 
 export type LinkUpdate = {
@@ -97,9 +88,7 @@ export function linkUpdate(
   )) {
     if (sequence > end) break;
     if (sequence <= positionIn(stored, names.name)) continue;
-    if (names.cause === "local" && !reader.readsLocal) continue;
-    const announcement = announcementOf(names);
-    if (announcement !== undefined && !isRecent(announcement, driver, node)) continue;
+    if (names.cause === "local") continue;
     for (const event of eventsOf(names, sequence)) {
       events.push(event);
       bytes += eventOverheadBytes + (event.kind === "key" ? event.key.length : 0);
@@ -107,34 +96,6 @@ export function linkUpdate(
     if (bytes >= bytesPerReadMax) return { sequence, events, gap };
   }
   return { sequence: Math.max(end, readThrough, links.floor) as Sequence, events, gap };
-}
-
-/**
- * What a stream begins with if a client failed over so recently that its values may still exist. A
- * new worker resumes after the announcement, and the client may have left without another one. The
- * event is soft, so that a worker which has read the announcement itself can ignore it.
- */
-export function recalledAnnouncements(
-  driver: ShardDriver,
-  { readsLocal }: LinkReader,
-  node: LinkSource,
-): InvalidationEvent[] {
-  const all = readsLocal ? [...driver.store.links.announcements] : [];
-  const recent = all.filter(([namespace, time]) => isRecent({ namespace, time }, driver, node));
-  const common = { kind: "key", key: utf8(announcementKey), soft: true, cause: "local" } as const;
-  // ⚑ link-recalls-announcement
-  return recent.map(([namespace]) => ({ namespace, sequence: driver.replica.acked(), ...common }));
-}
-
-/** Whether the values that the client has loaded may still exist. */
-function isRecent(
-  { namespace, time }: LinkAnnouncement,
-  { replica }: ShardDriver,
-  { state, clock }: LinkSource,
-): boolean {
-  const ttlMaxMs = state.namespaces.get(namespace)?.config.ttlMaxMs ?? 0;
-  // ⚑ link-forgets-old-announcements
-  return replica.shardTime(clock.now()) - time <= ttlMaxMs + unreadAnnouncementMs;
 }
 
 function lowestSequence(stored: StoredPosition | undefined): number {
@@ -159,8 +120,7 @@ function lostThrough(
 }
 
 function eventsOf(names: LinkInvalidation, sequence: Sequence): InvalidationEvent[] {
-  const { name, soft, keys, cause } = names;
-  const tags = isAnnouncement(names) ? [] : names.tags;
+  const { name, soft, keys, tags, cause } = names;
   const common = { namespace: name, sequence, soft, cause };
   // ⚑ link-outage-is-gap
   if (tags[0] === gapTag) return [{ kind: "namespace", gap: true, ...common }];

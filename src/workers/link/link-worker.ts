@@ -63,7 +63,6 @@ const namesSchema = z.object({
 const linkSchema = z.object({
   read: positionsSchema,
   backlog: z.array(namesSchema),
-  repeats: z.array(namesSchema).optional(),
 });
 
 const stateSchema: z.ZodType<WorkerState> = z.object({
@@ -171,13 +170,12 @@ export class LinkWorker implements AsyncDisposable {
     const { name } = settings;
     const target = new TargetCluster(settings, this.#cache);
     this.#connections.push(target);
-    const own = new TargetCluster({ ...settings, name: selfLink, wait: "in-sync" }, this.#cache);
     const positions = await openDatabasePositions(settings, database);
     this.#connections.push(positions);
     const counts = { delivered: 0, gaps: 0 };
     const replaces = state.clusterId === this.#cache.map.clusterId ? "" : state.clusterId;
-    const { read = {}, backlog = [], repeats } = state.links[name] ?? {};
-    const saved = replaces === "" ? { read, backlog, repeats } : { read: {}, backlog };
+    const { read = {}, backlog = [] } = state.links[name] ?? {};
+    const saved = { read: replaces === "" ? read : {}, backlog };
     const options = {
       name,
       saved,
@@ -196,7 +194,6 @@ export class LinkWorker implements AsyncDisposable {
           (error: unknown) => done(asError(error)),
         );
       },
-      repeat: (names, done) => void own.invalidate(names).catch(asError).then(done),
       heartbeat: (beat, done) => void target.heartbeat(beat).catch(asError).then(done),
       position: (done) => void positions.position().catch(asError).then(done),
       replayed: (replica, done) => void positions.replayed(replica).catch(asError).then(done),

@@ -10,7 +10,7 @@ import type { Batch, Names } from "../../core/changes/link/name-set.js";
 import type { LogPosition } from "../../core/changes/log-position.js";
 import { CacheError, type ErrorCode } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
-import { announcementKey, type Heartbeat, type HeartbeatReply } from "../../model/links.js";
+import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { NearShard } from "../../protocol/near/near-shard.js";
 import type { NearUpdate } from "../../protocol/near/near-table.js";
@@ -28,8 +28,6 @@ export type LinkPorts = {
   readonly source: FeedSource;
   /** Invalidates in the target with `local`, and waits at least for its in-sync replicas. */
   readonly invalidate: (names: Names, done: (result: Delivery | Error) => void) => void;
-  /** Repeats an invalidation in the source, in the same way. */
-  readonly repeat: LinkPorts["invalidate"];
   readonly heartbeat: (beat: Heartbeat, done: (reply: HeartbeatReply | Error) => void) => void;
   /** Reads the primary database's position. */
   readonly position: (done: (position: LogPosition | Error) => void) => void;
@@ -45,8 +43,6 @@ export type SavedLink = {
   readonly read: SavedPositions;
   /** Invalidations that were read but not yet confirmed by the target. */
   readonly backlog: readonly Names[];
-  /** Those that the source may still have to repeat for failed-over clients. */
-  readonly repeats?: readonly Names[] | undefined;
 };
 
 export type LinkOptions = LaneOptions & {
@@ -66,10 +62,9 @@ export type LinkState = {
 
 type Position = Pick<NearUpdate, "epoch" | "sequence"> & { readonly slots: SlotRange };
 
-/** Positions that count as delivered once each lane has confirmed this many invalidations. */
+/** Positions that count as delivered once the lane has confirmed this many invalidations. */
 type Checkpoint = {
   ticket: number;
-  failoverTicket: number;
   readonly positions: Map<ShardId, Position>;
   /** Those invalidations include all that the source had logged by this time. */
   completeAt?: number;
@@ -93,9 +88,6 @@ export class Link {
    * Retries the batches that the target has rejected, so that they do not block other namespaces.
    */
   readonly #rejected: Lane;
-  /** Repeats invalidations in the source, for the target's clients that have failed over to it. */
-  readonly #failoverLane: Lane | undefined;
-  readonly #lanes: readonly Lane[];
   readonly #feed: InvalidationFeed;
   readonly #delivered: ShardPositions;
   readonly #checkpoints: Checkpoint[] = [];
@@ -107,7 +99,6 @@ export class Link {
   #heartbeats: Heartbeats | undefined;
   #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
   #sparingGaps = 0;
-  #hasReadAnnouncement = false;
   readonly #skippedFlushes = new Map<string, number>();
   #isClosed = false;
 
@@ -118,11 +109,6 @@ export class Link {
     this.#ports = ports;
     this.#lane = new Lane(options);
     this.#rejected = new Lane({ replicas: 0, isSelf: false, bytesMax: options.bytesMax });
-    const hasLaggingClients = options.replicas > 0 && !options.isSelf;
-    this.#failoverLane = hasLaggingClients
-      ? new Lane({ ...options, isSelf: true, isForFailover: true })
-      : undefined;
-    this.#lanes = [this.#lane, this.#rejected, this.#failoverLane ?? []].flat();
     this.#lastSaved = saved;
     this.#delivered = new ShardPositions(source.map, {});
     this.#source = { clusterId: source.map().clusterId, ...options.source };
@@ -132,7 +118,6 @@ export class Link {
       link: name,
       linkClusterId: this.#source.clusterId,
       linkFromStart: this.#source.replaces === "",
-      linkReadsLocal: hasLaggingClients,
     };
     this.#feed = new InvalidationFeed({
       source,
@@ -152,8 +137,6 @@ export class Link {
     this.#checkSource();
     // ⚑ link-resumes-backlog
     for (const names of saved.backlog) this.#lane.add(names, this.#now());
-    // ⚑ link-resumes-repeats
-    for (const names of saved.repeats ?? []) this.#failoverLane?.add(names, this.#now());
     this.#scheduleWake(this.#lane.wakeAt);
   }
 
@@ -184,11 +167,7 @@ export class Link {
     if (read.isAheadOfMap) return this.#lastSaved;
     // ⚑ link-saves-backlog
     const backlog = [...this.#lane.unconfirmed(), ...this.#rejected.unconfirmed()];
-    this.#lastSaved = {
-      read: read.snapshot(),
-      backlog,
-      repeats: this.#failoverLane?.unconfirmed(),
-    };
+    this.#lastSaved = { read: read.snapshot(), backlog };
     return this.#lastSaved;
   }
 
@@ -201,38 +180,16 @@ export class Link {
   #backlog(): Pick<LinkState, "lagMs" | "pending"> {
     const now = this.#now();
     const silenceMs = this.#heartbeats?.silenceMs(now) ?? 0;
-    const lagMs = Math.ceil(Math.max(silenceMs, ...this.#lanes.map((lane) => lane.lagMs(now))));
-    const pending = this.#lane.size + this.#rejected.size;
-    // Both lanes hold mostly the same names.
-    return { lagMs, pending: Math.max(pending, this.#failoverLane?.size ?? 0) };
+    const lagMs = Math.ceil(Math.max(silenceMs, this.#lane.lagMs(now), this.#rejected.lagMs(now)));
+    return { lagMs, pending: this.#lane.size + this.#rejected.size };
   }
 
   /** Logs that are read late, as after a worker's start, are read in no particular order. */
   #checkSource(): void {
     const [now, completeAt] = [this.#now(), this.#feed.completeAt as Instant];
-    this.#failoverLane?.onComplete(completeAt);
     // ⚑ link-notices-late-source
     const since = now - completeAt > sourceLateMs ? completeAt : undefined;
-    for (const lane of [this.#lane, this.#failoverLane]) lane?.onSourceLate(since, now);
-  }
-
-  #add(names: Names, now: Instant): void {
-    this.#lane.add(names, now);
-    // ⚑ link-repeats-for-failover
-    this.#failoverLane?.add(names, now);
-  }
-
-  #addLocal(names: Names, now: Instant): void {
-    const isAnnouncement = names.kind === "keys" && names.names[0] === announcementKey;
-    if (!isAnnouncement) {
-      this.#failoverLane?.add(names, now);
-      return;
-    }
-    // Each new stream recalls the latest ones, as soft events.
-    // ⚑ link-ignores-known-announcement
-    if (names.soft && this.#hasReadAnnouncement) return;
-    this.#hasReadAnnouncement = true;
-    this.#failoverLane?.onAnnouncement(now);
+    this.#lane.onSourceLate(since, now);
   }
 
   #now(): Instant {
@@ -245,8 +202,7 @@ export class Link {
     for (const event of update.events) {
       const names = invalidationOf(event);
       if (names === undefined) continue;
-      if (event.cause === "local") this.#addLocal(names, now);
-      else this.#add(names, now);
+      this.#lane.add(names, now);
       if (names.kind === "gap") missed.push(names.namespace);
     }
     if (update.gap) this.#ports.onGap(missed);
@@ -264,15 +220,12 @@ export class Link {
   /** The checkpoint for everything that was read so far. */
   #checkpoint(): Checkpoint {
     const ticket = this.#lane.received;
-    const failoverTicket = this.#failoverLane?.received ?? 0;
     let last = this.#checkpoints.at(-1);
-    const isNew = last?.ticket !== ticket || last.failoverTicket !== failoverTicket;
-    if (last === undefined || (isNew && this.#checkpoints.length < checkpointsMax)) {
-      last = { ticket, failoverTicket, positions: new Map() };
+    if (last === undefined || (last.ticket !== ticket && this.#checkpoints.length < checkpointsMax)) {
+      last = { ticket, positions: new Map() };
       this.#checkpoints.push(last);
     }
     last.ticket = ticket;
-    last.failoverTicket = failoverTicket;
     return last;
   }
 
@@ -310,15 +263,13 @@ export class Link {
 
   #runReadyTasks(): void {
     if (this.#isClosed) return;
-    for (const lane of [this.#lane, this.#failoverLane ?? []].flat()) {
-      for (const task of lane.ready(this.#now())) this.#start(lane, task);
-    }
+    for (const task of this.#lane.ready(this.#now())) this.#start(task);
     for (const task of this.#rejected.ready(this.#now())) {
       if (task.kind === "send") this.#retry(task.batch);
     }
     if (this.#rejected.size === 0) this.#errors.delete("rejected");
     this.#confirm();
-    for (const { wakeAt } of this.#lanes) this.#scheduleWake(wakeAt);
+    for (const { wakeAt } of [this.#lane, this.#rejected]) this.#scheduleWake(wakeAt);
   }
 
   #send(batch: Batch, done: (error: Error | undefined) => void): void {
@@ -342,13 +293,6 @@ export class Link {
     });
   }
 
-  /** The source rejects only a namespace that is no longer linked, and so does not fail over. */
-  #repeat(batch: Batch, done: (result: true | Error) => void): void {
-    this.#ports.repeat(batch, (result) => {
-      done(result instanceof Error && !isRejection(result) ? result : true);
-    });
-  }
-
   #retry(batch: Batch): void {
     this.#send(batch, (error) => {
       this.#rejected.onSent(batch, error === undefined, this.#now());
@@ -357,11 +301,11 @@ export class Link {
     });
   }
 
-  #start(lane: Lane, task: LaneTask): void {
-    const isForFailover = lane === this.#failoverLane;
+  #start(task: LaneTask): void {
+    const lane = this.#lane;
     /** Records whether the task failed, gives its result to the lane, and continues. */
     const finish = <Result>(onResult: (result: Result | undefined, now: Instant) => void) => {
-      const subject = `${isForFailover} ${task.kind === "replayed" ? task.replica : task.kind}`;
+      const subject = task.kind === "replayed" ? String(task.replica) : task.kind;
       return (result: Result | Error): void => {
         if (result instanceof Error) this.#errors.set(subject, result.message);
         else this.#errors.delete(subject);
@@ -371,8 +315,7 @@ export class Link {
     };
     if (task.kind === "send") {
       const done = finish<true>((isConfirmed, now) => lane.onSent(task.batch, !!isConfirmed, now));
-      if (isForFailover) this.#repeat(task.batch, done);
-      else this.#deliver(task.batch, done);
+      this.#deliver(task.batch, done);
     } else if (task.kind === "position") {
       this.#ports.position(finish<LogPosition>((at, now) => lane.onPosition(at, now)));
     } else {
@@ -384,11 +327,8 @@ export class Link {
 
   #confirm(): void {
     const { confirmed } = this.#lane;
-    const repeated = this.#failoverLane?.confirmed ?? 0;
-    const isConfirmed = (one: Checkpoint | undefined): boolean =>
-      one !== undefined && one.ticket <= confirmed && one.failoverTicket <= repeated;
     const advanced = new Set<NearShard>();
-    while (isConfirmed(this.#checkpoints[0])) {
+    while ((this.#checkpoints[0]?.ticket ?? Number.POSITIVE_INFINITY) <= confirmed) {
       const { positions = [], completeAt } = this.#checkpoints.shift() ?? {};
       if (this.#heartbeats && completeAt !== undefined) this.#heartbeats.caughtUpAt = completeAt;
       for (const [id, position] of positions) {

@@ -105,14 +105,13 @@ export class TargetCluster {
   async #send({ namespace, kind, names, soft, write }: Names): Promise<Delivery> {
     const items = reloadableClient(this.#client.namespace(namespace));
     const gap = kind === "gap";
-    const ofWrite = write === "repeat";
-    const repeat = ofWrite || this.#client === this.#source;
+    const repeat = write === "repeat";
     const options: LinkInvalidateOptions = {
       soft,
       local: true,
       wait: this.#settings.wait,
       timeoutMs,
-      [linkFields]: { fromLink: true, gap, repeat, ofWrite },
+      [linkFields]: { fromLink: true, gap, repeat, ofWrite: repeat },
     };
     const delivery = gap ? await this.#gapDelivery(namespace) : "complete";
     if (gap || kind === "whole") {

@@ -1,8 +1,6 @@
 // What applications add to linked clusters besides plain loads and invalidations: pages that are
 // built from cached products, CDC, clients that have failed over, and values that are only written.
 
-import { announcementKey } from "../../../../src/model/links.js";
-import { FailoverMachine } from "../../../../src/sdk/failover/failover-machine.js";
 import type { Stage } from "../fixture/stage.js";
 import type { Announcement, LinkStage, Region } from "./link-stage.js";
 
@@ -44,8 +42,9 @@ export class LinkApplication {
   /** @param from the region whose database replicas the client reads */
   readPage(at: Region, product: string, from = at, done?: (hit: string | undefined) => void): void {
     this.#products.add(product);
-    this.#links.getOrLoad(at, pageOf(product), done ?? (() => undefined), (give) => {
-      this.#links.read(at, product, give, from);
+    this.#links.getOrLoad(at, pageOf(product), done ?? (() => undefined), {
+      load: (give) => this.#links.read(at, product, give, from),
+      hasFailedOver: from !== at,
     });
   }
 
@@ -63,15 +62,6 @@ export class LinkApplication {
       };
       follow();
     }
-  }
-
-  /** Returns a function that a failed-over client calls along with each request to a region. */
-  failOver(to: Region): () => void {
-    const machine = new FailoverMachine({ clusters: 2, ttlMaxMs: () => 0 });
-    return () => {
-      if (!machine.takeAnnouncement(1, "linked", this.#stage.now)) return;
-      this.#links.announce(to, announcementKey, { by: "key", local: true }, () => undefined);
-    };
   }
 
   /** Writes a key that nothing invalidates, and that no other region writes. */

@@ -1,9 +1,7 @@
-// Scenarios for the invalidations that links repeat (PROTOCOL §20): after a backlog, for
-// failed-over clients, and for writes.
+// Scenarios for the invalidations that links repeat (PROTOCOL §20), after a backlog and for
+// writes, and for the old rows that failed-over clients store instead.
 
 import { utf8 } from "../../../../src/base/bytes.js";
-import type { NodeId } from "../../../../src/model/ids.js";
-import type { SimNode } from "../../../world/sim/sim-node.js";
 import type { Directed } from "../directed.js";
 import type { Stage } from "../fixture/stage.js";
 import { LinkApplication, pageDelayMs } from "./link-application.js";
@@ -49,32 +47,6 @@ function reordering(stage: Stage, delay: Delay, replicas = 0): void {
   application.checkPages(target);
   stop();
   application.finish(exact);
-}
-
-/** A client of the second region fails over to the first, and loads a row that has just changed. */
-function failover(stage: Stage, change: (application: LinkApplication, at: Region) => void) {
-  const links = new LinkStage(stage, [{}, { replicas: 1 }]);
-  const [host, home] = [links.region(0), links.region(1)];
-  const application = new LinkApplication(stage, links);
-  stage.runFor(5000);
-  stall(home, true);
-  change(application, host);
-  stage.runFor(200);
-  links.read(host, "row", undefined, home);
-  stage.runFor(50);
-  return { links, host, home, application, announce: application.failOver(host) };
-}
-
-/** Deletes and writes a key while another region's replica lags, and requires the write to stay. */
-function requireNoRepeat(stage: Stage, links: LinkStage): void {
-  const source = links.region(0);
-  stall(links.region(1), true);
-  links.changed(source, "cart", { by: "delete" });
-  links.changed(source, "cart", { by: "set" });
-  links.heal();
-  links.settle();
-  const isKept = links.cache(source, "cart") === "written";
-  stage.demand(isKept, "I61", "a repeat that no client needs has removed a write");
 }
 
 export const linkRepeatScenarios: readonly Directed[] = [
@@ -132,114 +104,34 @@ export const linkRepeatScenarios: readonly Directed[] = [
   },
   {
     name: "link-failover-lag",
-    rule: "§20 a cluster repeats invalidations for the replicas of a client that failed over to it",
+    rule: "§20 an old row of a failed-over client expires soon, as do the pages built from it",
     script(stage) {
-      const { links, host, application, announce } = failover(stage, (app, at) => {
-        app.changeProduct(at, "row");
-      });
-      announce();
-      const isConfirmed = links.changed(host, "other", { by: "key", wait: "REGION" });
-      stage.demand(isConfirmed, "I52", "another region's replica delays a wait for this region");
-      application.finish(exact);
-      stage.demand(links.worker(host).requests < 50, "I52", "repeats are repeated in turn");
-    },
-  },
-  {
-    name: "link-failover-cdc",
-    rule: "§20 it repeats local invalidations too, even after a restart of the worker",
-    script(stage) {
-      const { links, host, application, announce } = failover(stage, (app) => {
-        app.changeByCdc("row");
-      });
-      links.worker(host).stop("graceful");
-      links.worker(host).start();
-      stage.runFor(600);
-      announce();
-      application.finish(exact);
-    },
-  },
-  {
-    name: "link-failover-late",
-    rule: "§20 it repeats them even if the announcement arrives after the replica's change",
-    script(stage) {
-      const { home, application, announce } = failover(stage, (app, at) => {
-        app.changeProduct(at, "row");
-      });
-      stall(home, false);
-      stage.runFor(1500);
-      announce();
+      const links = new LinkStage(stage, [{}, { replicas: 1 }]);
+      const [host, home] = [links.region(0), links.region(1)];
+      const application = new LinkApplication(stage, links);
+      stall(home, true);
+      application.changeProduct(host, "row");
+      stage.runFor(pageDelayMs + 200);
+      links.read(host, "row", undefined, home);
+      stage.runFor(400);
+      application.readPage(host, "row");
+      stage.runFor(400);
       application.finish(exact);
     },
   },
   {
     name: "link-no-failover",
-    rule: "§20 without a failed-over client, another region's replicas cost a cluster no value",
+    rule: "§20 another region's replicas cost a cluster no value",
     script(stage) {
-      const { links } = pair(stage, { replicas: 1 });
-      requireNoRepeat(stage, links);
+      const { links, source, target } = pair(stage, { replicas: 1 });
+      stall(target, true);
+      links.changed(source, "cart", { by: "delete" });
+      links.changed(source, "cart", { by: "set" });
+      links.heal();
+      links.settle();
+      const isKept = links.cache(source, "cart") === "written";
+      stage.demand(isKept, "I61", "a repeat that no client needs has removed a write");
       links.finish(exact);
-    },
-  },
-  {
-    name: "link-failover-ended",
-    rule: "§20 a new worker makes the repeats for a client that has left since its announcement",
-    script(stage) {
-      const links = new LinkStage(stage, [{}, { replicas: 1 }]);
-      const [host, home] = [links.region(0), links.region(1)];
-      const application = new LinkApplication(stage, links);
-      application.failOver(host)();
-      stage.runFor(1000);
-      stall(home, true);
-      application.changeProduct(host, "row");
-      stage.runFor(200);
-      links.read(host, "row", undefined, home);
-      stage.runFor(1000);
-      links.worker(host).destroy();
-      application.finish(exact);
-    },
-  },
-  {
-    name: "link-failover-unread",
-    rule: "§20 it does so even if the client came and left while no worker was running",
-    script(stage) {
-      const links = new LinkStage(stage, [{}, { replicas: 1 }]);
-      const [host, home] = [links.region(0), links.region(1)];
-      const application = new LinkApplication(stage, links);
-      links.worker(host).stop("killed");
-      stage.runFor(6000);
-      stall(home, true);
-      application.changeProduct(host, "row");
-      stage.runFor(200);
-      application.failOver(host)();
-      links.read(host, "row", undefined, home);
-      stage.runFor(200);
-      application.finish(exact);
-    },
-  },
-  {
-    name: "link-failover-long-ago",
-    rule: "§20 neither a new stream nor a new worker resumes the repeats for a client long gone",
-    script(stage) {
-      const links = new LinkStage(stage, [{}, { replicas: 1 }], { more: { ttl_max: "40s" } });
-      const host = links.region(0);
-      const { requests } = links.worker(host);
-      new LinkApplication(stage, links).failOver(host)();
-      stage.runFor(32_000);
-      const isQuiet = links.worker(host).requests === requests;
-      stage.demand(isQuiet, "I52", "an announcement alone has caused an invalidation");
-      for (const { id, backups } of stage.cluster.control.newest.shards) {
-        stage.handOver(id, stage.cluster.nodes.get(backups[0]?.node as NodeId) as SimNode);
-      }
-      stage.runFor(1000);
-      requireNoRepeat(stage, links);
-      links.worker(host).destroy();
-      links.configure(host, { link: "deletes", ttl_max: "1h", max_bytes: "1mb" }, "longer");
-      stage.runFor(6000);
-      // No worker reads this one while it is recent.
-      new LinkApplication(stage, links).failOver(host)();
-      stage.runFor(51_000);
-      links.worker(host).start();
-      requireNoRepeat(stage, links);
     },
   },
   {

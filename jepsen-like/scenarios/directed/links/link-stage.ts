@@ -4,6 +4,7 @@
 
 import { fromUtf8, utf8 } from "../../../../src/base/bytes.js";
 import type { DataRequest, GetReply } from "../../../../src/model/data-request.js";
+import { capped, hasCappedTag } from "../../../../src/sdk/failover/capped-values.js";
 import { missingForLiveness } from "../../../invariants/liveness.js";
 import { type LinkedRegion, LinkedWorld } from "../../../world/sim/link/linked-world.js";
 import { SimLinkWorker } from "../../../world/sim/link/sim-link-worker.js";
@@ -31,19 +32,23 @@ export type Announcement = {
   readonly local?: boolean;
 };
 
-/** Gives undefined if the load has failed. */
-type Loader = (give: (value: string | undefined) => void) => void;
+/** Gets undefined instead of a value after a miss or an error. */
+type OnValue = (value: string | undefined, isCapped?: boolean) => void;
+type Load = { readonly load: (give: OnValue) => void; readonly hasFailedOver: boolean };
 type Fill = {
   readonly key: string;
   readonly lease: NonNullable<GetReply["lease"]>;
   readonly value: string | undefined;
+  readonly isCapped: boolean;
 };
 
 const namespace = "linked";
 /** The value of an application's set, which is correct until the next change. */
 const written = "written";
-/** Ends a value that a failed-over client has loaded. */
+/** Ends a value that a failed-over client has loaded, or that was built from one. */
 const foreign = " from another region";
+/** For how long such a value may be old, with a margin for the drift of clocks. */
+const foreignMs = 10_500;
 const requestMs = 1500;
 const settleMsMax = 40_000;
 
@@ -58,6 +63,7 @@ export class LinkStage {
   /** Changes whose announcement is not yet acknowledged. */
   #unannounced = 0;
   #loads = 0;
+  #hasForeignValues = false;
 
   /** @param plans the first region is the stage's cluster, and has the primary database */
   constructor(
@@ -141,33 +147,38 @@ export class LinkStage {
    * Reads a row through the cache. Calls `done` as {@link getOrLoad} does.
    * @param from the region whose database replicas the client reads
    */
-  read(at: Region, key: string, done?: (hit: string | undefined) => void, from = at): void {
+  read(at: Region, key: string, done?: OnValue, from = at): void {
     const { database, random } = this.world;
     this.#keys.add(key);
     const promised = this.#promised.get(`${at.name} ${key}`) ?? 0;
-    const onEnd = (value: string | undefined): void => {
-      // Such a value stays until the replica that it came from has caught up.
-      const isExempt = value === undefined || value === written || value.endsWith(foreign);
+    const hasFailedOver = from !== at;
+    this.#hasForeignValues ||= hasFailedOver;
+    const onEnd: OnValue = (value, isCapped) => {
+      const isExempt = value === undefined || value === written || isForeign(value);
       const text = `${at.name} returns row ${value} of ${key} after a receipt for row ${promised}`;
       this.#stage.demand(isExempt || Number(value) >= promised, "I49", text);
-      done?.(value);
+      done?.(value, isCapped);
     };
-    this.getOrLoad(at, key, onEnd, (give) => {
+    const load = (give: OnValue): void => {
       const position = from.replicas.length === 0 ? undefined : random.pick(from.replicas).replayed;
-      give(`${database.read(key, position)}${from === at ? "" : foreign}`);
-    });
+      give(`${database.read(key, position)}${hasFailedOver ? foreign : ""}`);
+    };
+    this.getOrLoad(at, key, onEnd, { load, hasFailedOver });
   }
 
   /** Calls `done` with the cached value, or undefined after a load or an error. */
-  getOrLoad(at: Region, key: string, done: (hit: string | undefined) => void, load: Loader): void {
+  getOrLoad(at: Region, key: string, done: OnValue, { load, hasFailedOver }: Load): void {
     const terms = { lease: "if-miss", leaseMs: 1000, waitMs: 0, acceptStale: false } as const;
-    this.#request(at, { kind: "load", namespace, key: utf8(key), near: false, ...terms }, (end) => {
+    this.#request(at, { kind: "load", namespace, key: utf8(key), near: true, ...terms }, (end) => {
       const reply = end.kind === "reply" && end.reply.kind === "get" ? end.reply : undefined;
-      if (reply?.status === "HIT") return done(fromUtf8(reply.value));
+      if (reply?.status === "HIT") return done(fromUtf8(reply.value), hasCappedTag(reply.near?.tags ?? []));
       const lease = reply?.lease;
       if (lease === undefined) return done(undefined);
       this.#loads++;
-      return load((value) => this.#fill(at, { key, lease, value }, () => done(undefined)));
+      return load((value, hasCappedInput = false) => {
+        const isCapped = hasFailedOver || hasCappedInput;
+        this.#fill(at, { key, lease, value, isCapped }, () => done(undefined));
+      });
     });
   }
 
@@ -241,11 +252,19 @@ export class LinkStage {
     });
   }
 
-  /** Ends all faults. Then every region must converge (I50) and become idle (I52). */
+  /**
+   * Ends all faults. Then every region must converge (I50) and become idle (I52). Only the values
+   * of failed-over clients may stay old after the links have delivered, and only for a while.
+   */
   finish({ allowsGaps }: { readonly allowsGaps: boolean }): void {
     const stage = this.#stage;
     this.heal();
+    const expiredAt = stage.now + foreignMs;
     this.settle();
+    if (this.#hasForeignValues) {
+      for (const key of this.#keys) for (const one of this.regions) this.#checkFinal(one, key, true);
+      stage.runFor(Math.max(0, expiredAt - stage.now));
+    }
     const before = this.#requests();
     for (const region of this.regions) for (const key of this.#keys) this.#checkFinal(region, key);
     const loads = this.#loads;
@@ -261,8 +280,9 @@ export class LinkStage {
     }
   }
 
-  #checkFinal(region: Region, key: string): void {
+  #checkFinal(region: Region, key: string, exemptsForeign = false): void {
     const [value, row] = [this.cache(region, key), this.world.database.read(key)];
+    if (exemptsForeign && isForeign(value)) return;
     const text = `${region.name} keeps row ${value} of ${key}, which is now ${row}`;
     this.#stage.demand(value === written || Number.parseInt(value, 10) === row, "I50", text);
   }
@@ -308,13 +328,14 @@ export class LinkStage {
     this.world.send(at, { kind: "data", request, epoch: 0 }, requestMs, done);
   }
 
-  #fill(at: Region, { key, lease, value }: Fill, done: () => void): void {
+  #fill(at: Region, { key, lease, value, isCapped }: Fill, done: () => void): void {
     const { random, scheduler } = this.world;
     const loaded =
       value === undefined
         ? ({ kind: "failed" } as const)
         : ({ kind: "value", value: utf8(value) } as const);
-    const fill = { ...itemOf(key), kind: "fill", lease: lease.stamp, loaded } as const;
+    const item = isCapped ? cappedItemOf(key) : itemOf(key);
+    const fill = { ...item, kind: "fill", lease: lease.stamp, loaded } as const;
     const loadMs = random.chance(0.1) ? random.float() * 300 : 1;
     scheduler.after(loadMs, () => this.#request(at, fill, done));
   }
@@ -342,6 +363,16 @@ export class LinkStage {
       this.#promised.set(id, Math.max(row, this.#promised.get(id) ?? 0));
     }
   }
+}
+
+function isForeign(value: string): boolean {
+  return value.endsWith(foreign);
+}
+
+function cappedItemOf(key: string) {
+  const item = itemOf(key);
+  const { ttlMs, graceMs, tags } = capped({ ttlMs: 0, ...item }, undefined);
+  return { ...item, ttl: ttlMs, graceMs, tags };
 }
 
 function itemOf(key: string) {

@@ -150,12 +150,10 @@ function startApplication(stage: Stage, links: LinkStage, repeat: Repeat): LinkA
   const { random, home } = links.world;
   const application = new LinkApplication(stage, links);
   const [host, lagging] = [links.region(0), links.region(1)];
-  const announce = application.failOver(host);
   const failoverAt = stage.now + random.float() * 2 * faultsMs;
   repeat(15, (region) => {
     const hasFailedOver = region === lagging && stage.now >= failoverAt;
     const at = hasFailedOver ? host : region;
-    if (hasFailedOver) announce();
     if (random.chance(0.6)) application.readPage(at, random.pick(products), region);
     else links.read(at, random.pick([...keys, cdcKey]), undefined, region);
   });

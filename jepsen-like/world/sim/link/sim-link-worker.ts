@@ -153,11 +153,6 @@ export class SimLinkWorker {
         this.requests++;
         call<Delivery | Error>(target, (reply) => this.#deliver(target, names, reply), done);
       },
-      repeat: (names, done) => {
-        this.requests++;
-        const own = this.#region;
-        call<Delivery | Error>(own, (reply) => this.#deliver(own, names, reply), done);
-      },
       heartbeat: (beat, done) => {
         call<HeartbeatReply | Error>(
           target,
@@ -202,8 +197,7 @@ export class SimLinkWorker {
     }
     const keys = kind === "keys" ? names.map((name) => Buffer.from(name, "latin1")) : [];
     const tags = kind === "tags" ? names : [];
-    const repeat = sent.write === "repeat" ? "write-repeat" : target !== this.#region || "repeat";
-    const local = kind === "gap" ? kind : repeat;
+    const local = kind === "gap" ? kind : sent.write !== "repeat" || "write-repeat";
     const what = {
       namespace,
       keys,

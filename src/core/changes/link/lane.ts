@@ -7,7 +7,6 @@ import { pauseAfter } from "../../../base/backoff.js";
 import { after, distantFuture, distantPast, type Instant } from "../../../base/time.js";
 import type { LogPosition } from "../log-position.js";
 import { BacklogRepeats } from "./backlog-repeats.js";
-import { FailedOverClients } from "./failed-over-clients.js";
 import {
   type Arrival,
   asRepeat,
@@ -24,8 +23,6 @@ export type LaneOptions = {
   readonly replicas: number;
   /** Whether the target is the source, which needs nothing before its replicas have caught up. */
   readonly isSelf: boolean;
-  /** With `isSelf`: the replicas are another region's, and matter only after a failover. */
-  readonly isForFailover?: boolean;
   /** The memory limit of a set of names. Default: 32 MiB. */
   readonly bytesMax?: number | undefined;
 };
@@ -67,7 +64,6 @@ export class Lane {
   /** The batches in flight, oldest first. */
   readonly #inFlight = new Map<Batch, Request>();
   readonly #repeats: BacklogRepeats;
-  readonly #clients: FailedOverClients | undefined;
   readonly #gate: ReplicaGate | undefined;
   readonly #replicaPolls: readonly Poll[];
   #positionAt: Instant = distantPast;
@@ -81,10 +77,9 @@ export class Lane {
   /** The response time without a delay. It rises slowly, in case the route has changed. */
   #usualMs = Number.POSITIVE_INFINITY;
 
-  constructor({ replicas, isSelf, isForFailover, bytesMax = 32 * 1024 * 1024 }: LaneOptions) {
+  constructor({ replicas, isSelf, bytesMax = 32 * 1024 * 1024 }: LaneOptions) {
     this.#isSelf = isSelf;
     this.#repeats = new BacklogRepeats(bytesMax, () => this.#firstRequests().map(([one]) => one));
-    this.#clients = isForFailover ? new FailedOverClients(bytesMax) : undefined;
     this.#pending = new NameSet(bytesMax);
     this.#gate = replicas === 0 ? undefined : new ReplicaGate({ replicas, bytesMax });
     this.#replicaPolls = Array.from({ length: replicas }, () => {
@@ -125,7 +120,6 @@ export class Lane {
   }
 
   add(names: Names, now: Instant): void {
-    this.#clients?.onRead(now);
     // ⚑ link-sends-again
     const batch = { ...names, oldest: { ticket: ++this.#received, at: now } };
     // ⚑ link-replicas-gate
@@ -137,18 +131,6 @@ export class Lane {
   /** See {@link BacklogRepeats.onSourceLate}. */
   onSourceLate(since: Instant | undefined, now: Instant): void {
     this.#repeats.onSourceLate(since, now);
-  }
-
-  /** See {@link FailedOverClients.onComplete}. */
-  onComplete(completeAt: Instant): void {
-    this.#clients?.onComplete(completeAt);
-  }
-
-  /** Reports that a client has failed over to the source. */
-  onAnnouncement(now: Instant): void {
-    const batches = this.#clients?.onAnnouncement(now) ?? [];
-    if (batches.length > 0) this.#repeats.onBacklog(now);
-    for (const batch of batches) this.#pending.add(batch);
   }
 
   /** The tasks to start now. Call this after every input, and at {@link wakeAt}. */
@@ -233,10 +215,9 @@ export class Lane {
     poll.notBefore = after(now, position === undefined ? backoffMs.max : pollMs);
     if (position === undefined) return;
     const { batches = [], spanMs = 0 } = this.#gate?.release(replica, position) ?? {};
-    const needed = batches.filter((batch) => this.#clients?.needsRepeat(batch, now) ?? true);
     // ⚑ link-release-is-backlog
-    if (needed.length > 0 && spanMs > reorderMs) this.#repeats.onBacklog(now);
-    for (const batch of needed) this.#pending.addRepeat(batch);
+    if (batches.length > 0 && spanMs > reorderMs) this.#repeats.onBacklog(now);
+    for (const batch of batches) this.#pending.addRepeat(batch);
   }
 
   /** A failing target gets one request at a time. */
