@@ -1,4 +1,5 @@
-// Mutation tests for the invalidations that links repeat (PROTOCOL §20).
+// Mutation tests for the invalidations that links repeat, and for the rules that keep regions
+// consistent where links alone would not (PROTOCOL §20).
 
 import { alwaysFalse, type Change, dropped, replaced, valued } from "./change.js";
 import type { Mutant } from "./mutant.js";
@@ -69,6 +70,48 @@ const rows: Readonly<Record<string, Row>> = {
     "link-failover-lag",
     "a value that is built from a capped one is capped too",
   ],
+  "link-withholds-cdc": [
+    "link-forwards-cdc",
+    alwaysFalse,
+    "link-cdc-forwarded",
+    "a region without an origin worker gets the invalidations of CDC",
+  ],
+  "link-duplicates-cdc": [
+    "link-spares-cdc-target",
+    valued("link !== selfLink"),
+    "link-cdc-forwarded",
+    "a region with an origin worker does not",
+  ],
+  "link-always-logs-cdc": [
+    "link-logs-cdc-on-demand",
+    alwaysFalse,
+    "link-cdc-everywhere",
+    "they are logged only if a link needs them",
+  ],
+  "link-forwards-cdc-flush": [
+    "link-cdc-flush-is-gap",
+    valued("target.tags"),
+    "link-cdc-flush",
+    "the flush of an origin worker is forwarded as a gap",
+  ],
+  "link-trusts-retired-cdc": [
+    "link-retired-cdc-is-gap",
+    dropped,
+    "link-cdc-retired",
+    "a region whose CDC job is forgotten gets a gap",
+  ],
+  "link-confirms-one-way": [
+    "one-way-link-is-missing",
+    valued("[]"),
+    "test/workers/link/one-way-links.test.ts",
+    "a wait for all fails if the namespace is linked only towards this cluster",
+  ],
+  "wait-skips-absent-purger": [
+    "absent-purger-is-missing",
+    valued("[]"),
+    "test/workers/purge/absent-purger.test.ts",
+    "a wait for all fails while a registered purge worker is absent",
+  ],
   "link-repeat-drops-write": [
     "link-repeat-spares-writes",
     alwaysFalse,
@@ -85,7 +128,9 @@ const rows: Readonly<Record<string, Row>> = {
 
 export const linkRepeatMutants: readonly Mutant[] = Object.entries(rows).map(
   ([name, [at, change, proof, rule]]) => {
-    const killedBy = proof === laneTest ? { test: proof } : { scenarios: [proof], seedsMax: 8 };
+    const killedBy = proof.endsWith(".test.ts")
+      ? { test: proof }
+      : { scenarios: [proof], seedsMax: 8 };
     return { name, rule: `§20 ${rule}`, at, change, ...killedBy };
   },
 );

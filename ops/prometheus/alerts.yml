@@ -169,13 +169,6 @@ groups:
         annotations:
           summary: Write-behind has stopped, because another cluster has taken over the database
           runbook: If this cluster is the one to write, stop the writes to the other, and run `cachectl origin reclaim`.
-      - alert: HoldfastLinkWithoutOrigin
-        expr: max by (holdfast_cluster) (holdfast_health_warnings{kind="link_without_origin"}) > 0
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: A linked region has no origin worker, and may serve old rows
-          runbook: Find the link and the namespace with `cachectl health`, and start an origin worker in that region.
       - alert: HoldfastTokenExpiring
         expr: max by (holdfast_cluster) (holdfast_health_warnings{kind="token_expiring"}) > 0
         for: 5m
@@ -186,7 +179,7 @@ groups:
       - alert: HoldfastHealthWarning
         # Every kind without a rule of its own, such as a missing or failing origin worker, purger
         # or importer, stalled write-behind, an open circuit breaker or a stalled move.
-        expr: max by (holdfast_cluster, kind) (holdfast_health_warnings{kind!~"state_diverged|replica_diverged|checkpoint_deleted|namespace_full|origin_taken|link_without_origin|token_expiring|link_lagging"}) > 0
+        expr: max by (holdfast_cluster, kind) (holdfast_health_warnings{kind!~"state_diverged|replica_diverged|checkpoint_deleted|namespace_full|origin_taken|token_expiring|link_lagging"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -1,7 +1,7 @@
 // `holdfast/session`: a session store for express-session.
 
-import { notLoaded } from "../sdk/failover/cluster-marks.js";
 import type { EventEmitter } from "node:events";
+import { notLoaded } from "../sdk/failover/cluster-marks.js";
 import { CacheError, json, type Lookup, type NamespaceClient, type Ttl } from "../sdk/index.js";
 import { ttlOf } from "../sdk/item-fields.js";
 import type { OriginRules } from "../sdk/map/namespace-rules.js";

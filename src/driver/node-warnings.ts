@@ -14,7 +14,7 @@ const lifetimesMs = {
   replica_diverged: Number.POSITIVE_INFINITY,
   namespace_full: 60_000,
   origin_taken: 30_000,
-  link_without_origin: 5000,
+  link_one_way: checkedMs,
   token_expiring: 3_600_000,
   checkpoint_deleted: 3_600_000,
   disk_full: 12_000,

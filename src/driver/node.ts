@@ -43,6 +43,7 @@ import { VoterChanges } from "./raft/voter-changes.js";
 import { openProcess, type RegisteredProcess } from "./registered-process.js";
 import { bootstrapCommand, Registration } from "./registration.js";
 import { WarmRestart } from "./restart.js";
+import { CdcTargets } from "./shard/cdc-targets.js";
 import { OpenRounds } from "./shard/open-rounds.js";
 import type { ShardDriver } from "./shard/shard-driver.js";
 import type { ShardTable } from "./shard/shard-table.js";
@@ -62,6 +63,7 @@ export class NodeDriver {
   readonly upgrade: ClusterUpgrade;
   readonly hotKeys: HotKeys;
   readonly openRounds = new OpenRounds();
+  readonly cdcTargets = new CdcTargets(() => this.state.settings);
   readonly errors: InternalErrors;
   readonly warnings: NodeWarnings;
   readonly disk: DiskWatch;
@@ -653,6 +655,7 @@ export class NodeDriver {
       options: this.options,
       hotKeys: this.hotKeys,
       openRounds: this.openRounds,
+      cdcTargets: this.cdcTargets,
       errors: this.errors,
       warnings: this.warnings,
       disk: this.disk,

@@ -22,6 +22,7 @@ import type { NodeOptions } from "./node-options.js";
 import type { NodeWarnings } from "./node-warnings.js";
 import type { PeerCalls } from "./peer-calls.js";
 import { RegionWatch } from "./region-watch.js";
+import type { CdcTargets } from "./shard/cdc-targets.js";
 import { EpochRenewals } from "./shard/epoch-renewals.js";
 import { positionReports } from "./shard/leader-reports.js";
 import { LeaderRequests } from "./shard/leader-requests.js";
@@ -58,6 +59,7 @@ export type ProcessEnvironment = {
   readonly options: NodeOptions;
   readonly hotKeys: HotKeys;
   readonly openRounds: OpenRounds;
+  readonly cdcTargets: CdcTargets;
   readonly background: Background;
   readonly disk: DiskWatch;
   readonly clocks: VoterClocks;
@@ -108,6 +110,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     simulatedAge: options.simulatedAge,
     hotKeys,
     openRounds: node.openRounds,
+    cdcTargets: node.cdcTargets,
     transport,
     clock,
     timers,

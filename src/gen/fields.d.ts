@@ -109,6 +109,7 @@ export declare const InvalidateRequest_fromLink = 20;
 export declare const InvalidateRequest_gap = 21;
 export declare const InvalidateRequest_repeat = 22;
 export declare const InvalidateRequest_ofWrite = 23;
+export declare const InvalidateRequest_cdc = 24;
 export declare const InvalidateResponse_shards = 1;
 export declare const InvalidateResponse_appliedMs = 2;
 export declare const InvalidateResponse_mapVersion = 3;

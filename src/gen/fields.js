@@ -109,6 +109,7 @@ export const InvalidateRequest_fromLink = 20;
 export const InvalidateRequest_gap = 21;
 export const InvalidateRequest_repeat = 22;
 export const InvalidateRequest_ofWrite = 23;
+export const InvalidateRequest_cdc = 24;
 export const InvalidateResponse_shards = 1;
 export const InvalidateResponse_appliedMs = 2;
 export const InvalidateResponse_mapVersion = 3;

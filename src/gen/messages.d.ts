@@ -14705,6 +14705,12 @@ export namespace cache {
             ofWrite: boolean;
 
             /**
+             * With `local`: an origin worker has read the change from the database's log. Links forward it
+             * to the clusters that have no such worker for the namespace.
+             */
+            cdc: boolean;
+
+            /**
              * Creates a new InvalidateRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns InvalidateRequest instance
@@ -14787,6 +14793,12 @@ export namespace cache {
                  */
                 ofWrite?: (boolean|null)|undefined;
 
+                /**
+                 * With `local`: an origin worker has read the change from the database's log. Links forward it
+                 * to the clusters that have no such worker for the namespace.
+                 */
+                cdc?: (boolean|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -14829,7 +14841,7 @@ export namespace cache {
                 /** Every replica in the caller's region, and the link `self` for its database replicas. */
                 REGION = 3,
 
-                /** Every replica, connected near cache and linked cluster. */
+                /** Every replica, connected near cache, registered purge worker and linked cluster. */
                 ALL = 4
             }
 
@@ -15455,6 +15467,9 @@ export namespace cache {
             /** Whether the worker has invalidated the namespaces in `missed`. */
             flushed: boolean;
 
+            /** The namespaces that are linked in the source. Unset = unknown. */
+            forwarded?: (cache.v1.NamespaceNames|null)|undefined;
+
             /**
              * Creates a new LinkHeartbeatRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -15511,6 +15526,9 @@ export namespace cache {
                 /** Whether the worker has invalidated the namespaces in `missed`. */
                 flushed?: (boolean|null)|undefined;
 
+                /** The namespaces that are linked in the source. Unset = unknown. */
+                forwarded?: (cache.v1.NamespaceNames.$Properties|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -15546,6 +15564,9 @@ export namespace cache {
              * once the worker has invalidated these namespaces.
              */
             missed: string[];
+
+            /** The namespaces with a registered CDC job, which need no CDC invalidations from the source. */
+            followed: string[];
 
             /**
              * Creates a new LinkHeartbeatResponse instance using the specified properties.
@@ -15587,6 +15608,9 @@ export namespace cache {
                  * once the worker has invalidated these namespaces.
                  */
                 missed?: (string[]|null)|undefined;
+
+                /** The namespaces with a registered CDC job, which need no CDC invalidations from the source. */
+                followed?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -17029,6 +17053,12 @@ export namespace cache {
             ignoresKeys: boolean;
 
             /**
+             * First request only, with `never_lapses` and `ignores_keys`: the names of the purge jobs that the
+             * subscriber does. Empty = all of its user's.
+             */
+            purges: string[];
+
+            /**
              * First request only: the subscriber forwards invalidations to the linked cluster of this name,
              * and needs the role writer on all namespaces. It gets only the events that namespaces' `link`
              * settings select. A gap comes with an event for each namespace that it concerns.
@@ -17148,6 +17178,12 @@ export namespace cache {
                 ignoresKeys?: (boolean|null)|undefined;
 
                 /**
+                 * First request only, with `never_lapses` and `ignores_keys`: the names of the purge jobs that the
+                 * subscriber does. Empty = all of its user's.
+                 */
+                purges?: (string[]|null)|undefined;
+
+                /**
                  * First request only: the subscriber forwards invalidations to the linked cluster of this name,
                  * and needs the role writer on all namespaces. It gets only the events that namespaces' `link`
                  * settings select. A gap comes with an event for each namespace that it concerns.
@@ -17242,8 +17278,11 @@ export namespace cache {
              */
             skippedFlushes: { [k: string]: number };
 
-            /** Linked namespaces that an origin worker invalidates in the source, but none in the target. */
+            /** Ignored. */
             unfollowed: string[];
+
+            /** From the target's last LinkHeartbeatResponse. Unset = there was none yet. */
+            followed?: (cache.v1.NamespaceNames|null)|undefined;
 
             /**
              * Creates a new LinkReport instance using the specified properties.
@@ -17304,8 +17343,11 @@ export namespace cache {
                  */
                 skippedFlushes?: ({ [k: string]: number }|null)|undefined;
 
-                /** Linked namespaces that an origin worker invalidates in the source, but none in the target. */
+                /** Ignored. */
                 unfollowed?: (string[]|null)|undefined;
+
+                /** From the target's last LinkHeartbeatResponse. Unset = there was none yet. */
+                followed?: (cache.v1.NamespaceNames.$Properties|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -17313,6 +17355,71 @@ export namespace cache {
 
             /** Shape of a LinkReport. */
             type $Shape = cache.v1.LinkReport.$Properties;
+        }
+
+        /**
+         * Properties of a NamespaceNames.
+         * @deprecated Use cache.v1.NamespaceNames.$Properties instead.
+         */
+        interface INamespaceNames extends cache.v1.NamespaceNames.$Properties {
+        }
+
+        /** A list of namespaces that can be told from an absent one. */
+        class NamespaceNames {
+
+            /**
+             * Constructs a new NamespaceNames.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.NamespaceNames.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** NamespaceNames names. */
+            names: string[];
+
+            /**
+             * Creates a new NamespaceNames instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns NamespaceNames instance
+             */
+            static create(properties: cache.v1.NamespaceNames.$Shape): cache.v1.NamespaceNames & cache.v1.NamespaceNames.$Shape;
+            static create(properties?: cache.v1.NamespaceNames.$Properties): cache.v1.NamespaceNames;
+
+            /**
+             * Encodes the specified NamespaceNames message. Does not implicitly {@link cache.v1.NamespaceNames.verify|verify} messages.
+             * @param message NamespaceNames message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.NamespaceNames.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a NamespaceNames message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.NamespaceNames & cache.v1.NamespaceNames.$Shape} NamespaceNames
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.NamespaceNames & cache.v1.NamespaceNames.$Shape;
+        }
+
+        namespace NamespaceNames {
+
+            /** Properties of a NamespaceNames. */
+            interface $Properties {
+
+                /** NamespaceNames names */
+                names?: (string[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a NamespaceNames. */
+            type $Shape = cache.v1.NamespaceNames.$Properties;
         }
 
         /**
@@ -17479,7 +17586,7 @@ export namespace cache {
                 /** Only for links: it replaces unknown invalidations; see InvalidateRequest. */
                 gap: boolean;
 
-                /** Only for links: "write" if the key was written. */
+                /** Only for links: "write" if the key was written, "cdc" if an origin worker invalidated it. */
                 cause: string;
 
                 /** Event target. */
@@ -17547,7 +17654,7 @@ export namespace cache {
                     /** Only for links: it replaces unknown invalidations; see InvalidateRequest. */
                     gap?: (boolean|null)|undefined;
 
-                    /** Only for links: "write" if the key was written. */
+                    /** Only for links: "write" if the key was written, "cdc" if an origin worker invalidated it. */
                     cause?: (string|null)|undefined;
 
                     /** Event target */
@@ -18036,6 +18143,9 @@ export namespace cache {
             /** Why the worker cannot do the job, or is late with it; empty = no problem. */
             problem: string;
 
+            /** For purge: the namespaces whose invalidations it purges. Empty = all but `queries`. */
+            namespaces: string[];
+
             /**
              * Creates a new JobReport instance using the specified properties.
              * @param [properties] Properties to set
@@ -18079,6 +18189,9 @@ export namespace cache {
 
                 /** Why the worker cannot do the job, or is late with it; empty = no problem. */
                 problem?: (string|null)|undefined;
+
+                /** For purge: the namespaces whose invalidations it purges. Empty = all but `queries`. */
+                namespaces?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -21555,6 +21555,7 @@ export const cache = $root.cache = (() => {
             InvalidateRequest.prototype.gap = false;
             InvalidateRequest.prototype.repeat = false;
             InvalidateRequest.prototype.ofWrite = false;
+            InvalidateRequest.prototype.cdc = false;
 
             InvalidateRequest.create = function(properties) {
                 return new InvalidateRequest(properties);
@@ -21599,6 +21600,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(176).bool(message.repeat);
                 if (message.ofWrite != null && $Object.hasOwnProperty.call(message, "ofWrite") && message.ofWrite !== false)
                     writer.uint32(184).bool(message.ofWrite);
+                if (message.cdc != null && $Object.hasOwnProperty.call(message, "cdc") && message.cdc !== false)
+                    writer.uint32(192).bool(message.cdc);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -21752,6 +21755,15 @@ export const cache = $root.cache = (() => {
                                 message.ofWrite = value;
                             else
                                 delete message.ofWrite;
+                            continue;
+                        }
+                    case 24: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.cdc = value;
+                            else
+                                delete message.cdc;
                             continue;
                         }
                     }
@@ -22673,6 +22685,7 @@ export const cache = $root.cache = (() => {
             LinkHeartbeatRequest.prototype.caughtUpAfterMs = 0;
             LinkHeartbeatRequest.prototype.rejected = $util.emptyArray;
             LinkHeartbeatRequest.prototype.flushed = false;
+            LinkHeartbeatRequest.prototype.forwarded = null;
 
             LinkHeartbeatRequest.create = function(properties) {
                 return new LinkHeartbeatRequest(properties);
@@ -22703,6 +22716,8 @@ export const cache = $root.cache = (() => {
                         writer.uint32(58).string(message.rejected[i]);
                 if (message.flushed != null && $Object.hasOwnProperty.call(message, "flushed") && message.flushed !== false)
                     writer.uint32(64).bool(message.flushed);
+                if (message.forwarded != null && $Object.hasOwnProperty.call(message, "forwarded"))
+                    $root.cache.v1.NamespaceNames.encode(message.forwarded, writer.uint32(74).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22834,6 +22849,12 @@ export const cache = $root.cache = (() => {
                                 delete message.flushed;
                             continue;
                         }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.forwarded = $root.cache.v1.NamespaceNames.decode(reader, reader.size(), $undefined, _depth + 1, message.forwarded);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -22859,6 +22880,7 @@ export const cache = $root.cache = (() => {
             const LinkHeartbeatResponse = function (properties) {
                 this.clocks = {};
                 this.missed = [];
+                this.followed = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -22867,6 +22889,7 @@ export const cache = $root.cache = (() => {
 
             LinkHeartbeatResponse.prototype.clocks = $util.emptyObject;
             LinkHeartbeatResponse.prototype.missed = $util.emptyArray;
+            LinkHeartbeatResponse.prototype.followed = $util.emptyArray;
 
             LinkHeartbeatResponse.create = function(properties) {
                 return new LinkHeartbeatResponse(properties);
@@ -22885,6 +22908,9 @@ export const cache = $root.cache = (() => {
                 if (message.missed != null && message.missed.length)
                     for (let i = 0; i < message.missed.length; ++i)
                         writer.uint32(18).string(message.missed[i]);
+                if (message.followed != null && message.followed.length)
+                    for (let i = 0; i < message.followed.length; ++i)
+                        writer.uint32(26).string(message.followed[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22960,6 +22986,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.missed && message.missed.length))
                                 message.missed = [];
                             message.missed.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.followed && message.followed.length))
+                                message.followed = [];
+                            message.followed.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -24990,6 +25024,7 @@ export const cache = $root.cache = (() => {
                 this.namespaces = [];
                 this.positions = [];
                 this.unawaited = [];
+                this.purges = [];
                 this.addNamespaces = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
@@ -25006,6 +25041,7 @@ export const cache = $root.cache = (() => {
             SubscribeRequest.prototype.unawaited = $util.emptyArray;
             SubscribeRequest.prototype.neverLapses = false;
             SubscribeRequest.prototype.ignoresKeys = false;
+            SubscribeRequest.prototype.purges = $util.emptyArray;
             SubscribeRequest.prototype.link = "";
             SubscribeRequest.prototype.report = null;
             SubscribeRequest.prototype.linkClusterId = "";
@@ -25064,6 +25100,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(192).uint32(message.maxBacklog);
                 if (message.linkReadsLocal != null && $Object.hasOwnProperty.call(message, "linkReadsLocal") && message.linkReadsLocal !== false)
                     writer.uint32(200).bool(message.linkReadsLocal);
+                if (message.purges != null && message.purges.length)
+                    for (let i = 0; i < message.purges.length; ++i)
+                        writer.uint32(210).string(message.purges[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -25175,6 +25214,14 @@ export const cache = $root.cache = (() => {
                                 delete message.ignoresKeys;
                             continue;
                         }
+                    case 26: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.purges && message.purges.length))
+                                message.purges = [];
+                            message.purges.push(reader.stringVerify());
+                            continue;
+                        }
                     case 10: {
                             if (wireType !== 2)
                                 break;
@@ -25284,6 +25331,7 @@ export const cache = $root.cache = (() => {
             LinkReport.prototype.sparingGaps = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             LinkReport.prototype.skippedFlushes = $util.emptyObject;
             LinkReport.prototype.unfollowed = $util.emptyArray;
+            LinkReport.prototype.followed = null;
 
             LinkReport.create = function(properties) {
                 return new LinkReport(properties);
@@ -25316,6 +25364,8 @@ export const cache = $root.cache = (() => {
                 if (message.unfollowed != null && message.unfollowed.length)
                     for (let i = 0; i < message.unfollowed.length; ++i)
                         writer.uint32(66).string(message.unfollowed[i]);
+                if (message.followed != null && $Object.hasOwnProperty.call(message, "followed"))
+                    $root.cache.v1.NamespaceNames.encode(message.followed, writer.uint32(74).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -25445,6 +25495,12 @@ export const cache = $root.cache = (() => {
                             message.unfollowed.push(reader.stringVerify());
                             continue;
                         }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.followed = $root.cache.v1.NamespaceNames.decode(reader, reader.size(), $undefined, _depth + 1, message.followed);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -25463,6 +25519,93 @@ export const cache = $root.cache = (() => {
             };
 
             return LinkReport;
+        })();
+
+        v1.NamespaceNames = (function() {
+
+            const NamespaceNames = function (properties) {
+                this.names = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            NamespaceNames.prototype.names = $util.emptyArray;
+
+            NamespaceNames.create = function(properties) {
+                return new NamespaceNames(properties);
+            };
+
+            NamespaceNames.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.names != null && message.names.length)
+                    for (let i = 0; i < message.names.length; ++i)
+                        writer.uint32(10).string(message.names[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            NamespaceNames.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.NamespaceNames();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.names && message.names.length))
+                                message.names = [];
+                            message.names.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return NamespaceNames;
         })();
 
         v1.ShardNews = (function() {
@@ -26531,6 +26674,7 @@ export const cache = $root.cache = (() => {
         v1.JobReport = (function() {
 
             const JobReport = function (properties) {
+                this.namespaces = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -26541,6 +26685,7 @@ export const cache = $root.cache = (() => {
             JobReport.prototype.name = "";
             JobReport.prototype.active = false;
             JobReport.prototype.problem = "";
+            JobReport.prototype.namespaces = $util.emptyArray;
 
             JobReport.create = function(properties) {
                 return new JobReport(properties);
@@ -26561,6 +26706,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(24).bool(message.active);
                 if (message.problem != null && $Object.hasOwnProperty.call(message, "problem") && message.problem !== "")
                     writer.uint32(34).string(message.problem);
+                if (message.namespaces != null && message.namespaces.length)
+                    for (let i = 0; i < message.namespaces.length; ++i)
+                        writer.uint32(42).string(message.namespaces[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -26628,6 +26776,14 @@ export const cache = $root.cache = (() => {
                                 message.problem = value;
                             else
                                 delete message.problem;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.namespaces && message.namespaces.length))
+                                message.namespaces = [];
+                            message.namespaces.push(reader.stringVerify());
                             continue;
                         }
                     }

@@ -247,8 +247,11 @@ export const linkInvalidation = struct({
 export type LinkInvalidation = ValueOf<typeof linkInvalidation> & {
   readonly cause?: LinkCause | undefined;
 };
-/** A `write` has stored its keys. Only 1.0.0-rc.3 logs `local` entries, which readers skip. */
-export const linkCause = enumOf(["write", "local"]);
+/**
+ * A `write` has stored its keys, and `cdc` is only for clusters without an origin worker. Only
+ * 1.0.0-rc.3 logs `local` entries, which readers skip.
+ */
+export const linkCause = enumOf(["write", "local", "cdc"]);
 export type LinkCause = ValueOf<typeof linkCause>;
 
 /** Append new kinds: the log and messages encode each as its index. */

@@ -167,16 +167,18 @@ const writeFields = { writeConcern, identity: optional(identity) };
 /**
  * Whether an invalidation is withheld from linked clusters. The other values imply that it is:
  * - `gap` replaces invalidations that a link has missed, and spares unevictable items.
+ * - `repeat` means the same as true. Only 1.0.0-rc.3 sends it.
  * - `write-repeat` is the repeat of a write, which spares all but loaded values.
+ * - `cdc` comes from an origin worker, and does reach the linked clusters that have none.
  */
-export type Locality = boolean | "gap" | "write-repeat";
+export type Locality = boolean | "gap" | "repeat" | "write-repeat" | "cdc";
 
-/** Encoded like a flag. Only 1.0.0-rc.3 sends `repeat`. */
-const locality = encodedAs<Locality, "no" | "yes" | "repeat" | Exclude<Locality, boolean>>(
-  enumOf(["no", "yes", "gap", "repeat", "write-repeat"]),
+/** Encoded like a flag. */
+const locality = encodedAs<Locality, "no" | "yes" | Exclude<Locality, boolean>>(
+  enumOf(["no", "yes", "gap", "repeat", "write-repeat", "cdc"]),
   {
     to: (value) => (value === true ? "yes" : value || "no"),
-    from: (sent) => (sent === "no" ? false : sent === "yes" || sent === "repeat" || sent),
+    from: (sent) => (sent === "no" ? false : sent === "yes" || sent),
   },
 );
 const local = omittable(since(4, optional(locality), undefined), undefined);

@@ -1,12 +1,28 @@
 // Links forward invalidations between the clusters of different regions (PROTOCOL §20). This file
 // defines what the control state and the shards store about them, and when one counts as a problem.
 
-import { counter, flag, list, struct, text, type ValueOf } from "../base/schema.js";
+import {
+  counter,
+  flag,
+  list,
+  omittable,
+  optional,
+  since,
+  struct,
+  text,
+  type ValueOf,
+} from "../base/schema.js";
 import type { Sequence } from "./ids.js";
 import { formatDuration } from "./quantity.js";
 
 /** The maximum number of links in each direction. */
 export const linksMax = 64;
+
+/** The link from a cluster to itself, which waits for its own region's database replicas. */
+export const selfLink = "self";
+
+/** From this cluster version, links carry CDC, and targets store what their sources forward. */
+export const linkCoverageVersion = 11;
 
 /** The only tag of a link log entry that stands for unknown invalidations. No item has it. */
 export const gapTag = "";
@@ -19,6 +35,8 @@ export const incomingLink = struct({
   address: text(),
   /** The linked namespaces that its workers have had a role on; `*` means all. */
   namespaces: list(text()),
+  /** Those that are linked in the source, sorted; undefined means unknown. */
+  forwarded: omittable(since(11, optional(list(text())), undefined), undefined),
 });
 export type IncomingLink = ValueOf<typeof incomingLink>;
 
@@ -49,9 +67,14 @@ export type Heartbeat = {
   readonly caughtUpAfterMs: number;
   readonly rejected: readonly string[];
   readonly flushed: boolean;
+  readonly forwarded: readonly string[] | undefined;
 };
 
-export type HeartbeatReply = { readonly clocks: Clocks; readonly missed: readonly string[] };
+export type HeartbeatReply = {
+  readonly clocks: Clocks;
+  readonly missed: readonly string[];
+  readonly followed: readonly string[];
+};
 
 /** How far a link's target has confirmed a shard's link log. */
 export const linkPosition = struct({
@@ -121,9 +144,35 @@ export function missedFlushProblem(namespace: string): string {
   );
 }
 
-export function unfollowedProblem(link: string, namespace: string): string {
-  return (
-    `the target of the link to ${link} has no origin worker for namespace ${namespace}, so it ` +
-    "may serve old rows: links do not forward a worker's invalidations; start one in that region"
-  );
+type LinkState = {
+  readonly settings: { readonly links: string; readonly incomingLinks: readonly IncomingLink[] };
+  readonly namespaces: ReadonlyMap<string, { readonly config: { readonly link: string } }>;
+};
+
+/** The links that bring a namespace's invalidations here, if none of this cluster's leave it. */
+export function oneWayLinks(
+  { settings, namespaces }: LinkState,
+  namespace: string,
+): IncomingLink[] {
+  const { links, incomingLinks } = settings;
+  const link = namespaces.get(namespace)?.config.link;
+  const hasTargets = links !== "" && links !== selfLink;
+  if (link === undefined || (link !== "none" && hasTargets)) return [];
+  return incomingLinks.filter(({ forwarded }) => forwarded?.includes(namespace));
+}
+
+export function oneWayProblems(state: LinkState): string[] {
+  if (state.settings.incomingLinks.length === 0) return [];
+  return [...state.namespaces].flatMap(([namespace, { config }]) => {
+    const regions = oneWayLinks(state, namespace).map(incomingLinkName).join(", ");
+    if (regions === "") return [];
+    const remedy =
+      config.link === "none"
+        ? `run \`cachectl namespace set ${namespace} link=deletes ttl_max=1h\``
+        : "start `holdfast link` in this region";
+    return (
+      `namespace ${namespace} receives invalidations from ${regions} but forwards none, so old ` +
+      `values stay there, and invalidations that wait for all fail here: ${remedy}`
+    );
+  });
 }

@@ -126,9 +126,6 @@ export function excludedRegionsOf({ leftOut }: Pick<Settings, "leftOut">): strin
   return leftOut.split(",").filter(Boolean);
 }
 
-/** The link from a cluster to itself, which waits for its own region's database replicas. */
-export const selfLink = "self";
-
 export function linksOf({ links }: Pick<Settings, "links">): string[] {
   return links.split(",").filter(Boolean);
 }

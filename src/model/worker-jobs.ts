@@ -1,7 +1,16 @@
 // The jobs that workers do for a cluster. Health is judged by job and not by worker, since a
 // worker's name may change with each restart, and any worker may take over from another.
 
-import { enumOf, omittable, optional, struct, text, type ValueOf } from "../base/schema.js";
+import {
+  enumOf,
+  list,
+  omittable,
+  optional,
+  since,
+  struct,
+  text,
+  type ValueOf,
+} from "../base/schema.js";
 import { limits } from "./limits.js";
 
 /** The kinds that no setting implies. The cluster registers such a job once a worker reports it. */
@@ -27,11 +36,17 @@ export const registeredJob = struct({
   kind: enumOf(registeredKinds),
   name: text(),
   user: omittable(optional(text()), undefined),
+  /** For `purge`: the namespaces that it follows, sorted; undefined means all but `queries`. */
+  namespaces: omittable(since(11, optional(list(text())), undefined), undefined),
 });
 export type RegisteredJob = ValueOf<typeof registeredJob>;
 
 /** See JobReport in origin.proto. */
-export type JobReport = Job & { readonly active: boolean; readonly problem: string };
+export type JobReport = Job & {
+  readonly active: boolean;
+  readonly problem: string;
+  readonly namespaces?: string[];
+};
 
 export const registeredJobsMax: Readonly<Record<RegisteredKind, number>> = {
   cdc: limits.namespacesMax,
@@ -41,6 +56,15 @@ export const jobsPerUserMax = 64;
 
 export function isRegisteredKind(kind: string): kind is RegisteredKind {
   return registeredKinds.some((one) => one === kind);
+}
+
+/** The namespaces that have a registered CDC job. */
+export function cdcNamespaces({
+  jobs = [],
+}: {
+  readonly jobs?: readonly Job[] | undefined;
+}): string[] {
+  return jobs.flatMap(({ kind, name }) => (kind === "cdc" ? name : []));
 }
 
 export function jobKey({ kind, name, user = "" }: Job): string {

@@ -79,7 +79,7 @@ export const copyOnly: unique symbol = Symbol("copyOnly");
 /** The key of an internal option, for tags with {@link copyOnly}: the slots that still need it. */
 export const onlySlots: unique symbol = Symbol("onlySlots");
 
-/** The key of the request fields that only link workers set. */
+/** The key of the request fields that only workers set, and that concern links. */
 export const linkFields: unique symbol = Symbol("link");
 
 /**
@@ -99,9 +99,9 @@ export type SharedOptions = InvalidateOptions & {
 };
 
 export type LinkInvalidateOptions = InvalidateOptions & {
-  readonly [linkFields]?: { readonly fromLink: true } & Pick<
+  readonly [linkFields]?: Pick<
     cache.v1.InvalidateRequest.$Properties,
-    "gap" | "repeat" | "ofWrite"
+    "fromLink" | "gap" | "repeat" | "ofWrite" | "cdc"
   >;
 };
 

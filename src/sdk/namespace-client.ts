@@ -28,8 +28,8 @@ import { type LeaderOptions, Leadership } from "./coordination/leader.js";
 import { consumeRateLimit, type LimitOptions, type LimitResult } from "./coordination/limit.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./coordination/lock.js";
 import type { RequestSender } from "./coordination/request-sender.js";
-import { inBatches, readAll } from "./in-batches.js";
 import { cappedKeys, hasCappedTag } from "./failover/capped-values.js";
+import { inBatches, readAll } from "./in-batches.js";
 import { copyOnly, type InvalidateOptions, type InvalidateTargets } from "./invalidator.js";
 import {
   checkedArray,
@@ -570,13 +570,17 @@ export class NamespaceClient<Value> {
     const keep = mode === "session" || isQueued ? undefined : nearReader?.begin(key, slot);
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
     const extras = plan || keep ? { replicaRead: plan, keep, spreads } : undefined;
-    // A loader recognizes a capped value by its tags, which only the responses for near caches have.
+    // A loader recognizes a capped value by its tags, which only near cache reads return.
     const needsTags = currentLoader() !== undefined && this.rules?.link !== undefined;
     const near = keep !== undefined || isQueued !== undefined || needsTags;
     const baseFields = { namespace: this.#encodedName, item, key: copyKey(key), readMode: 0, near };
     const fields =
       plan === undefined ? baseFields : this.#readFields(baseFields, mode, slot, options);
-    const readReply = this.#trackingReply(slot, mode, near ? this.#tagsReply(fields.key, result) : result);
+    const readReply = this.#trackingReply(
+      slot,
+      mode,
+      near ? this.#tagsReply(fields.key, result) : result,
+    );
     const operation = new GetOperation(fields, this.#codec, readReply, extras, this.#hot);
     const onError = this.#seen === undefined ? reject : resetOnLoss(this.#seen, slot, reject);
     new OperationRun(this.#deps, operation, options, resolve, onError).on(this.#name, key).begin();

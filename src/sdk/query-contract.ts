@@ -2,8 +2,7 @@
 // tables and rows, and the cache items through which they communicate. One is the "board", in which
 // the worker publishes the tables that it tracks.
 
-/** The namespace of the results and of the boards. */
-export const queriesNamespace = "queries";
+export { queriesNamespace } from "../model/queries-namespace.js";
 
 /** How a key column's values are formatted as text. Only such columns yield per-row tags. */
 export type KeyKind = "number" | "text" | "uuid";

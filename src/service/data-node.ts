@@ -9,6 +9,7 @@ import type { Background } from "../driver/background.js";
 import type { NodeDriver } from "../driver/node.js";
 import type { NodeWarnings } from "../driver/node-warnings.js";
 import type { PeerCalls } from "../driver/peer-calls.js";
+import type { CdcTargets } from "../driver/shard/cdc-targets.js";
 import type { OpenRounds } from "../driver/shard/open-rounds.js";
 import type { ShardDriver } from "../driver/shard/shard-driver.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
@@ -35,9 +36,13 @@ export type DataNode = {
   readonly traced: Pick<TracedRequests, "log">;
   readonly calls: PeerCalls;
   readonly openRounds: OpenRounds;
+  readonly cdcTargets: CdcTargets;
   /** 32 random hexadecimal digits, new in every process. */
   readonly bootId: string;
-  readonly state: Pick<ControlState, "clusterId" | "history" | "namespaces" | "nodes" | "settings">;
+  readonly state: Pick<
+    ControlState,
+    "clusterId" | "clusterVersion" | "history" | "namespaces" | "nodes" | "settings" | "users"
+  >;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;
   /** The local replicas, if this process's lease is valid for `forMs` after `now`. */
@@ -81,6 +86,7 @@ export function dataNodeOf(node: NodeDriver): DataNode {
     traced: new TracedRequests(logger, clock),
     calls: node.calls,
     openRounds: node.openRounds,
+    cdcTargets: node.cdcTargets,
     bootId: node.bootId,
     get state() {
       return node.state;

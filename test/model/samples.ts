@@ -179,7 +179,7 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
       keys: fc.array(key(), { maxLength: 3 }),
       tags: fc.array(tag(), { maxLength: 3 }),
       retainedBytes: count(),
-      cause: fc.constantFrom("write" as const, "local" as const),
+      cause: fc.constantFrom("write" as const, "local" as const, "cdc" as const),
     }),
     fc.record({
       kind: kind("clean"),

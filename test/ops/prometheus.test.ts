@@ -71,7 +71,6 @@ it.skipIf(isPrometheusMissing)("has an alert for each kind of health warning", (
     replica_diverged: "HoldfastReplicaDiverged",
     namespace_full: "HoldfastNamespaceRejectsWrites",
     origin_taken: "HoldfastOriginTaken",
-    link_without_origin: "HoldfastLinkWithoutOrigin",
     checkpoint_deleted: "HoldfastCheckpointDeleted",
     token_expiring: "HoldfastTokenExpiring",
   };

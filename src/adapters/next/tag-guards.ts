@@ -5,7 +5,12 @@
 // evicted guard is simply rewritten.
 
 import { createHash } from "node:crypto";
-import { notLoaded, addClusterMark, clusterOf, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
+import {
+  addClusterMark,
+  clusterOf,
+  notLoaded,
+  stripClusterMark,
+} from "../../sdk/failover/cluster-marks.js";
 import type { ReloadableClient } from "../../sdk/reloadable-client.js";
 
 export type Items = ReloadableClient<unknown>;

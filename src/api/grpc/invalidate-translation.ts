@@ -56,8 +56,10 @@ export function parseInvalidation(
   };
 }
 
-function localityOf({ local, gap, repeat, ofWrite, keys }: cache.v1.InvalidateRequest): Locality {
+function localityOf(message: cache.v1.InvalidateRequest): Locality {
+  const { local, gap, cdc, repeat, ofWrite, keys } = message;
   if (gap) return "gap";
+  if (local && cdc) return "cdc";
   return local && repeat && ofWrite && keys.length > 0 ? "write-repeat" : local;
 }
 

@@ -3,6 +3,7 @@
 
 import { oneLine } from "../../base/one-line.js";
 import type { cache } from "../../gen/messages.js";
+import { namespaceProblem } from "../../model/argument-check.js";
 import { limits } from "../../model/limits.js";
 import { reservationTerm } from "../../model/relay.js";
 import { type JobKind, type JobReport, jobKinds } from "../../model/worker-jobs.js";
@@ -21,14 +22,21 @@ export function reportedJobs(
 ): JobReport[] {
   return worker.jobs
     .slice(0, jobsMax)
-    .flatMap(({ kind, name, active, problem }): JobReport | never[] => {
+    .flatMap(({ kind, name, active, problem, namespaces }): JobReport | never[] => {
       // A later release may have more kinds.
       if (!isJobKind(kind) || !(kind === "purge" ? permits("read") : permits("write", name)))
         return [];
       const cause = problem && oneLine(`worker ${worker.name}: ${problem}`);
       const owner = kind === "purge" ? user : undefined;
-      return { kind, name: oneLine(name, nameLengthMax), user: owner, active, problem: cause };
+      const job = { kind, name: jobName(name), user: owner, active, problem: cause };
+      if (kind !== "purge" || !namespaces?.length) return job;
+      const listed = namespaces.slice(0, limits.namespacesMax);
+      return { namespaces: listed.filter((one) => namespaceProblem(one) === undefined), ...job };
     });
+}
+
+export function jobName(reported: string): string {
+  return oneLine(reported, nameLengthMax);
 }
 
 function isJobKind(kind: string): kind is JobKind {

@@ -8,9 +8,10 @@ import { assertValid, countProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { linkNamePattern } from "../../model/cluster-settings.js";
 import { limits } from "../../model/limits.js";
+import type { Heartbeat } from "../../model/links.js";
 import type { IncomingLinks } from "../../service/link/incoming-links.js";
 import type { LinkProgress } from "../../service/link/link-progress.js";
-import { requestError } from "./request-fields.js";
+import { namespaceName, requestError } from "./request-fields.js";
 import { type CallContext, unary } from "./unary.js";
 
 /** Milliseconds after which the status of links omits an unresponsive node. */
@@ -49,10 +50,15 @@ export function linkHandlers(
         if (!incomingLinks.isAuthorized(writable)) {
           throw new CacheError("PERMISSION_DENIED", "a link needs the role writer in its target");
         }
-        checkHeartbeat(request);
-        incomingLinks.heartbeat(request, { by: caller.name, writable, deadline }, (result) => {
+        const beat = parseHeartbeat(request);
+        incomingLinks.heartbeat(beat, { by: caller.name, writable, deadline }, (result) => {
           if (result instanceof CacheError) reply.fail(result);
-          else reply.ok({ clocks: result.clocks, missed: [...result.missed] });
+          else
+            reply.ok({
+              clocks: result.clocks,
+              missed: [...result.missed],
+              followed: [...result.followed],
+            });
         });
       },
     ),
@@ -66,8 +72,9 @@ export function linkName(name: string): string {
   throw requestError(`invalid link name ${quoted}; use up to 40 of a-z 0-9 . _ -`);
 }
 
-function checkHeartbeat(request: cache.v1.LinkHeartbeatRequest): void {
-  const { clusterId, name, address, clocks, caughtUpAfterMs, rejected } = request;
+function parseHeartbeat(request: cache.v1.LinkHeartbeatRequest): Heartbeat {
+  const { clusterId, name, address, replaces, clocks, caughtUpAfterMs, rejected, flushed } =
+    request;
   if (!/^[0-9a-f]{8,64}$/.test(clusterId))
     throw requestError("cluster_id is not the id of a cluster");
   if (name !== "") linkName(name);
@@ -78,4 +85,9 @@ function checkHeartbeat(request: cache.v1.LinkHeartbeatRequest): void {
   if (![caughtUpAfterMs, ...times].every((ms) => Math.abs(ms) <= Number.MAX_SAFE_INTEGER)) {
     throw requestError("clocks and caught_up_after_ms must be times in milliseconds");
   }
+  const names = request.forwarded ? (request.forwarded.names ?? []) : undefined;
+  assertValid(countProblem("forwarded", names?.length ?? 0, limits.namespacesMax));
+  const forwarded = names?.map((one) => namespaceName(one));
+  const source = { clusterId, name, address, replaces, forwarded };
+  return { clocks, caughtUpAfterMs, rejected, flushed, ...source };
 }

@@ -9,6 +9,7 @@ import { invalidationServiceDefinition } from "../../gen/services.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import { epoch, sequence, shardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { registeredJobsMax } from "../../model/worker-jobs.js";
 import type {
   EventRun,
   InvalidationEvent,
@@ -28,6 +29,7 @@ import type {
 import type { Caller } from "../admission/guard.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
+import { jobName } from "./job-reports.js";
 import { checkRange, namespaceName, requestError } from "./request-fields.js";
 import type { CallContext } from "./unary.js";
 
@@ -126,7 +128,10 @@ export class SubscribeStreams {
     const readable = guard.view(caller, "read");
     const isPartial = namespaces === undefined || refusal !== undefined;
     const user = readable && isPartial ? { name: caller.name ?? "", readable } : undefined;
-    return { ...subscriber, user, namespaces: intersection(readable, namespaces) };
+    const isPurger = subscriber.neverLapses && subscriber.ignoresKeys;
+    const names = new Set(request.purges.slice(0, registeredJobsMax.purge).map(jobName));
+    const purges = isPurger ? { user: caller.name, names } : undefined;
+    return { ...subscriber, user, purges, namespaces: intersection(readable, namespaces) };
   }
 
   /** Closes all streams. Their clients resume on other nodes. */
@@ -192,7 +197,7 @@ function applyRequest(subscription: SubscriptionHandle, request: cache.v1.Subscr
     subscription.report({
       sparingGaps,
       skippedFlushes: message.skippedFlushes,
-      unfollowed: message.unfollowed,
+      followed: message.followed ? (message.followed.names ?? []) : undefined,
       lagMs,
       pending,
       error: error.slice(0, errorLengthMax),

@@ -19,6 +19,7 @@ import { namespaceTagOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
 import { slotCount } from "../../model/slot.js";
+import type { CdcTargets } from "./cdc-targets.js";
 
 type LinkedNamespace = {
   readonly id: NamespaceId;
@@ -65,11 +66,16 @@ export function linkedNamespaces(namespaces: ControlState["namespaces"]): Linked
 
 export class LinkRecords {
   readonly #store: Pick<ShardStore, "configOf" | "resolve" | "links">;
+  readonly #cdc: Pick<CdcTargets, "isNeeded">;
   #linked: LinkedNamespaces = new Map();
   #retainedBytes = retainedBytesMin;
 
-  constructor(store: Pick<ShardStore, "configOf" | "resolve" | "links">) {
+  constructor(
+    store: Pick<ShardStore, "configOf" | "resolve" | "links">,
+    cdc: Pick<CdcTargets, "isNeeded">,
+  ) {
     this.#store = store;
+    this.#cdc = cdc;
   }
 
   /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
@@ -87,15 +93,10 @@ export class LinkRecords {
    * The records, preceded by their link records: a replica that has a change then also has the
    * invalidation for it.
    */
-  prependTo(
-    records: readonly DataRecord[],
-    cause?: WriteCause,
-  ): readonly DataRecord[] {
+  prependTo(records: readonly DataRecord[], cause?: WriteCause): readonly DataRecord[] {
     if (this.#linked.size === 0) return records;
     const targets =
-      cause === undefined
-        ? this.#targetsOfRecords(records)
-        : this.#targetsOfWrite(cause, records);
+      cause === undefined ? this.#targetsOfRecords(records) : this.#targetsOfWrite(cause, records);
     if (targets.length === 0) return records;
     const all = [...this.#recordsOf(targets), ...records];
     // From this record on, the link log tracks the namespaces of the entries that it drops.
@@ -112,12 +113,19 @@ export class LinkRecords {
     return this.#recordsOf(namespaces.flatMap((id) => this.#targets(id, gap)));
   }
 
+  /** Flushes a linked namespace in the clusters that depend on this one's CDC. */
+  forCdcGap(namespace: NamespaceId): readonly LinkRecord[] {
+    return this.#recordsOf(this.#targets(namespace, { tags: [gapTag], cause: "cdc" }));
+  }
+
   #targetsOfWrite(
     { request, recreated = [], emptied }: WriteCause,
     records: readonly DataRecord[],
   ): LinkInvalidation[] {
     const id = this.#store.resolve(request.namespace)?.id;
     if (id === undefined || !this.#linked.has(id)) return [];
+    // ⚑ link-forwards-cdc
+    if ("local" in request && request.local === "cdc") return this.#targetsOfCdc(request, records);
     // ⚑ link-no-echo
     if ("local" in request && request.local) return [];
     if (
@@ -136,6 +144,20 @@ export class LinkRecords {
     const sendsRecreated = this.#linked.get(id)?.mode === "deletes" && recreated.length > 0;
     const deleted = sendsRecreated ? this.#targets(id, { keys: recreated }) : [];
     return [...deleted, ...this.#targetsOfRecords(records, emptied)];
+  }
+
+  #targetsOfCdc(
+    { namespace }: MutationRequest,
+    records: readonly DataRecord[],
+  ): LinkInvalidation[] {
+    // ⚑ link-logs-cdc-on-demand
+    if (!this.#cdc.isNeeded(namespace)) return [];
+    return this.#targetsOfRecords(records).map((target) => {
+      // `only_copies` was declared for this cluster alone, and a gap spares unevictable items.
+      // ⚑ link-cdc-flush-is-gap
+      const tags = isNamespaceWide(target) ? [gapTag] : target.tags;
+      return { ...target, tags, cause: "cdc" };
+    });
   }
 
   #targetsOfRecords(

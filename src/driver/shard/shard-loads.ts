@@ -26,11 +26,11 @@ import type {
   StoreReads,
   StoreWrites,
 } from "../../model/shard-store.js";
-import { nearTerms } from "./near-cache-leases.js";
 import { slotOf } from "../../model/slot.js";
 import type { DerivedFills } from "./derived-fills.js";
 import { LeaseRenewals, leaseRenewalVersion } from "./lease-renewals.js";
 import type { LoadWaiters } from "./load-waiters.js";
+import { nearTerms } from "./near-cache-leases.js";
 import type { LoadEnds } from "./permit-release.js";
 import { type PermitOutcome, type PermitWait, PermitWaits } from "./permit-waits.js";
 import { primaryChangedError, unknownNamespace } from "./refusals.js";

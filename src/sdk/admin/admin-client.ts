@@ -509,7 +509,8 @@ export class AdminClient {
    * @internal
    */
   linkHeartbeat(heartbeat: Heartbeat, options: AdminOptions): Promise<HeartbeatReply> {
-    const request = { ...heartbeat, rejected: [...heartbeat.rejected] };
+    const forwarded = heartbeat.forwarded ? { names: [...heartbeat.forwarded] } : null;
+    const request = { ...heartbeat, forwarded, rejected: [...heartbeat.rejected] };
     return this.#calls.callWithRetry(invalidationServiceDefinition.linkHeartbeat, request, options);
   }
 

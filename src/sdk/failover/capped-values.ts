@@ -58,9 +58,14 @@ class CappedKeys {
 
   has(id: string, now: number): boolean {
     if (this.#recent.size === 0) return false;
-    if (now - this.#newestAt > capMs) [this.#older, this.#recent] = [new Map(), new Map()];
+    if (now - this.#newestAt > capMs) this.clear();
     const at = this.#recent.get(id) ?? this.#older.get(id);
     return at !== undefined && now - at <= capMs;
+  }
+
+  clear(): void {
+    this.#recent.clear();
+    this.#older.clear();
   }
 }
 

@@ -69,8 +69,9 @@ export function translateOptions(
 }
 
 function isLoaded(options: SetOptions): boolean {
-  const { loadStamp } = options;
-  return Boolean(loadStamp) && loadStamp !== unconditionalStamp && !(notLoaded in options);
+  // `keep` updates the item in place, and asks for its TTL and tags to stay.
+  const { loadStamp, keep } = options;
+  return Boolean(loadStamp) && !keep && loadStamp !== unconditionalStamp && !(notLoaded in options);
 }
 
 /** Whether a set has changed its key although it fails with this error. */

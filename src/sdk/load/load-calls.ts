@@ -18,8 +18,8 @@ import type { RunParts } from "../call/run-parts.js";
 import { type CallOptions, noOptions } from "../call-options.js";
 import type { Codec } from "../codec.js";
 import { capped, cappedKeys, type Lifetime } from "../failover/capped-values.js";
-import type { NamespaceRules } from "../map/namespace-rules.js";
 import { copyKey, type Key, keyBytes, type Ttl, ttlFields } from "../item-fields.js";
+import type { NamespaceRules } from "../map/namespace-rules.js";
 import type { HotNamespace } from "../near/hot-keys.js";
 import type { NearStoreCallback } from "../near/near-reader.js";
 import { isUnstorable, withOldValueOutcome } from "../unusable-values.js";
@@ -88,7 +88,9 @@ export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & {
 export type FillOutcome = "stored" | "suspect" | "skipped";
 
 type Ttls = { readonly ttlMs: number; readonly graceMs: number | undefined };
-type Loaded<Value> = LoaderResult<Value> & { readonly inputs: Pick<LoaderInputs, "state" | "hasCappedValue"> };
+type Loaded<Value> = LoaderResult<Value> & {
+  readonly inputs: Pick<LoaderInputs, "state" | "hasCappedValue">;
+};
 
 /** @throws {CacheError} when the key is invalid */
 export function loadQueryOf<Value>(

@@ -10,6 +10,7 @@ import {
 import type { MoveRecord } from "../../core/control/state/operation.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { Warning } from "../../driver/node-warnings.js";
+import { oneWayProblems } from "../../model/links.js";
 import { sameMember } from "../../model/shard-map.js";
 import type { AdminService } from "../admin/admin-service.js";
 import type { Flushes } from "../origin/flushes.js";
@@ -57,6 +58,7 @@ export class HealthWatch {
     if (node.leader === node.self) {
       found.push(...lostData(state, options.ports.clock.wall()), ...starvedNodes(state));
       found.push(...this.#awaitedImports(), ...ofJobs, ...ofSteps);
+      for (const text of oneWayProblems(state)) found.push({ kind: "link_one_way", text });
       this.#updateRegistrations(now);
     }
     found.push(

@@ -5,6 +5,7 @@ import type { Duration, Instant } from "../../base/time.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import type { Warning } from "../../driver/node-warnings.js";
 import { isImporting } from "../../model/import-losses.js";
+import { limits } from "../../model/limits.js";
 import {
   isRegisteredKind,
   type Job,
@@ -16,7 +17,7 @@ import {
 import { ConditionAges } from "./condition-ages.js";
 import { absentWorkerText, failingWorkerText, type JobGroup } from "./job-texts.js";
 
-type State = Pick<ControlState, "namespaces" | "settings">;
+type State = Pick<ControlState, "clusterVersion" | "namespaces" | "settings">;
 
 /** A frozen worker, or one whose machine has died, leaves its connection open. */
 const reportValidMs: Duration = 5000;
@@ -26,6 +27,9 @@ const absentMs: Duration = 30_000;
 const failingMs: Duration = 15_000;
 /** A restarted worker reports no problem until it has tried its job. */
 const inheritedMs: Duration = 10_000;
+
+/** From this cluster version, a purge job is registered with its namespaces. */
+const purgeScopeVersion = 11;
 
 export class JobWatch {
   /** By connection. */
@@ -52,13 +56,22 @@ export class JobWatch {
     }
   }
 
-  /** The reported jobs that the cluster has yet to register, and has room for. */
-  unregistered({ namespaces, settings }: State, now: Instant): RegisteredJob[] {
+  /** The reported jobs that the cluster has yet to register and has room for, or that changed. */
+  unregistered({ clusterVersion, namespaces, settings }: State, now: Instant): RegisteredJob[] {
     const { jobs: known = [] } = settings;
-    const reported = this.#reportedJobs(now)
-      .flatMap(({ kind, name, user }) => (isRegisteredKind(kind) ? { kind, name, user } : []))
-      .filter(({ kind, name }) => kind !== "cdc" || namespaces.has(name));
-    return withinLimits([...known, ...reported]).slice(known.length);
+    const reports = this.#reportedJobs(now);
+    const reported = withinLimits(reports).flatMap((job): RegisteredJob | never[] => {
+      const { kind, name, user } = job;
+      if (!isRegisteredKind(kind) || (kind === "cdc" && !namespaces.has(name))) return [];
+      const isScoped = kind === "purge" && clusterVersion >= purgeScopeVersion;
+      const scope = isScoped ? purgedNamespaces(job, reports) : undefined;
+      return { kind, name, user, ...(scope && { namespaces: scope }) };
+    });
+    const scopes = new Map(known.map((job) => [jobKey(job), job.namespaces?.join()]));
+    const changed = reported.filter(
+      (job) => scopes.has(jobKey(job)) && scopes.get(jobKey(job)) !== job.namespaces?.join(),
+    );
+    return [...changed, ...withinLimits([...known, ...reported]).slice(known.length)];
   }
 
   check(state: State, now: Instant, elapsedMs: Duration): Warning[] {
@@ -99,6 +112,14 @@ export class JobWatch {
     const registered = jobs.filter(({ kind, name }) => kind !== "cdc" || namespaces.has(name));
     return [...this.#configured.jobs, ...registered];
   }
+}
+
+/** The namespaces that any worker of a purge job follows; undefined means all. */
+function purgedNamespaces(job: Job, reports: readonly JobReport[]): string[] | undefined {
+  const workers = reports.filter((one) => one.kind === "purge" && jobKey(one) === jobKey(job));
+  if (workers.some(({ namespaces }) => namespaces === undefined)) return undefined;
+  const names = new Set(workers.flatMap(({ namespaces = [] }) => namespaces));
+  return [...names].sort().slice(0, limits.namespacesMax);
 }
 
 function configuredJobs(namespaces: State["namespaces"]): Job[] {

@@ -4,10 +4,12 @@ import { after, type Instant } from "../../base/time.js";
 import { holdsItems, memberOf } from "../../core/control/state/registry.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { NodeId, Sequence, ShardId } from "../../model/ids.js";
-import { linksOf, selfLink } from "../../model/settings.js";
+import { selfLink } from "../../model/links.js";
+import { linksOf } from "../../model/settings.js";
 import { followersOf, hasMember, type Member, sameMember } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import type { LinkProgress } from "../link/link-progress.js";
+import { absentRecipients } from "./absent-recipients.js";
 import {
   type DeliveryReport,
   type DeliveryRequest,
@@ -62,7 +64,7 @@ export class DeliveryObserver {
     done: (report: DeliveryReport) => void,
   ): void {
     const listeners = request.region === undefined ? this.#listeners(request) : [];
-    const observation = new Observation(this.#node, this.#subscriptions.links, request, {
+    const observation = new Observation(this.#node, this.#subscriptions, request, {
       deadline,
       done,
     });
@@ -126,6 +128,9 @@ class Observation {
   readonly #shards: readonly ObservedShard[];
   /** Whether all replicas are awaited, including partitioned ones. */
   readonly #awaitsAll: boolean;
+  readonly #findAbsent: () => readonly string[];
+  /** One that returns is only awaited by the next request, which the caller then sends. */
+  readonly #absent: readonly string[];
   #nearCaches: NearAcks | undefined;
   readonly #completion: {
     readonly deadline: Instant;
@@ -134,13 +139,15 @@ class Observation {
 
   constructor(
     node: DataNode,
-    links: LinkProgress,
+    subscriptions: Subscriptions,
     request: DeliveryRequest,
     completion: { readonly deadline: Instant; readonly done: (report: DeliveryReport) => void },
   ) {
     this.isAwaited = request.isAwaited;
     this.#node = node;
-    this.#links = links;
+    this.#links = subscriptions.links;
+    this.#findAbsent = () => absentRecipients(node, subscriptions, request);
+    this.#absent = this.#findAbsent();
     this.#namespace = request.namespace ?? "";
     this.#isFlush = request.isFlush === true;
     this.#startedAt = node.clock.now();
@@ -174,6 +181,7 @@ class Observation {
       pending += this.#countPendingLinks(observed);
     }
     pending += this.#nearCaches?.pendingAt(now) ?? 0;
+    if (pending === 0 && this.#absent.length > 0) pending = this.#findAbsent().length;
     if (pending > 0 && !isFinal && now < this.#completion.deadline) return false;
     this.#completion.done(this.#buildReport());
     return true;
@@ -217,6 +225,7 @@ class Observation {
             .filter(({ member, ms }) => ms !== undefined || !this.#isExempt(member))
             .map(({ member, ms }) => ({ name: member.node as string, ms })),
           ...links.map(({ name, ms }) => ({ name: `link ${name}`, ms })),
+          ...this.#absent.map((name) => ({ name, ms: undefined })),
         ],
       }));
     return { shards, nearCaches: this.#nearCaches?.finish() ?? [] };

@@ -53,13 +53,15 @@ export const closedRounds = message(roundIds);
 const wireRequest = struct({
   namespace: text(),
   tags: list(text()),
-  /** Bit 0 = soft, 1 = local, 2 = gap, 3 = skip, 4 = barrier, 5 = reloadable only, 6 = unused. */
+  /** From bit 0: soft, local, gap, skip, barrier, reloadable only, repeat, CDC. */
   flags: bits8,
   wait: enumOf(["PRIMARY", "IN_SYNC"]),
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
   round: optional(invalidationRound),
   closed: roundIds,
 });
+
+const localityBits: Readonly<Record<string, number>> = { gap: 4, repeat: 64, cdc: 128 };
 
 const fanOutRequest = encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wireRequest, {
   to({
@@ -71,13 +73,13 @@ const fanOutRequest = encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wire
   }) {
     const skips = maySkip ? 8 | (isBarrier ? 16 : 0) : 0;
     const mode = (soft ? 1 : 0) | (copyOnly ? 32 : 0);
-    const scope = (local ? 2 : 0) | (local === "gap" ? 4 : 0);
+    const scope = local ? 2 | (localityBits[String(local)] ?? 0) : 0;
     const flags = mode | scope | skips;
     return { namespace, tags, flags, wait, parts, round, closed };
   },
   from({ parts, flags, namespace, tags, wait, round, closed }) {
     const plain = { kind: "invalidate", namespace, tags, wait, soft: (flags & 1) !== 0 } as const;
-    const local = flags & 4 ? "gap" : true;
+    const local = flags & 4 ? "gap" : flags & 64 ? "repeat" : flags & 128 ? "cdc" : true;
     const scoped: SharedRequest = flags & 2 ? { local, ...plain } : plain;
     const request = flags & 32 ? { copyOnly: true, ...scoped } : scoped;
     const maySkip = (flags & 8) !== 0;

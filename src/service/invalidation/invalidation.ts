@@ -7,6 +7,7 @@ import { countProblem, type Problem, tagsProblem } from "../../model/argument-ch
 import { CacheError } from "../../model/cache-error.js";
 import type { InvalidateShardRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
+import { linkCoverageVersion } from "../../model/links.js";
 import type { ShardMap, SlotRange } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { TraceContext } from "../../model/trace-context.js";
@@ -211,7 +212,7 @@ export class InvalidationService {
       respond({ ok: false, error: new CacheError("NO_PRIMARY", "the cluster has no shards yet") });
     } else {
       const wait = invalidation.wait === "PRIMARY" ? "PRIMARY" : "IN_SYNC";
-      const links = scopeOf(invalidation);
+      const links = this.#scopeOf(invalidation);
       const scope = copyOnly ? { copyOnly, ...links } : links;
       const requests = (namespaces ?? [namespace]).map(
         (name) => ({ kind: "invalidate", namespace: name, tags, wait, soft, ...scope }) as const,
@@ -252,7 +253,7 @@ export class InvalidationService {
   ): void {
     const { namespace, keys, soft, copyOnly, sender } = invalidation;
     const options = { mayForward: true, epoch: 0, sender, ...waitOptionsOf(invalidation) };
-    const scope = scopeOf(invalidation);
+    const scope = this.#scopeOf(invalidation);
     const parts: ReceiptPart[] = [];
     const kept: Uint8Array[] = [];
     let existed = 0;
@@ -331,6 +332,11 @@ export class InvalidationService {
     if (!isAwaited) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
   }
 
+  #scopeOf({ local }: Invalidation): Pick<Invalidation, "local"> {
+    const isUnknown = local === "cdc" && this.#node.state.clusterVersion < linkCoverageVersion;
+    return local ? { local: isUnknown || local } : {};
+  }
+
   /** Prefers the caller's region, since the caller may be connected to a node in another one. */
   #regionOf({ region }: Invalidation): string | undefined {
     const { nodes } = this.#node.map();
@@ -339,10 +345,6 @@ export class InvalidationService {
     });
     return isAvailable ? region : nodes.get(this.#node.self)?.region;
   }
-}
-
-function scopeOf({ local }: Invalidation): Pick<Invalidation, "local"> {
-  return local ? { local } : {};
 }
 
 function groupOf(invalidation: Invalidation): string {

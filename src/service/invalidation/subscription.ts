@@ -7,6 +7,7 @@ import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isShardIdReused } from "../../model/shard-map.js";
+import type { Job } from "../../model/worker-jobs.js";
 import type { DataNode } from "../data-node.js";
 import { type LinkReader, linkUpdate } from "../link/link-updates.js";
 import type { InvalidationScope } from "./delivery-message.js";
@@ -17,6 +18,8 @@ import type {
   ShardReader,
   ShardUpdate,
 } from "./shard-updates.js";
+
+type SubscriptionNode = Pick<DataNode, "shard" | "clock" | "state" | "cdcTargets">;
 
 /** A message to a subscriber. An empty one is a keepalive. */
 export type Notification = {
@@ -44,6 +47,10 @@ export type Subscriber = {
   readonly neverLapses?: boolean;
   /** Whether it acts only on tag and namespace events. */
   readonly ignoresKeys?: boolean;
+  /** Set for a purge worker. No `names` means all jobs of its user, as for 1.0.0-rc.3. */
+  readonly purges?:
+    | { readonly user: string | undefined; readonly names: ReadonlySet<string> }
+    | undefined;
   /** Set for a link worker, which reads the link log and confirms through its reports. */
   readonly link?: LinkReader | undefined;
   /** Sends updates. If it returns false, send no more until {@link Subscription.drained}. */
@@ -118,7 +125,7 @@ export class Subscription {
   /** The namespaces that an on-demand subscriber has added. */
   #added: Set<string> | undefined;
   readonly #denied: DeniedNamespaces | undefined;
-  readonly #node: Pick<DataNode, "shard" | "clock" | "state">;
+  readonly #node: SubscriptionNode;
   readonly #subscriber: Subscriber;
   readonly #cursors = new Map<ShardId, ShardCursor>();
   /** Shards that may have updates. */
@@ -136,7 +143,7 @@ export class Subscription {
   #sentAt: Instant = distantPast;
   #confirmedAt: Instant = distantPast;
 
-  constructor(node: Pick<DataNode, "shard" | "clock" | "state">, subscriber: Subscriber) {
+  constructor(node: SubscriptionNode, subscriber: Subscriber) {
     const { isOnDemand = false, user } = subscriber;
     this.isNearCache = isNearCache(subscriber);
     this.#added = isOnDemand ? new Set() : undefined;
@@ -160,6 +167,14 @@ export class Subscription {
       if (this.#added !== undefined && this.#added.add(name).size > addedMax)
         this.#added = undefined;
     }
+  }
+
+  /** Whether it does a purge job, and follows these shards for it. */
+  purges({ name, user }: Job, shards: readonly ShardId[]): boolean {
+    const { purges } = this.#subscriber;
+    if (purges === undefined || purges.user !== user) return false;
+    const hasJob = purges.names.size === 0 || purges.names.has(name);
+    return hasJob && shards.every((shard) => this.#cursors.has(shard));
   }
 
   /** Cancels a delayed flush. */

@@ -6,6 +6,7 @@ import { distantPast, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import type { Job } from "../../model/worker-jobs.js";
 import type { DataNode } from "../data-node.js";
 import { LinkProgress, type LinkReport } from "../link/link-progress.js";
 import type { InvalidationScope } from "./delivery-message.js";
@@ -48,6 +49,7 @@ export class Subscriptions {
   readonly links: LinkProgress;
   readonly #node: DataNode;
   readonly #open = new Set<Subscription>();
+  readonly #purgers = new Set<Subscription>();
   readonly #readers = new Map<ShardId, ShardReader>();
   readonly #budget: SendBudget;
   #rotatedAt: Instant = distantPast;
@@ -82,6 +84,7 @@ export class Subscriptions {
     }
     const subscription = new Subscription(this.#node, subscriber);
     this.#open.add(subscription);
+    if (subscriber.purges !== undefined) this.#purgers.add(subscription);
     return {
       follow: (positions, request) => {
         for (const position of positions) {
@@ -99,6 +102,7 @@ export class Subscriptions {
       close: () => {
         if (!this.#open.delete(subscription)) return;
         subscription.close();
+        this.#purgers.delete(subscription);
         if (link !== undefined) this.links.removeWorker(link);
         this.#recordDisconnect(subscription);
         if (this.#open.size === 0) this.#readers.clear();
@@ -119,6 +123,12 @@ export class Subscriptions {
       listeners.push({ name, lapsesAt, subscription });
     }
     return listeners;
+  }
+
+  /** Whether a worker of a purge job receives the invalidations of these shards. */
+  hasPurger(job: Job, shards: readonly ShardId[]): boolean {
+    for (const subscription of this.#purgers) if (subscription.purges(job, shards)) return true;
+    return false;
   }
 
   /** A disconnected near cache may use its values a little longer. */

@@ -8,13 +8,16 @@ import { after, earlier, type Instant } from "../../base/time.js";
 import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
+import { limits } from "../../model/limits.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import {
   coversNamespace,
   type IncomingLink,
   incomingLinkName,
   type LinkHealth,
+  linkCoverageVersion,
 } from "../../model/links.js";
+import { cdcNamespaces } from "../../model/worker-jobs.js";
 import type { AdminService } from "../admin/admin-service.js";
 import { queryNodes } from "../admin/query-nodes.js";
 import type { DataNode } from "../data-node.js";
@@ -26,12 +29,14 @@ type Sender = {
   readonly deadline: Instant;
 };
 
-export type IncomingStatus = Omit<IncomingLink, "namespaces"> & {
+export type IncomingStatus = Omit<IncomingLink, "namespaces" | "forwarded"> & {
   readonly isConnected: boolean;
   readonly lagMs: number;
   /** By namespace, an upper bound on the time since the link was caught up. */
   readonly caughtUpMs: Readonly<Record<string, number>>;
 };
+
+type Progressed = Omit<HeartbeatReply, "followed">;
 
 type Progress = {
   /** When this node began to expect heartbeats. */
@@ -82,12 +87,17 @@ export class IncomingLinks {
   heartbeat(
     beat: Heartbeat,
     sender: Sender,
-    respond: (reply: HeartbeatReply | CacheError) => void,
+    done: (reply: HeartbeatReply | CacheError) => void,
   ): void {
     const { writable, by, deadline } = sender;
+    const respond = (reply: Progressed | CacheError): void => {
+      const all = cdcNamespaces(this.#node.state.settings);
+      const followed = all.filter((name) => writable?.has(name) ?? true);
+      done(reply instanceof CacheError ? reply : { followed, ...reply });
+    };
     const namespaces = this.#linkedNamespaces().filter((name) => writable?.has(name) ?? true);
     const scope = writable === undefined ? ["*"] : namespaces;
-    const plan = this.#plan(beat, scope);
+    const plan = this.#plan(beat, scope, this.#forwardedBy(beat, sender));
     if (plan === "known") this.#broadcast(beat, namespaces, deadline, respond);
     else if (plan instanceof CacheError) respond(plan);
     else if (plan.isGap && !beat.flushed && namespaces.length > 0) {
@@ -155,8 +165,26 @@ export class IncomingLinks {
     });
   }
 
+  /** A sender speaks only for the namespaces that it has a role on. */
+  #forwardedBy(
+    { clusterId, forwarded }: Heartbeat,
+    { writable }: Sender,
+  ): IncomingLink["forwarded"] {
+    const known = this.#syncLinks().find((one) => one.clusterId === clusterId)?.forwarded;
+    if (!forwarded || this.#node.state.clusterVersion < linkCoverageVersion) return known;
+    const mayWrite = (name: string): boolean => writable?.has(name) ?? true;
+    const others = known?.filter((name) => !mayWrite(name)) ?? [];
+    return [...new Set([...others, ...forwarded.filter(mayWrite)])]
+      .slice(0, limits.namespacesMax)
+      .sort();
+  }
+
   /** The control state changes needed to register the sender of a heartbeat. */
-  #plan({ clusterId, name, address, replaces }: Heartbeat, namespaces: readonly string[]) {
+  #plan(
+    { clusterId, name, address, replaces }: Heartbeat,
+    namespaces: readonly string[],
+    forwarded: IncomingLink["forwarded"],
+  ) {
     const links = this.#syncLinks();
     const known = links.find((one) => one.clusterId === clusterId);
     const link = {
@@ -165,9 +193,10 @@ export class IncomingLinks {
       name: known?.name || name,
       address,
       namespaces: [...new Set([...(known?.namespaces ?? []), ...namespaces])],
+      ...(forwarded && { forwarded }),
     };
-    if (known?.name === link.name && namespaces.every((one) => coversNamespace(known, one)))
-      return "known";
+    const isSame = known?.name === link.name && known.forwarded?.join() === forwarded?.join();
+    if (isSame && namespaces.every((one) => coversNamespace(known, one))) return "known";
     const others = links.filter((one) => one !== known);
     const hasSameName = (one: IncomingLink): boolean => name !== "" && one.name === name;
     if (
@@ -193,7 +222,7 @@ export class IncomingLinks {
     { clusterId, clocks, caughtUpAfterMs, rejected }: Heartbeat,
     writable: readonly string[],
     deadline: Instant,
-    respond: (reply: HeartbeatReply) => void,
+    respond: (reply: Progressed) => void,
   ): void {
     const { calls, clock, self, state } = this.#node;
     const afterMs = caughtUpAfterMs - (Math.abs(caughtUpAfterMs) * state.settings.driftPct) / 100;

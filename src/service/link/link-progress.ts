@@ -4,16 +4,18 @@
 
 import { counter, flag, list, message, struct, text, type ValueOf } from "../../base/schema.js";
 import { after, distantPast, type Instant } from "../../base/time.js";
+import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
 import {
   advancePosition,
+  linkCoverageVersion,
   positionIn,
   type StoredPosition,
-  unfollowedProblem,
 } from "../../model/links.js";
 import { linksOf } from "../../model/settings.js";
 import type { LinkLogView } from "../../model/shard-store.js";
+import { cdcNamespaces } from "../../model/worker-jobs.js";
 import { queryNodes } from "../admin/query-nodes.js";
 import type { DataNode } from "../data-node.js";
 import { isInHistory, type LinkPosition, type LinkReader } from "./link-updates.js";
@@ -27,8 +29,8 @@ export type LinkReport = {
   readonly sparingGaps: number;
   /** By namespace, how many of the worker's flushes the target has skipped. */
   readonly skippedFlushes: Readonly<Record<string, number>>;
-  /** The linked namespaces that an origin worker invalidates here, but none in the target. */
-  readonly unfollowed: readonly string[];
+  /** The namespaces with a registered CDC job in the target; undefined means unknown. */
+  readonly followed: readonly string[] | undefined;
   /** The age of the oldest invalidation that the target has not confirmed. */
   readonly lagMs: number;
   readonly pending: number;
@@ -94,7 +96,7 @@ export class LinkProgress {
     if (link === undefined) return;
     const lastContactAt = this.#node.clock.now();
     const before = link.workers.get(reader);
-    this.#warnOfUnfollowed(reader.name, report, lastContactAt);
+    if (report.followed) this.#recordFollowed(reader.name, report.followed, lastContactAt);
     if (report.sparingGaps > (before?.report?.sparingGaps ?? 0)) {
       for (const { id } of this.#node.map().shards) {
         link.sparedThrough.set(id, this.#node.shard(id)?.replica.last() ?? 0);
@@ -118,12 +120,27 @@ export class LinkProgress {
     this.#onReport();
   }
 
-  #warnOfUnfollowed(link: string, { unfollowed }: LinkReport, now: Instant): void {
-    const { state, warnings } = this.#node;
-    for (const namespace of unfollowed.filter((name) => state.namespaces.has(name))) {
-      const text = unfollowedProblem(link, namespace);
-      warnings.raise({ kind: "link_without_origin", text }, now);
+  /** A target whose CDC job was forgotten has missed the changes since its worker stopped. */
+  #recordFollowed(link: string, reported: readonly string[], now: Instant): void {
+    const node = this.#node;
+    const { namespaces, settings, clusterVersion } = node.state;
+    if (clusterVersion < linkCoverageVersion) return;
+    const names = new Set(reported);
+    const linked = [...linkedNamespaces(namespaces).values()];
+    const followed = new Set(linked.flatMap(({ name }) => (names.has(name) ? name : [])));
+    const dropped = node.cdcTargets.droppedBy(link, followed);
+    const missed = linked.filter(
+      ({ name }) => dropped.includes(name) && cdcNamespaces(settings).includes(name),
+    );
+    if (missed.length > 0) {
+      const drivers = node.map().shards.map(({ id }) => node.shard(id));
+      const driver = drivers.find((one) => one?.mayServe());
+      // The next report tries again.
+      if (driver === undefined) return;
+      // ⚑ link-retired-cdc-is-gap
+      for (const { id } of missed) driver.logCdcGap(id, now);
     }
+    node.cdcTargets.record(link, followed);
   }
 
   /** Removes a worker whose stream has ended. */
@@ -216,7 +233,11 @@ export class LinkProgress {
     if (state.settings.links === "" && this.#links.size === 0) return;
     const isPrimary = this.#node.map().shards.some(({ primary }) => primary?.node === self);
     const names = isPrimary ? linksOf(state.settings) : [];
-    for (const name of this.#links.keys()) if (!names.includes(name)) this.#links.delete(name);
+    for (const name of this.#links.keys()) {
+      if (names.includes(name)) continue;
+      this.#links.delete(name);
+      this.#node.cdcTargets.forget(name);
+    }
     for (const name of names) {
       if (this.#links.has(name)) continue;
       this.#links.set(name, {

@@ -15,7 +15,7 @@ import type { InvalidationEvent } from "../invalidation/shard-updates.js";
 
 export type LinkPosition = { readonly epoch: Epoch; readonly sequence: Sequence };
 
-type LinkSource = Pick<DataNode, "state">;
+type LinkSource = Pick<DataNode, "state" | "cdcTargets">;
 
 /** One stream of a link worker. */
 export type LinkReader = {
@@ -89,6 +89,7 @@ export function linkUpdate(
     if (sequence > end) break;
     if (sequence <= positionIn(stored, names.name)) continue;
     if (names.cause === "local") continue;
+    if (names.cause === "cdc" && !node.cdcTargets.isNeededBy(reader.name, names.name)) continue;
     for (const event of eventsOf(names, sequence)) {
       events.push(event);
       bytes += eventOverheadBytes + (event.kind === "key" ? event.key.length : 0);

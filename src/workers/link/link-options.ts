@@ -2,8 +2,8 @@
 
 import * as z from "zod";
 import { linkNamePattern } from "../../model/cluster-settings.js";
+import { selfLink } from "../../model/links.js";
 import { parseDuration } from "../../model/quantity.js";
-import { selfLink } from "../../model/settings.js";
 import type { ConnectOptions } from "../../sdk/options.js";
 import {
   connectOptionsOf,

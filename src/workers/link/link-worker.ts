@@ -3,7 +3,7 @@
 
 import * as z from "zod";
 import { CacheError } from "../../model/cache-error.js";
-import { selfLink } from "../../model/settings.js";
+import { selfLink } from "../../model/links.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { feedSourceOf, runFeed } from "../../sdk/near/client-feed.js";
 import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
@@ -38,19 +38,15 @@ type WorkerState = {
 
 type RunningLink = {
   readonly link: Link;
-  readonly target: TargetCluster;
   readonly counts: { delivered: number; gaps: number };
   readonly stop: () => void;
   isStalled: boolean;
-  /** When to compare the origin workers of both clusters next. */
-  compareAt: number;
 };
 
 const saveIntervalMs = 500;
 /** A large backlog is saved less often, so that saving takes at most this share of the time. */
 const savingShareMax = 0.05;
 const savePauseMsMax = 10_000;
-const compareIntervalMs = 3000;
 
 const namesSchema = z.object({
   namespace: z.string(),
@@ -203,7 +199,7 @@ export class LinkWorker implements AsyncDisposable {
       },
     });
     const stop = runFeed(this.#cache, link);
-    this.#running.push({ link, target, counts, stop, isStalled: false, compareAt: 0 });
+    this.#running.push({ link, counts, stop, isStalled: false });
   }
 
   #sourcePorts(link: string, counts: RunningLink["counts"]): Pick<LinkPorts, "source" | "onGap"> {
@@ -228,7 +224,6 @@ export class LinkWorker implements AsyncDisposable {
       this.#registerError = reason;
     });
     for (const running of this.#running) {
-      void compareOrigins(running);
       const { name: link, state } = running.link;
       const { error: reason } = state;
       if ((reason !== undefined) === running.isStalled) continue;
@@ -264,14 +259,6 @@ export class LinkWorker implements AsyncDisposable {
     await Promise.allSettled(this.#connections.map((one) => one.close()));
     await this.#cache.close();
   }
-}
-
-async function compareOrigins(running: RunningLink): Promise<void> {
-  if (performance.now() < running.compareAt) return;
-  running.compareAt = Number.POSITIVE_INFINITY;
-  // An unreachable cluster is reported as the link's error.
-  running.link.unfollowed = await running.target.unfollowed().catch(() => []);
-  running.compareAt = performance.now() + compareIntervalMs;
 }
 
 function asError(error: unknown): Error {

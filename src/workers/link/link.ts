@@ -80,8 +80,6 @@ const rejectionCodes: readonly ErrorCode[] = ["CONFLICT", "PERMISSION_DENIED", "
 
 export class Link {
   readonly name: string;
-  /** Reported to the source: the namespaces for which the target lacks an origin worker. */
-  unfollowed: readonly string[] = [];
   readonly #ports: LinkPorts;
   readonly #lane: Lane;
   /**
@@ -98,6 +96,8 @@ export class Link {
   /** Undefined if the target is the source. */
   #heartbeats: Heartbeats | undefined;
   #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
+  /** See {@link HeartbeatReply}; undefined until the target has responded. */
+  #followed: readonly string[] | undefined;
   #sparingGaps = 0;
   readonly #skippedFlushes = new Map<string, number>();
   #isClosed = false;
@@ -221,7 +221,10 @@ export class Link {
   #checkpoint(): Checkpoint {
     const ticket = this.#lane.received;
     let last = this.#checkpoints.at(-1);
-    if (last === undefined || (last.ticket !== ticket && this.#checkpoints.length < checkpointsMax)) {
+    if (
+      last === undefined ||
+      (last.ticket !== ticket && this.#checkpoints.length < checkpointsMax)
+    ) {
       last = { ticket, positions: new Map() };
       this.#checkpoints.push(last);
     }
@@ -233,7 +236,9 @@ export class Link {
     const heartbeats = this.#heartbeats;
     const claims = heartbeats?.take(this.#now(), this.#lane.confirmed);
     if (heartbeats === undefined || claims === undefined) return;
-    const beat = { rejected: this.#rejected.namespaces, ...this.#source, ...claims };
+    const { rules } = this.#ports.source.map();
+    const forwarded = [...rules].flatMap(([name, { link }]) => (link === undefined ? [] : name));
+    const beat = { forwarded, rejected: this.#rejected.namespaces, ...this.#source, ...claims };
     this.#ports.heartbeat(beat, (reply) => {
       if (reply instanceof Error) {
         this.#errors.set("heartbeat", reply.message);
@@ -242,6 +247,7 @@ export class Link {
       }
       const now = this.#now();
       this.#errors.delete("heartbeat");
+      this.#followed = reply.followed;
       for (const namespace of reply.missed) {
         this.#lane.add({ namespace, kind: "gap", soft: false, names: [] }, now);
       }
@@ -345,7 +351,7 @@ export class Link {
     const [error = ""] = this.#errors.values();
     const rejected = this.#rejected.namespaces;
     const state = { error, rejected, sparingGaps: this.#sparingGaps, ...this.#backlog() };
-    const unfollowed = [...this.unfollowed];
+    const followed = this.#followed ? { names: [...this.#followed] } : null;
     const skippedFlushes = Object.fromEntries(this.#skippedFlushes);
     this.#feed.send((isSubscribed) => {
       const delivered = shards
@@ -353,7 +359,7 @@ export class Link {
         .map(({ id, epoch, sequence }) => ({ shard: id, epoch, sequence }));
       return delivered.length === 0
         ? undefined
-        : { report: { delivered, skippedFlushes, unfollowed, ...state } };
+        : { report: { delivered, skippedFlushes, followed, ...state } };
     });
   }
 }

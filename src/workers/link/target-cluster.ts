@@ -5,14 +5,13 @@
 import type { Names } from "../../core/changes/link/name-set.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
-import { selfLink } from "../../model/settings.js";
+import { selfLink } from "../../model/links.js";
 import { CacheClient } from "../../sdk/cache-client.js";
 import { type LinkInvalidateOptions, linkFields } from "../../sdk/invalidator.js";
 import { reloadableClient } from "../../sdk/reloadable-client.js";
 import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
 import type { Delivery } from "./link.js";
 import type { TargetSettings } from "./link-options.js";
-import { unfollowedNamespaces } from "./origin-coverage.js";
 
 /** Long enough for a failover in the target. */
 const timeoutMs = 5000;
@@ -66,13 +65,6 @@ export class TargetCluster {
     await this.connect();
     this.#checkIdentity();
     return this.#client.admin.linkHeartbeat(beat, { timeoutMs });
-  }
-
-  /** See {@link unfollowedNamespaces}. @throws {CacheError} if a cluster does not respond */
-  async unfollowed(): Promise<string[]> {
-    if (this.#client === this.#source) return [];
-    await this.connect();
-    return unfollowedNamespaces(this.#source, this.#client);
   }
 
   async close(): Promise<void> {

@@ -13,7 +13,6 @@ import { queryFindings } from "./check/query-findings.js";
 import { readServerSettings, serverFindings, versionMin } from "./check/server-findings.js";
 import { sourceFindings } from "./check/source-findings.js";
 import { tableFindings } from "./check/table-findings.js";
-import { linkNotice } from "./linked-namespaces.js";
 import {
   followedTables,
   type OriginOptions,
@@ -65,7 +64,7 @@ export async function checkOrigin(
   findings.push(...(await sourceFindings(database, settings, policies.rules)));
   if (written?.hasWriteBehind) findings.push(...(await fenceFindings(parts)));
   const notice = written?.cacheError && skippedCheckText(settings, written.cacheError);
-  for (const text of [notice, written?.linkNotice]) if (text) onNotice?.(text);
+  if (notice) onNotice?.(notice);
   return findings;
 }
 
@@ -113,7 +112,6 @@ type WrittenNamespaces = {
   readonly rules?: AllRules;
   /** Why CDC refuses namespaces. */
   readonly flushRefusals?: readonly string[];
-  readonly linkNotice?: string | undefined;
   /** Why the cache did not respond. */
   readonly cacheError?: string;
 };
@@ -140,7 +138,6 @@ async function writtenNamespaces(
       writeThrough: mappedWith("write_through"),
       rules: cache.map.rules,
       flushRefusals: [...new FlushGuard(cache, settings).refusals().values()],
-      linkNotice: linkNotice(settings, cache.map),
     };
   } catch (error) {
     const cacheError = describeDbError(error).replaceAll(/\s+/g, " ");

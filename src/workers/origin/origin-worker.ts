@@ -28,7 +28,6 @@ import { SlotInUse } from "./cdc/slot.js";
 import type { Gap } from "./cdc/table-watcher.js";
 import { readServerSettings, wildcardStandby } from "./check/server-findings.js";
 import type { OriginInspection } from "./inspector.js";
-import { linkNotice } from "./linked-namespaces.js";
 import { cdcJobs, secretsOf } from "./origin-jobs.js";
 import {
   followedNamespaces,
@@ -222,8 +221,6 @@ export class OriginWorker implements AsyncDisposable {
       await cache.close();
       throw error;
     });
-    const notice = linkNotice(settings, cache.map);
-    if (notice !== undefined) reports.logger?.info(notice);
     const open: Database[] = [];
     const role = new ServerRole();
     const openDatabase = (url: string, max: number): Database => {

@@ -11,6 +11,8 @@ export type PurgeFeedDeps = {
   readonly source: FeedSource;
   /** The name that operators see. */
   readonly name: string;
+  /** The names of its jobs, which are those of the CDNs and proxies. */
+  readonly jobs: readonly string[];
   /** Empty means all. */
   readonly namespaces: readonly string[];
   /** The positions saved by the previous process. */
@@ -43,7 +45,7 @@ export function purgeFeed(deps: PurgeFeedDeps): InvalidationFeed {
   const flags = { unawaited: ignored, neverLapses: true, ignoresKeys: true };
   return new InvalidationFeed({
     source,
-    initialRequest: { clientId, namespaces: [...namespaces], ...flags },
+    initialRequest: { clientId, namespaces: [...namespaces], purges: [...deps.jobs], ...flags },
     positions,
     apply,
     flushed,

@@ -78,6 +78,7 @@ export class PurgeWorker implements AsyncDisposable {
         listener.onWarning("cannot subscribe to invalidations", { node, reason: String(error) });
       }),
       name: settings.name,
+      jobs: this.#queues.map(({ name }) => name),
       namespaces: settings.namespaces,
       positions: state?.shards ?? {},
       purgeTags: (tags) => this.#purge(tags.map(surrogateKeyOf)),
@@ -88,7 +89,11 @@ export class PurgeWorker implements AsyncDisposable {
     this.#links = new NodeLinks({
       cache,
       dial: (address) => cache.dial(address),
-      describe: () => ({ name: settings.name, jobs: this.#queues.map((one) => this.#jobOf(one)) }),
+      describe: () => {
+        const namespaces = [...settings.namespaces];
+        const jobs = this.#queues.map((one) => ({ ...this.#jobOf(one), namespaces }));
+        return { name: settings.name, jobs };
+      },
     });
   }
 

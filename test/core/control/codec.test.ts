@@ -50,7 +50,13 @@ const grants = items({
 });
 
 const texts = fc.array(text, { maxLength: 3 });
-const incomingLink = { clusterId: text, name: text, address: text, namespaces: texts };
+const incomingLink = {
+  clusterId: text,
+  name: text,
+  address: text,
+  namespaces: texts,
+  forwarded: texts,
+};
 
 /** Generators for the fields of each kind of command. */
 const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> } = {
@@ -202,7 +208,14 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
   },
   "accept-import-loss": { name: text, through: fc.nat() },
   "register-jobs": {
-    jobs: fc.array(fc.record({ kind: fc.constantFrom("cdc", "purge"), name: text, user: text })),
+    jobs: fc.array(
+      fc.record({
+        kind: fc.constantFrom("cdc", "purge"),
+        name: text,
+        user: text,
+        namespaces: texts,
+      }),
+    ),
   },
   "forget-jobs": { jobKind: fc.constantFrom("cdc", "purge"), names: texts },
   "end-standby": { shard: fc.nat(), since: counter, by: member },

@@ -18,6 +18,7 @@ import {
   type JournalEnvironment,
   ShardJournal,
 } from "../../../src/driver/journal/shard-journal.js";
+import { CdcTargets } from "../../../src/driver/shard/cdc-targets.js";
 import { RoomWaits } from "../../../src/driver/shard/eviction-waiters.js";
 import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
 import { LoadWaiters } from "../../../src/driver/shard/load-waiters.js";
@@ -137,6 +138,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     contacts: new Contacts(),
     logMemory: new LogMemory(),
     openRounds: new OpenRounds(),
+    cdcTargets: new CdcTargets(() => ({ links: "" })),
     loadWaiters: new LoadWaiters(),
     hotKeys: new HotKeys(() => 0),
     origins: new Origins(new Random(1)),

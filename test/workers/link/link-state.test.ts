@@ -44,11 +44,12 @@ afterAll(async () => {
 });
 
 it("neither removes nor restores a link when an unchanged policy is applied", async () => {
-  const { out: before } = await run("export");
+  const { out: exported } = await run("export");
+  const withLinks = (links: string) => exported.replace("cluster:\n", `$&  links: ${links}\n`);
+  const [before, after] = [withLinks("none"), withLinks("us")];
   await node.call("AdminService.AddLinks", { names: ["us"] });
   expect((await run("apply -f - --force", before)).err).toContain("keeping us");
   expect((await cache.admin.cluster()).links).toEqual(["us"]);
-  const { out: after } = await run("export");
   expect(await run("link remove us")).toMatchObject({ code: 0 });
   expect((await run("link remove us")).err).toContain('link "us" does not exist');
   await run("apply -f -", after.replace("links: us", "links: us,ap").replace(/^ +link: .*\n/m, ""));

@@ -5,7 +5,9 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
 import { KeyvHoldfast } from "../../../src/adapters/keyv.js";
 import { createUseCacheHandler } from "../../../src/adapters/next.js";
+import { cappedKeys } from "../../../src/sdk/failover/capped-values.js";
 import { type Cache, type ConnectOptions, connect, text } from "../../../src/sdk/index.js";
+import { reloadableClient } from "../../../src/sdk/reloadable-client.js";
 import { eventually } from "../../eventually.js";
 import { freePort } from "../../support/port-block.js";
 import { type LinkedPair, startLinkedPair } from "./linked-pair.js";
@@ -13,7 +15,11 @@ import { type LinkedPair, startLinkedPair } from "./linked-pair.js";
 let pair: LinkedPair;
 beforeAll(async () => {
   const linked = { link: "deletes" };
-  pair = await startLinkedPair({ pages: linked, crowded: { ...linked, max_bytes: "32mb" } });
+  pair = await startLinkedPair({
+    pages: linked,
+    crowded: { ...linked, max_bytes: "32mb" },
+    brief: { ...linked, ttl_default: "8s" },
+  });
 });
 afterAll(() => pair[Symbol.asyncDispose]());
 
@@ -133,6 +139,77 @@ it("starts in the fallback, and shares Next.js entries with that region's instan
   await inFallback.updateTags(["path"]);
   for (const one of [failedOver, inFallback])
     expect(await one.get("key", ["path"])).toBeUndefined();
+});
+
+/** An item's TTL in `us` when it was written, or undefined without an item. */
+async function ttlOf(key: string, namespace = "pages"): Promise<number | undefined> {
+  const found = await itemsOf(pair.us, namespace).lookup(key);
+  return found.status === "HIT" ? (found.ttlMs ?? Number.NaN) + found.ageMs : undefined;
+}
+
+/** Whether a value has a long TTL. A capped one may have expired on a slow machine. */
+const isLasting = async (key: string) => ((await ttlOf(key)) ?? 0) > 11_000;
+
+it("caps the TTL of what it loads in the fallback, and of nothing else", async () => {
+  const { cache } = await application("cut");
+  const pages = itemsOf(cache);
+  const long = { ttl: "30m", grace: "1h" };
+  const stamped = async (key: string) => {
+    const found = await pages.lookup(key);
+    return { ...long, loadStamp: found.status === "MISS" ? found.loadStamp : 0 };
+  };
+  const writes: Record<string, (key: string) => Promise<unknown>> = {
+    load: (key) => pages.getOrLoad(key, () => "v", long),
+    "default TTL": (key) => pages.getOrLoad(key, () => "v"),
+    "no TTL": (key) => pages.getOrLoad(key, () => "v", { ttl: "none" }),
+    "computed TTL": (key) => pages.getOrLoad(key, () => "v", { ttl: () => "30m" }),
+    batch: (key) => pages.getOrLoadMany([key], () => ["v"], long),
+    session: (key) => itemsOf(cache.session()).getOrLoad(key, () => "v", long),
+    "stamped set": async (key) => pages.set(key, "v", await stamped(key)),
+    "stamped setMany": async (key) => pages.setMany([[key, "v"]], await stamped(key)),
+    "plain set": (key) => pages.set(key, "v", long),
+    "plain increment": (key) => pages.increment(key, 1, { ttl: "30m" }),
+    "plain record": (key) => reloadableClient(pages).store(key, "v", long),
+    "plain load in that region": (key) => itemsOf(pair.us).getOrLoad(key, () => "v", long),
+  };
+  for (const [key, write] of Object.entries(writes)) {
+    await write(key);
+    expect(await ttlOf(key), key).toBeGreaterThan(8000);
+    expect(await isLasting(key), key).toBe(key.startsWith("plain"));
+  }
+  await itemsOf(cache, "brief").getOrLoad("k", () => "v");
+  expect(await ttlOf("k", "brief")).toBeLessThan(9000);
+});
+
+it("caps the values that the fallback's own clients build from capped ones", async () => {
+  const { cache } = await application("cut");
+  const near = await connect({ endpoints: pair.us.endpoints, near: { maxBytes: "1mb" } });
+  onTestFinished(() => near.close());
+  const [remote, local] = [itemsOf(cache), itemsOf(pair.us)];
+  const reads: Record<string, (key: string) => Promise<unknown>> = {
+    getOrLoad: (key) => local.getOrLoad(key, () => "new"),
+    getOrLoadMany: (key) => local.getOrLoadMany([key], () => ["new"]),
+    get: (key) => local.get(key),
+    near: (key) => itemsOf(near).get(key),
+    absent: (key) => local.getOrLoad(key, () => "new"),
+    deep: (key) => local.getOrLoad(`${key} part`, () => local.get(key)),
+  };
+  for (const [name, read] of Object.entries(reads)) {
+    for (const tags of [[], ["page"]]) {
+      for (const from of [remote, local]) {
+        const key = `${name} ${tags.length} ${from === local}`;
+        await from.getOrLoad(key, ({ notFound }) =>
+          name === "absent" ? notFound({ ttl: "30m" }) : "old",
+        );
+        // As in another process, which knows only what it reads.
+        cappedKeys.clear();
+        if (name === "near") await read(key);
+        await local.getOrLoad(`${key} page`, async () => `${await read(key)}`, { tags });
+        expect(await ttlOf(`${key} page`), key).toBeDefined();
+        expect(await isLasting(`${key} page`), key).toBe(from === local);
+      }
+    }
+  }
 });
 
 it("uses the fallback if a lazy client starts during an outage", async () => {

@@ -56,8 +56,11 @@ beforeAll(async () => {
 });
 afterEach(async () => {
   for (const worker of workers.splice(0)) await worker.close();
-  // Invalidations still wait briefly for workers that have disconnected.
-  await eventually(() => cache.namespace("default").invalidateTags(["none"], { wait: "all" }));
+  // Invalidations still wait briefly for workers that have disconnected, and for registered jobs.
+  await eventually(async () => {
+    await cache.admin.forgetWorkers("purge", "all");
+    await cache.namespace("default").invalidateTags(["none"], { wait: "all" });
+  });
 });
 afterAll(async () => {
   for (const program of programs) {

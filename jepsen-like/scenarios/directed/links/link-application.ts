@@ -1,6 +1,7 @@
 // What applications add to linked clusters besides plain loads and invalidations: pages that are
 // built from cached products, CDC, clients that have failed over, and values that are only written.
 
+import type { Command } from "../../../../src/core/control/commands/command.js";
 import type { Stage } from "../fixture/stage.js";
 import type { Announcement, LinkStage, Region } from "./link-stage.js";
 
@@ -13,6 +14,8 @@ export class LinkApplication {
   readonly #links: LinkStage;
   readonly #products = new Set<string>();
   readonly #written = new Set<Region>();
+  /** The regions that have an origin worker. */
+  readonly #followers = new Set<Region>();
   /** Changes whose invalidations are not all acknowledged yet. */
   #unfinished = 0;
 
@@ -48,17 +51,30 @@ export class LinkApplication {
     });
   }
 
-  /** Commits a change, which each region's origin worker invalidates once its replicas have it. */
-  changeByCdc(key: string): void {
-    const { world, regions } = this.#links;
+  /** Starts an origin worker, whose job the cluster registers. */
+  startCdc(at: Region): void {
+    this.#followers.add(at);
+    changeJobs(at, { kind: "register-jobs", jobs: [{ kind: "cdc", name: "linked" }] });
+  }
+
+  stopCdc(at: Region): void {
+    this.#followers.delete(at);
+  }
+
+  forgetCdc(at: Region): void {
+    changeJobs(at, { kind: "forget-jobs", jobKind: "cdc", names: [] });
+  }
+
+  /** Commits a change, which each origin worker invalidates once its region's replicas have it. */
+  changeByCdc(key: string, by: Announcement["by"] = "key"): void {
+    const { world } = this.#links;
     const row = world.database.commit(key);
-    for (const region of regions) {
+    for (const region of this.#followers) {
       this.#unfinished++;
       const follow = (): void => {
         const hasChange = region.replicas.every(({ replayed }) => replayed >= row);
         if (!hasChange) world.scheduler.after(retryMs, follow);
-        else
-          this.#links.invalidate(region, key, { by: "key", local: true }, () => this.#unfinished--);
+        else this.#links.invalidate(region, key, { by, local: "cdc" }, () => this.#unfinished--);
       };
       follow();
     }
@@ -96,6 +112,13 @@ export class LinkApplication {
     const text = `${region.name} keeps a page with row ${page} of ${product}, which is now ${row}`;
     this.#stage.demand(page === undefined || Number.parseInt(page, 10) === row, "I50", text);
   }
+}
+
+function changeJobs({ stage }: Region, command: Command): void {
+  const isDone = stage.admin(stage.leader(), "a change of jobs", (admin, options, done) => {
+    admin.change(command, options, done);
+  });
+  stage.assume(isDone, "the jobs can be changed");
 }
 
 function pageOf(product: string): string {

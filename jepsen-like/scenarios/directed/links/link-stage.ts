@@ -29,7 +29,7 @@ export type Announcement = {
   readonly by: "delete" | "set" | "key" | "tag" | "namespace";
   readonly wait?: "IN_SYNC" | "REGION" | "ALL";
   readonly soft?: boolean;
-  readonly local?: boolean;
+  readonly local?: boolean | "cdc";
 };
 
 /** Gets undefined instead of a value after a miss or an error. */
@@ -171,7 +171,8 @@ export class LinkStage {
     const terms = { lease: "if-miss", leaseMs: 1000, waitMs: 0, acceptStale: false } as const;
     this.#request(at, { kind: "load", namespace, key: utf8(key), near: true, ...terms }, (end) => {
       const reply = end.kind === "reply" && end.reply.kind === "get" ? end.reply : undefined;
-      if (reply?.status === "HIT") return done(fromUtf8(reply.value), hasCappedTag(reply.near?.tags ?? []));
+      if (reply?.status === "HIT")
+        return done(fromUtf8(reply.value), hasCappedTag(reply.near?.tags ?? []));
       const lease = reply?.lease;
       if (lease === undefined) return done(undefined);
       this.#loads++;
@@ -262,7 +263,8 @@ export class LinkStage {
     const expiredAt = stage.now + foreignMs;
     this.settle();
     if (this.#hasForeignValues) {
-      for (const key of this.#keys) for (const one of this.regions) this.#checkFinal(one, key, true);
+      for (const key of this.#keys)
+        for (const one of this.regions) this.#checkFinal(one, key, true);
       stage.runFor(Math.max(0, expiredAt - stage.now));
     }
     const before = this.#requests();

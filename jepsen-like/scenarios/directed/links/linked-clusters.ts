@@ -106,6 +106,9 @@ function run(stage: Stage): void {
   const bytesMax = random.chance(0.4) ? 200 : undefined;
   const flushes = random.chance(0.5);
   const links = new LinkStage(stage, plans, { link, bytesMax });
+  const application = new LinkApplication(stage, links);
+  const followers = links.regions.filter((_, at) => at === 0 || random.chance(0.5));
+  for (const region of followers) application.startCdc(region);
   const end = stage.now + faultsMs;
   const repeat: Repeat = (meanMs, work) => {
     scheduler.after(random.float() * 2 * meanMs, () => {
@@ -119,7 +122,7 @@ function run(stage: Stage): void {
     if (!links.world.canReach(region, links.world.home)) return;
     links.change(region, random.pick(keys), announcement(stage, link, flushes));
   });
-  const application = startApplication(stage, links, repeat);
+  startApplication(stage, links, application, repeat);
   const busy = new Set<Region>();
   let open = 0;
   repeat(random.pick([250, 600]), (region) => {
@@ -146,9 +149,13 @@ function run(stage: Stage): void {
 }
 
 /** Adds pages, CDC and writes, and in half of the seeds a client that fails over. */
-function startApplication(stage: Stage, links: LinkStage, repeat: Repeat): LinkApplication {
+function startApplication(
+  stage: Stage,
+  links: LinkStage,
+  application: LinkApplication,
+  repeat: Repeat,
+): void {
   const { random, home } = links.world;
-  const application = new LinkApplication(stage, links);
   const [host, lagging] = [links.region(0), links.region(1)];
   const failoverAt = stage.now + random.float() * 2 * faultsMs;
   repeat(15, (region) => {
@@ -161,9 +168,8 @@ function startApplication(stage: Stage, links: LinkStage, repeat: Repeat): LinkA
     if (links.world.canReach(region, home))
       application.changeProduct(region, random.pick(products));
   });
-  repeat(800, () => application.changeByCdc(cdcKey));
+  repeat(800, () => application.changeByCdc(cdcKey, random.pick(["key", "tag"] as const)));
   repeat(500, (region) => application.write(region));
-  return application;
 }
 
 function announcement(

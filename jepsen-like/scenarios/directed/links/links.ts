@@ -5,6 +5,7 @@ import { hasMember } from "../../../../src/model/shard-map.js";
 import type { Directed } from "../directed.js";
 import type { Stage } from "../fixture/stage.js";
 import { stopAll } from "../persistence/restarts.js";
+import { linkCdcScenarios } from "./link-cdc.js";
 import { linkRepeatScenarios } from "./link-repeats.js";
 import { LinkStage, pair } from "./link-stage.js";
 import { linkStateScenarios } from "./link-state.js";
@@ -292,5 +293,7 @@ const scripts: readonly Directed[] = [
 
 export const linkScenarios: readonly Directed[] = [
   linkedClusters,
-  ...[...scripts, ...linkStateScenarios, ...linkRepeatScenarios].map((one) => ({ knobs, ...one })),
+  ...[...scripts, ...linkStateScenarios, ...linkRepeatScenarios, ...linkCdcScenarios].map(
+    (one) => ({ knobs, ...one }),
+  ),
 ];

@@ -4,7 +4,7 @@
 import type { Names } from "../../../../src/core/changes/link/name-set.js";
 import { CacheError } from "../../../../src/model/cache-error.js";
 import type { Heartbeat, HeartbeatReply } from "../../../../src/model/links.js";
-import { selfLink } from "../../../../src/model/settings.js";
+import { selfLink } from "../../../../src/model/links.js";
 import { NodeHealth } from "../../../../src/sdk/call/node-health.js";
 import { Router } from "../../../../src/sdk/map/router.js";
 import { nearTickMs } from "../../../../src/sdk/near/near-cache.js";

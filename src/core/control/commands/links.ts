@@ -41,8 +41,10 @@ export function applyPutIncomingLink(
     return clusterId !== link.clusterId && !replaces.includes(clusterId);
   });
   if (others.length >= linksMax) return refused(draft, "INVALID_ARGUMENT", tooManyLinks);
+  const isKnown = draft.settings.incomingLinks.some((one) => one.clusterId === link.clusterId);
+  const change = isKnown && link.forwarded !== undefined ? "updated" : "registered";
   draft.changeSettings({ ...draft.settings, incomingLinks: [...others, link] });
-  draft.record({ kind: "settings", reason: `link from ${incomingLinkName(link)} registered` });
+  draft.record({ kind: "settings", reason: `link from ${incomingLinkName(link)} ${change}` });
   return done(draft);
 }
 

@@ -1,14 +1,21 @@
 // The commands that record which jobs the cluster expects its worker processes to do, such as
 // following a database. Health checks use them to notice a missing worker.
 
-import { qualifiedName, type RegisteredJob, withinLimits } from "../../../model/worker-jobs.js";
+import {
+  jobKey,
+  qualifiedName,
+  type RegisteredJob,
+  withinLimits,
+} from "../../../model/worker-jobs.js";
 import type { Draft } from "../state/draft.js";
 import type { CommandResult, ForgetJobs, RegisterJobs } from "./command.js";
 import { done, refused } from "./outcome.js";
 
-/** Jobs that are known already, or exceed a limit, are ignored. */
+/** A known job takes over the new namespaces. Jobs that exceed a limit are ignored. */
 export function applyRegisterJobs(draft: Draft, { jobs }: RegisterJobs): CommandResult {
-  setJobs(draft, withinLimits([...(draft.settings.jobs ?? []), ...jobs]));
+  const given = new Map(jobs.map((job) => [jobKey(job), job]));
+  const known = (draft.settings.jobs ?? []).map((job) => given.get(jobKey(job)) ?? job);
+  setJobs(draft, withinLimits([...known, ...jobs]));
   return done(draft);
 }
 

@@ -16,8 +16,10 @@ import { type ControlState, type NamespaceRecord, readModeOf } from "./control-s
 
 export function policyOf({ settings, namespaces, users }: ControlState): Policy {
   const regionDefaults = settings.home === "" ? regionSettingTexts(defaultSettings) : {};
+  // Applied to a link's target, `links` would make it wait for itself. Link workers add them.
+  const { links: _, ...portable } = clusterTexts(settings);
   return {
-    cluster: omitDefaults(regionDefaults, clusterTexts(settings)),
+    cluster: omitDefaults(regionDefaults, portable),
     namespaces: Array.from(namespaces.values(), (record) => ({
       name: record.name,
       settings: omitNamespaceDefaults(namespaceTexts(record)),

@@ -10,6 +10,7 @@ import type { Targets } from "../../../core/changes/targets.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { slotOfText } from "../../../model/slot.js";
 import type { Cache, CacheClient } from "../../../sdk/cache-client.js";
+import { linkFields } from "../../../sdk/invalidator.js";
 import { queriesNamespace } from "../../../sdk/query-contract.js";
 import { reloadableClient } from "../../../sdk/reloadable-client.js";
 import { type FlushGuard, FlushRefused } from "./flush-guard.js";
@@ -194,8 +195,8 @@ export class Invalidations {
     names: readonly string[],
     callOptions: { readonly signal: AbortSignal; readonly timeoutMs: number },
   ): Promise<void> {
-    // Each region has its own origin worker, which knows when its replicas have the change.
-    const options = { ...callOptions, local: true };
+    // Only a region without an origin worker needs them: its own knows when its replicas are ready.
+    const options = { ...callOptions, local: true, [linkFields]: { cdc: true } };
     const namespace = reloadableClient(this.#cache.namespace(name));
     if (kind === "keys") await namespace.invalidateKeys(names, options);
     else if (kind === "tags") await namespace.invalidateTags(names, options);
