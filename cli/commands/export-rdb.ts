@@ -25,7 +25,7 @@ export function addExportRdb(parent: Command, register: RegisterVerb): void {
       "read a stopped node's directory, or data that was set aside; repeat for each node",
       (directory: string, earlier: readonly string[] = []) => [...earlier, directory],
     )
-    .option("--allow-incomplete", "accept damaged collections and files, and export what is intact")
+    .option("--allow-incomplete", "accept missing slots and namespaces, and damaged data")
     .option("--legacy-streams", "encode streams for servers such as Redis 7.2 and Valkey 9.0")
     .option(
       "--dialect <server>",
@@ -66,10 +66,9 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
   }
   const name = stream ? "to standard output" : file;
   const code = context.emit({ file, ...report }, () => reportText(name, report));
-  if (options.allowIncomplete || report.namespaces.every(({ damaged }) => damaged === 0))
-    return code;
-  const remedy = "delete or overwrite them, or pass --allow-incomplete";
-  context.note(`cachectl: the export lacks damaged collections; ${remedy}`);
+  if (options.allowIncomplete || report.gaps.length === 0) return code;
+  for (const gap of report.gaps)
+    context.note(`cachectl: the export lacks ${gap}, or pass --allow-incomplete`);
   return exitCodes.failed;
 }
 

@@ -194,7 +194,7 @@ function setAsideTexts({ disks = [] }: ClusterStatus): string[] {
       const file = `${node}-${basename(path)}.rdb`.replace(/[^\w.-]/g, "_");
       return [
         `Data set aside on ${node} (${sizeText(bytes)}). On that machine:`,
-        `  export   cachectl export rdb ${file} --from-data ${quoted}`,
+        `  export   cachectl export rdb ${file} --from-data ${quoted} --allow-incomplete`,
         `  discard  rm -r ${quoted}`,
         "It may be the only copy of its data, so export it before you discard it.",
       ].join("\n");

@@ -93,6 +93,11 @@ it("exports the journal of a crashed node, and the checkpoint of a stopped one",
   const args = [programs.cachectl, "export", "rdb", rdbFile, "--from-data", join(folder, "first")];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   expect(stdout).toMatch(/default +0\n1 +sessions +1\n/);
+  const err = expect.stringMatching(/lacks slots of default.*--allow-incomplete/);
+  expect(await exportFrom("first", "-n", "default")).toMatchObject({ code: 1, err });
+  expect(await exportFrom("first", "-n", "default", "--allow-incomplete")).toMatchObject({
+    code: 0,
+  });
   expect((await exportFrom("restored")).err).toContain("stop the node");
   await stop("SIGTERM");
   expect((await exportFrom("restored")).out).toMatch(/default +1\n1 +sessions +1\n/);

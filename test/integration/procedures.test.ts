@@ -94,14 +94,18 @@ it.each(["SIGTERM", "SIGKILL"] as const)(
       await cluster.run(`delete -n ${name} ${keys.slice(0, 50).join(" ")}`);
     }
     await cluster.stop(signal, "n2", "n3");
-    expect(await cluster.run("export rdb one.rdb --from-data n1")).toContain("may be outdated");
+    const one = "export rdb one.rdb --from-data n1";
+    await expect(cluster.run(one)).rejects.toThrow(/lacks slots of .*sessions/);
+    expect(await cluster.run(`${one} --allow-incomplete`)).toContain("may be outdated");
     const recover = "raft recover --from-snapshot n1 --data other --id n1";
     await expect(cluster.run(recover)).rejects.toThrow(/--skip-journal.*--use-journal/);
 
-    const printed = await cluster.follow(["backup-and-recovery", "Volume snapshots"]);
+    const isGraceful = signal === "SIGTERM";
+    // Crashed nodes have no sessions.
+    const flags = isGraceful ? {} : { "--from-data n3": "--from-data n3 --allow-incomplete" };
+    const printed = await cluster.follow(["backup-and-recovery", "Volume snapshots"], flags);
     expect(printed).not.toContain("outdated");
     expect(await cluster.valuesOf("orders")).toEqual({ new: 150 });
-    const isGraceful = signal === "SIGTERM";
     expect(await cluster.valuesOf("sessions")).toEqual(isGraceful ? { new: 150 } : {});
     expect(printed).toContain(isGraceful ? "includes 200 unflushed" : "only the durable");
   },

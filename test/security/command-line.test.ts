@@ -121,7 +121,11 @@ describe("cachectl", () => {
     const token = (await run("--profile admin user token kim")).out;
     await run(`profile add kim ${connectFlags} --token-file -`, token);
     const file = join(home, "items.rdb");
-    expect((await run(`--profile kim export rdb ${file}`)).out).toContain("your roles cover");
+    const limited = `--profile kim export rdb ${file}`;
+    const err = expect.stringMatching(/--namespace.*--allow-incomplete/);
+    expect(await run(limited)).toMatchObject({ code: 1, err });
+    const out = expect.stringContaining("your roles cover");
+    expect(await run(`${limited} --allow-incomplete`)).toMatchObject({ code: 0, out });
     expect((await run(`--profile admin import ${file}`)).err).toContain("roles covered");
     for (const complete of ["--profile admin", "--profile kim -n default"]) {
       const { out } = await run(`${complete} export rdb ${file} --json`);

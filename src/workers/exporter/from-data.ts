@@ -5,8 +5,10 @@ import { join, resolve } from "node:path";
 import { createCacheEngine } from "../../core/cache/cache-engine.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
-import { newNamespaceConfig } from "../../model/namespace-config.js";
+import { isUnevictable, newNamespaceConfig } from "../../model/namespace-config.js";
+import { namespaceSlotOf } from "../../model/one-slot.js";
 import { slotCount } from "../../model/slot.js";
+import { includes } from "../../model/slot-ranges.js";
 import { chooseNewest, countSlots, isKnownCurrent, type ReplicaPart } from "./newest-replicas.js";
 import { inferOneSlot, type RdbExport, type ShardImage } from "./rdb-export.js";
 import { type StoredReplica, StoredReplicas } from "./stored-replicas.js";
@@ -56,6 +58,7 @@ export class DataExport {
       }
     }
     this.#warnIfOutdated(exported, replicas);
+    this.#findGaps(replicas);
     target.requireAllDeclared();
   }
 
@@ -90,6 +93,25 @@ export class DataExport {
     if (this.#state?.shards.some(({ recovery }) => recovery !== undefined)) {
       warnings.add("some shards were recovering, so another node's journal may have newer data");
     }
+  }
+
+  /** A journal has no caches, which only counts if one was asked for by name. */
+  #findGaps(replicas: readonly StoredReplica[]): void {
+    const target = this.#target;
+    const incomplete = target.names.filter((name) => {
+      const namespace = this.#state?.namespaces.get(name);
+      if (namespace === undefined) return countSlots(replicas) < slotCount;
+      const { id, config } = namespace;
+      const isNeeded = target.options.namespaces !== undefined || isUnevictable(config);
+      const usable = replicas.filter((one) => !isNeeded || one.namespaces.includes(id));
+      const ranges = usable.map(({ slots }) => slots);
+      return config.oneSlot
+        ? !includes(ranges, namespaceSlotOf(id))
+        : countSlots(usable) < slotCount;
+    });
+    if (incomplete.length === 0) return;
+    const remedy = "add the directories of other nodes, choose others with --namespace";
+    target.gaps.push(`slots of ${incomplete.join(", ")}; ${remedy}`);
   }
 
   /** An old replica may have a deleted namespace, whose name another one has taken. */

@@ -80,6 +80,8 @@ export type ExportReport = ExportSummary & {
   readonly format: string;
   readonly namespaces: readonly NamespaceReport[];
   readonly warnings: readonly string[];
+  /** The data that the file lacks, each with a remedy. Empty if the export is complete. */
+  readonly gaps: readonly string[];
 };
 
 type Target = {
@@ -99,6 +101,8 @@ const defaultDatabases = 16;
 export class RdbExport implements Disposable {
   readonly options: ExportOptions;
   readonly warnings = new Set<string>();
+  /** See {@link ExportReport}. */
+  readonly gaps: string[] = [];
   /** A directory that is probably writable, even in a read-only container. */
   readonly scratch: string;
   keys = 0;
@@ -210,10 +214,14 @@ export class RdbExport implements Disposable {
         "this export has only the namespaces that your roles cover; " +
           "a full backup needs the role reader on *",
       );
+      this.gaps.push("the namespaces that your roles do not cover; choose some with --namespace");
     }
+    if (namespaces.some(({ damaged }) => damaged > 0))
+      this.gaps.push("damaged collections; delete or overwrite them");
     const summary: ExportSummary = { dataTime: Math.floor(this.#dataTime ?? 0), isLimitedByRoles };
     writeField(this.#file.output, auxFields.summary, summary);
-    return { ...this.#file.finish(format), ...summary, namespaces, warnings: [...this.warnings] };
+    const [warnings, gaps] = [[...this.warnings], this.gaps];
+    return { ...this.#file.finish(format), ...summary, namespaces, warnings, gaps };
   }
 
   [Symbol.dispose](): void {
