@@ -23,6 +23,8 @@ export type ScriptTrace = {
   readonly calls: readonly Args[];
   /** For each call, an encoded 0 if it returned null, zero or an empty list, and otherwise 1. */
   readonly results: Args;
+  /** False if calls may be missing, because the script has failed or made too many. */
+  readonly isComplete: boolean;
 };
 
 /** These bound the cost of the trace. Messages and deletes are always recorded in full. */
@@ -78,7 +80,7 @@ export function parseTrace(
   if (trace === undefined) {
     const sha = createHash("sha1").update(instrumentScript(script.source)).digest("hex");
     const error = bytesOf(textOf(response).replaceAll(sha, script.sha));
-    return { reply: error, messages: [], calls: [], results: [] };
+    return { reply: error, messages: [], calls: [], results: [], isComplete: false };
   }
   // The script can modify the trace, so its shape is checked.
   const rows = (splitArrayReply(trace) ?? []).map((call) => splitArrayReply(call) ?? []);
@@ -89,7 +91,9 @@ export function parseTrace(
       const [, channel = emptyBytes, message = emptyBytes] = call;
       return { channel, message, isSharded: nameOf(call) === "spublish", at: 0 };
     });
-  return { reply, messages, calls, results: rows.map((row) => row.at(-1) ?? emptyBytes) };
+  const results = rows.map((row) => row.at(-1) ?? emptyBytes);
+  const isComplete = calls.reduce((sum, { length }) => sum + length, 0) < argumentsMax;
+  return { reply, messages, calls, results, isComplete };
 }
 
 /** Explains why the cluster would reject these calls of a script, if it would. */

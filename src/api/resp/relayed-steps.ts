@@ -64,7 +64,9 @@ export async function relayStep(
   const link = gate.linkOf(namespace);
   if (link !== "none" && request.kind === "commands" && !response.isAborted) {
     const calls = trace?.calls ?? request.commands;
-    const keys = relayedChanges(link, calls, trace?.results ?? response.replies, Date.now());
+    const results = trace?.results ?? response.replies;
+    const untraced = work.kind === "script" && !work.isRead && !trace?.isComplete ? work.keys : [];
+    const keys = relayedChanges(link, calls, results, Date.now(), untraced);
     const error = await new Promise((done) => gate.invalidateLinked(keys, scope, done));
     if (error instanceof CacheError) return error;
   }

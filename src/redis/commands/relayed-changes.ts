@@ -12,16 +12,25 @@ import { exempt, isRenewal, writtenKeys } from "./linked-writes.js";
 
 /** Commands that remove their first key, unless they are renewals. */
 const removesKey = /^(?:del|unlink|getdel|getex|delex|delifeq|rename(?:nx)?|p?expire(?:at)?)$/;
+/** Commands that may remove a collection's last element. A move takes it from its first key. */
+const removesElements = /^(?:h(?:del|getdel|getex|p?expire(?:at)?)|[slz]rem.*|ltrim)$|move|pop/;
+/** Commands that delete their destination if the result is empty. */
+const storesResult = /store$|^(?:sort|georadius(?:bymember)?|bitop)$/;
 const writesAllKeys = /^(?:del|unlink)$|^(?:mset|rename)|move|pop/;
 /** The start of an encoded null, zero or empty list. */
 const emptyReply = /^(?:_|[$*]-|[:*~]0)/;
 
-/** The keys to invalidate in linked clusters. @param replies encoded */
+/**
+ * The keys to invalidate in linked clusters.
+ * @param replies encoded
+ * @param untraced the keys that other calls may have changed, as in a script that has failed
+ */
 export function relayedChanges(
   link: LinkMode,
   calls: readonly Args[],
   replies: Args,
   wall: number,
+  untraced: Args = [],
 ): Args {
   const changed = new Set<string>();
   for (const [at, args] of calls.entries()) {
@@ -35,12 +44,23 @@ export function relayedChanges(
     if (isRenewal(name, args, wall)) continue;
     const keys = writesAllKeys.test(name) ? keysOf(command, args) : writtenKeys(command, args);
     for (const [index, key] of (name === "copy" ? args.slice(2, 3) : keys).entries()) {
-      const isRemoved = removesKey.test(name) && (index === 0 || !name.startsWith("rename"));
+      const isRemoved = mayRemove(name, index, emptyReply.test(reply));
       if (isRemoved || link === "writes") changed.add(textOf(key));
       else if (link === "net-deletes") changed.delete(textOf(key));
     }
   }
+  for (const key of untraced) changed.add(textOf(key));
   return [...changed]
     .filter(({ length }) => length > 0 && length <= limits.keyBytesMax)
     .map(bytesOf);
+}
+
+/**
+ * No reply tells whether a collection is now empty, and an extra invalidation only costs a reload.
+ * @param index the key's position among those that the command writes
+ */
+function mayRemove(name: string, index: number, isEmptyReply: boolean): boolean {
+  if (index > 0 && /^rename|move|poplpush/.test(name)) return false;
+  if (removesKey.test(name)) return true;
+  return (isEmptyReply ? storesResult : removesElements).test(name);
 }

@@ -8,6 +8,7 @@ import { payloadBytes } from "../../model/atomic-operation.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
+import { errorFor } from "../../model/error-reason.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { LinkMode } from "../../model/namespace-config.js";
 import type { RelayRequest } from "../../model/relay.js";
@@ -100,7 +101,8 @@ export class ImportedCache implements ClientCache {
     const attempt = (): void =>
       gate.relay({ kind: "item", request: relayed }, callOptions, (response) => {
         if (response === undefined) return this.#runLocally(request, options, respond);
-        if (response instanceof CacheError) return respond({ ok: false, error: response });
+        if (response instanceof CacheError)
+          return respond({ ok: false, error: relayError(request, response) });
         if (response.kind !== "item")
           return respond({ ok: false, error: unexpectedResponseError() });
         const { reply } = response;
@@ -126,6 +128,14 @@ export class ImportedCache implements ClientCache {
     const fence = { shard: shard.id, epoch: shard.epoch, mapVersion: map.mapVersion, sequence: 0 };
     return { ...reply, fence };
   }
+}
+
+/**
+ * Only the importer's current term remembers an increment, and any failure may end that term. With
+ * this reason, the SDK does not send it again.
+ */
+function relayError({ kind }: DataRequest, error: CacheError): CacheError {
+  return kind === "increment" && error.code === "INDETERMINATE" ? errorFor("worker-lost") : error;
 }
 
 /** The key of a relayed request, if it has made a change that links forward. */
