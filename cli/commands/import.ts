@@ -6,15 +6,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { redactUrl } from "../../src/base/redaction.js";
 import { importLossProblem, slotsText } from "../../src/model/import-losses.js";
-import { missedFlushProblem } from "../../src/model/links.js";
-import type { NamespaceView } from "../../src/sdk/admin/admin-view.js";
 import {
-  changeImportPhase,
   clusterOf,
   type DatabaseReport,
   durabilityWarning,
   evictionWarnings,
-  finishImport,
   Importer,
   type ImportOptions,
   type ImportStatus,
@@ -22,15 +18,14 @@ import {
   importFile,
   importServer,
   listImports,
-  notCutOverError,
   slotWarning,
 } from "../../src/workers/importer/index.js";
-import { withYesOption, type YesOption } from "../accept-loss.js";
 import type { Context } from "../context.js";
-import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
+import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import type { ProgressBar } from "../output/progress.js";
 import { countText, table } from "../output/table.js";
-import { argument, durationOption, type RegisterVerb } from "../verb.js";
+import { argument, type RegisterVerb } from "../verb.js";
+import { addImportPhases, warnOfEviction } from "./import-phases.js";
 import { openNamespace } from "./namespace-recover.js";
 
 type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
@@ -40,13 +35,8 @@ type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly includeOrigins?: boolean;
   readonly includeStale?: boolean;
   readonly allowIncomplete?: boolean;
+  readonly skipCount?: boolean;
 };
-type ForceOption = { readonly force?: boolean };
-type PhaseOptions = ForceOption &
-  YesOption & {
-    readonly maxPause?: number;
-    readonly acceptLoss?: boolean;
-  };
 
 const inNamespace = { namespace: true };
 /** How often progress output repeats a state in which only the numbers have changed. */
@@ -68,6 +58,7 @@ export function addImport(program: Command, register: RegisterVerb): void {
     .option("--include-stale", "restore cached copies even if they are older than trusted_outage")
     .option("--include-origins", "restore namespaces with an origin; this may change the database")
     .option("--allow-incomplete", "accept an AOF base file, and keys evicted during the import")
+    .option("--skip-count", "do not compare the scan with the source server's key count")
     .option("--ca <file>", "CA certificate for verifying the source server")
     .option("--cert <file>", "client certificate for the source server (mTLS)")
     .option("--key <file>", "private key for --cert");
@@ -78,43 +69,7 @@ export function addImport(program: Command, register: RegisterVerb): void {
   );
   const status = group.command("status").description("show the progress of each migration");
   register(status, showStatus, inNamespace);
-  for (const [turn, description, condition] of [
-    [
-      "switch",
-      "cut over to Holdfast; keep replicating to the source server",
-      "keys or clients remain",
-    ],
-    [
-      "back",
-      "roll back: make the source server authoritative again",
-      "the source server is missing changes",
-    ],
-  ] as const) {
-    const command = group.command(turn).description(description);
-    command.option("--force", `proceed even if ${condition}`);
-    if (turn === "back") {
-      command.option("--accept-loss", "also overwrite the source where Holdfast has lost data");
-    } else command.option("--yes", "cut over even if keys without a TTL become evictable");
-    command.option(
-      "--max-pause <duration>",
-      "how long requests may wait for the final changes (default: 3s)",
-      durationOption,
-    );
-    register<PhaseOptions>(
-      command,
-      (context, { options }) => setAllPhases(context, turn, options),
-      inNamespace,
-    );
-  }
-  const finish = group
-    .command("finish")
-    .description("stop replicating to the source server after the cutover; irreversible")
-    .option("--force", "before the cutover: abort the migration and empty the namespace");
-  register<ForceOption & YesOption>(
-    withYesOption(finish),
-    (context, { options }) => finishAll(context, options),
-    inNamespace,
-  );
+  addImportPhases(group, register);
 }
 
 function databaseList(text: string): readonly number[] {
@@ -140,6 +95,9 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
   if (follow && replace) throw new UsageError("--replace cannot be combined with --follow");
   if (follow && flags.allowIncomplete) {
     throw new UsageError("--allow-incomplete cannot be combined with --follow");
+  }
+  if (flags.skipCount && (follow || !isServer)) {
+    throw new UsageError("--skip-count is for a one-time import from a server, or `import switch`");
   }
   const password = context.terminal.env["REDISCLI_AUTH"] || undefined;
   const options = { ...rest, url: source, password, namespace: context.options.namespace };
@@ -310,10 +268,8 @@ function statusLines(status: ImportStatus): string[] {
   const { namespace, source, phase, isComplete, scanned, keys, pending, oldClients } = status;
   const since = status.switchedAt === null ? "" : ` since ${status.switchedAt}`;
   const exception = status.lostSlots ? `, except in ${slotsText(status.lostSlots)}` : "";
-  const role =
-    phase === "following"
-      ? "is authoritative"
-      : `is no longer read${since}, and is kept in sync${exception}`;
+  const sync = status.stop ? "" : `, and is kept in sync${exception}`;
+  const role = phase === "following" ? "is authoritative" : `is no longer read${since}${sync}`;
   const copy = isComplete
     ? `all ${keys} keys are copied${exception}`
     : `copied ${scanned} of about ${keys} keys`;
@@ -362,125 +318,7 @@ async function showStatus(context: Context): Promise<ExitCode> {
   const text = views.map((view) => viewText(view) + lossText(view)).join("\n");
   context.emit(views, () => text || "no migration in progress");
   warnOfEviction(context, views);
-  return views.some(({ status }) => status === null) ? exitCodes.failed : exitCodes.ok;
-}
-
-function warnOfEviction(context: Context, views: readonly ImportView[]): void {
-  for (const { evictionWarning } of views) {
-    if (evictionWarning !== undefined) context.note(`warning: ${evictionWarning}`);
-  }
-}
-
-/** After the cutover, an eviction also deletes the key from the source. */
-async function confirmEviction(context: Context, yes: boolean | undefined): Promise<void> {
-  const views = await listImports(context.client, context.options.namespace);
-  warnOfEviction(context, views);
-  const keys = views
-    .filter(({ phase, evictionWarning }) => phase === "following" && evictionWarning)
-    .reduce((sum, { status }) => sum + (status?.sourceEviction?.keysWithoutTtl ?? 0), 0);
-  if (keys === 0 || yes) return;
-  await context.confirmLoss(
-    `the source has ${countText(keys, "key")} without a TTL, which could be evicted from both ` +
-      "sides after the cutover; give the namespace the source's eviction policy",
-  );
-}
-
-/** @throws {NotFoundError} if no migration is in progress */
-async function namespacesInProgress(context: Context): Promise<string[]> {
-  const views = await listImports(await context.connected(), context.options.namespace);
-  if (views.length === 0) throw new NotFoundError("no migration in progress");
-  return views.map(({ namespace }) => namespace);
-}
-
-async function acceptLostSlots(context: Context, namespace: NamespaceView): Promise<void> {
-  if (namespace.lostSlots === undefined) return;
-  const where = `${slotsText(namespace.lostSlots)} of ${namespace.name}`;
-  await context.confirm(`Delete the source's keys that Holdfast has lost in ${where}?`);
-  await context.change("accepting the loss", context.client.admin.acceptImportLoss(namespace));
-}
-
-async function setAllPhases(
-  context: Context,
-  turn: "switch" | "back",
-  { force = false, maxPause: maxPauseMs, acceptLoss = false, yes }: PhaseOptions,
-) {
-  if (force && acceptLoss) {
-    throw new UsageError(
-      "--force keeps the source's data and --accept-loss replaces it; choose one",
-    );
-  }
-  const namespaces = await namespacesInProgress(context);
-  if (turn === "switch") await confirmEviction(context, yes);
-  const outcome =
-    turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
-  for (const [index, namespace] of namespaces.entries()) {
-    const before = await context.client.admin.namespace(namespace);
-    if (acceptLoss) await acceptLostSlots(context, before);
-    const backgroundWork =
-      "interrupted; `cachectl import status` shows which side is authoritative";
-    using progress = context.progress({
-      what: `preparing ${namespace}`,
-      total: undefined,
-      backgroundWork,
-    });
-    const onStatus = ({ scanned, keys, trouble }: ImportStatus) =>
-      progress.update(0, trouble ?? `${scanned} of about ${keys} keys`);
-    await changeImportPhase(context.client, namespace, {
-      turn,
-      isForced: force,
-      maxPauseMs,
-      onStatus,
-    }).catch((error: unknown) => {
-      if (index > 0)
-        context.note(`cachectl: in ${namespaces.slice(0, index).join(", ")} ${outcome}`);
-      throw error;
-    });
-    if (turn === "back" && force && before.lostSlots) {
-      const where = `${slotsText(before.lostSlots)} of ${namespace}`;
-      context.note(`warning: Holdfast had lost data in ${where}; the source's may be outdated`);
-    }
-    const { hasMissedFlush } = await context.client.admin.namespace(namespace);
-    if (hasMissedFlush) context.note(`cachectl: warning: ${missedFlushProblem(namespace)}`);
-    // A database may have joined the migration meanwhile.
-    const current = await namespacesInProgress(context);
-    namespaces.push(...current.filter((name) => !namespaces.includes(name)));
-  }
-  const phase = turn === "switch" ? "switched" : "following";
-  return context.emit({ namespaces, phase }, () => `${namespaces.join(", ")}: ${outcome}`);
-}
-
-async function finishAll(
-  context: Context,
-  { force = false, yes }: ForceOption & YesOption,
-): Promise<ExitCode> {
-  const namespaces = await namespacesInProgress(context);
-  // Finishing cannot be undone, so a refusal must come before the first namespace is changed.
-  const views = await listImports(context.client, context.options.namespace);
-  const aborted = views.flatMap(({ namespace, phase }) => (phase === "following" ? namespace : []));
-  if (aborted[0] !== undefined && !force) throw notCutOverError(aborted[0]);
-  for (const { namespace, lostSlots } of views) {
-    if (lostSlots) context.note(`warning: ${importLossProblem(namespace, lostSlots)}`);
-  }
-  const loss = aborted.length > 0 ? `, and empty ${aborted.join(", ")}` : "";
-  const incomplete = views.flatMap(({ namespace, lostSlots }) => (lostSlots ? namespace : []));
-  if (incomplete.length > 0 && !yes && !force) {
-    await context.confirmLoss(
-      `finishing would give up the keys of ${incomplete.join(", ")} that only the source still has`,
-    );
-  } else if (!yes) {
-    await context.confirm(
-      `Permanently stop replicating ${namespaces.join(", ")} to the source server${loss}?`,
-    );
-  }
-  const lines: string[] = [];
-  for (const namespace of namespaces) {
-    const work = finishImport(context.client, namespace, force);
-    const outcome = await context.change("finishing the import", work);
-    const effect =
-      outcome === "aborted"
-        ? "the namespace was emptied, so keep the source server"
-        : "the source server is no longer needed";
-    lines.push(`${namespace}: migration ${outcome}; ${effect}`);
-  }
-  return context.emit({ namespaces, phase: "finished" }, () => lines.join("\n"));
+  return views.some(({ status, stop }) => status === null || stop)
+    ? exitCodes.failed
+    : exitCodes.ok;
 }

@@ -7,6 +7,8 @@ const control = "test/core/control/commands/import-losses.test.ts";
 const reports = "test/driver/shard/import-loss-reports.test.ts";
 const lostData = "test/workers/importer/lost-data.test.ts";
 const reverseCopy = "test/workers/importer/reverse-copy.test.ts";
+const stoppedCopy = "test/workers/importer/stopped-copy.test.ts";
+const singleImport = "test/workers/importer/single-import.test.ts";
 const fence = "test/workers/importer/source-fence.test.ts";
 
 export const importMutants: readonly Mutant[] = [
@@ -135,5 +137,54 @@ export const importMutants: readonly Mutant[] = [
     at: "interrupted-pass-is-repeated",
     change: alwaysTrue,
     test: "test/workers/importer/interrupted-import.test.ts",
+  },
+  {
+    name: "denied-slots-mean-standalone",
+    rule: "PROTOCOL §19 a cluster that withholds its slot map is refused",
+    at: "denied-slots-are-not-standalone",
+    change: alwaysFalse,
+    test: singleImport,
+  },
+  {
+    name: "short-scan-succeeds",
+    rule: "PROTOCOL §19 a scan is compared with the key count",
+    at: "scan-is-counted",
+    change: alwaysTrue,
+    test: "test/workers/importer/key-count.test.ts",
+  },
+  {
+    name: "failed-part-is-renamed",
+    rule: "PROTOCOL §19 a collection is renamed only after its commands have succeeded",
+    at: "rename-follows-replies",
+    change: valued("isStaged"),
+    test: reverseCopy,
+  },
+  {
+    name: "stopped-copy-writes",
+    rule: "PROTOCOL §19 a stopped copy changes no key",
+    at: "stopped-copy-writes-nothing",
+    change: alwaysFalse,
+    test: stoppedCopy,
+  },
+  {
+    name: "emptied-source-empties-copy",
+    rule: "PROTOCOL §19 a source that returns without its keys stops the copy",
+    at: "emptied-source-stops-copy",
+    change: alwaysTrue,
+    test: stoppedCopy,
+  },
+  {
+    name: "used-source-is-overwritten",
+    rule: "PROTOCOL §19 clients on the source stop the copy to it",
+    at: "used-source-stops-copy",
+    change: alwaysFalse,
+    test: stoppedCopy,
+  },
+  {
+    name: "cutover-undoes-flush",
+    rule: "PROTOCOL §19 a cutover refuses after a skipped flush",
+    at: "missed-flush-blocks-cutover",
+    change: alwaysFalse,
+    test: "test/workers/importer/linked.test.ts",
   },
 ];

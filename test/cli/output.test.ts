@@ -40,7 +40,7 @@ const nodeCommands = linesOf(`namespace create users max-bytes=8mb write_policy=
   node drain n1 --dry-run; node drain n9 --dry-run;
   shard verify 0; shard verify 99; shard repair 0 --replica n2;
   region home nowhere; diff -f DIR/policy; ~apply -f DIR/policy --wait; ~export rdb DIR/rdb;
-  import from DIR/rdb; import status; import switch; import back;
+  import from DIR/rdb; import status; import switch; import back; import resume;
   namespace set pages import=following --wait; import finish --force;
   ~cluster backup DIR/backup; user create ana reader *; user grant ana writer pages;
   user revoke ana reader pages; user revoke ana writer pages; user list; user token ana;

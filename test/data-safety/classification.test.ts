@@ -41,7 +41,7 @@ const exemptions: Record<string, Record<string, string>> = {
     cachectl: `node add, node drain, node remove, region home, region survive, shard move,
       shard split, shard merge, shard failover, rebalance apply, operation cancel,
       shard repair, namespace recover, import switch, import back, import finish,
-      origin reclaim`,
+      import resume, origin reclaim`,
   },
   "changes or deletes the namespace on request, with safeguards that have their own tests": {
     cachectl: "namespace set, namespace delete, apply, memory move",

@@ -205,7 +205,8 @@ describe("data changes only on request", () => {
     expect(await cross({ ...subject, source: source.client() }, all)).toEqual([]);
     await reloadableClient(subject.clients.items).store("record", "1", {});
     expect(await source.client().get("record")).toBe("1");
-    const cutover = ["import", "switch", "--force", "--yes", "--endpoints", reference.endpoint];
+    const cutover = ["import", "switch", "--force", "--allow-eviction"];
+    cutover.push("--endpoints", reference.endpoint);
     await eventually(async () => expect(await cachectl(cutover)).toMatchObject({ code: 0 }));
     expect(await cross(subject, clientOperations)).toEqual([]);
   });

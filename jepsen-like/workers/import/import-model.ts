@@ -1,7 +1,6 @@
 // The model of a live migration from a real Redis. Clients write keys of every type through the
 // cluster, while an operator cuts over and rolls back.
 
-import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { utf8 } from "../../../src/base/bytes.js";
@@ -10,6 +9,7 @@ import type { SlotRange } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { includes } from "../../../src/model/slot-ranges.js";
 import { clientName } from "../../../src/workers/importer/source-address.js";
+import { documentedAcl } from "../../../test/support/documented-users.js";
 import { RedisProcess } from "../../../test/support/redis-server.js";
 import { demand } from "../../invariants/violation.js";
 import { HarnessFailure } from "../../scenarios/live/live-report.js";
@@ -34,7 +34,6 @@ const clientCount = 4;
 const sessionCount = 1200;
 const backlogKeys = 10_000;
 const phaseChangeMsMax = 120_000;
-const guide = new URL("../../../docs/guides/migrate-from-redis.md", import.meta.url);
 
 export class ImportModel implements WorkerModel {
   /** A silent connection is given up after 15 s, and so is the next one that was open then. */
@@ -81,7 +80,7 @@ export class ImportModel implements WorkerModel {
     const settings = ["eviction=none", "write_concern=insync", "--wait"];
     const set = await context.cluster.runCachectl("namespace", "set", "default", ...settings);
     if (set.code !== 0) throw new HarnessFailure(set.output);
-    const acl = /^ACL SETUSER (.*)$/m.exec(readFileSync(guide, "utf8"))?.[1]?.split(" ") ?? [];
+    const acl = documentedAcl("mover");
     // With its append-only file, the server loses nothing when its process is killed.
     const server = await RedisProcess.start({ flags: ["--appendonly", "yes", "--user", ...acl] });
     const model = new ImportModel(context, server);

@@ -49,6 +49,14 @@ export function sizeOf(args: readonly Arg[]): number {
   return args.reduce<number>((sum, arg) => sum + (typeof arg === "number" ? 8 : arg.length), 0);
 }
 
+/** A year before the latest expiry of a hash field, which allows for the target's clock. */
+const expiresAtMax = 2 ** 46 - 365 * 24 * 3_600_000;
+
+/** The TTL in milliseconds, limited to what every server accepts. */
+export function ttlUntil(expiresAt: number, now: number): number {
+  return Math.min(expiresAt, expiresAtMax) - now;
+}
+
 /** A field of a hash; `expiresAt` as above. */
 export type Field = {
   readonly name: Arg;
@@ -64,6 +72,6 @@ export function* fieldCommands(fields: readonly Field[], now: number): Iterable<
     live.map(({ name, value }) => [name, value]),
   );
   for (const { name, expiresAt } of live) {
-    if (expiresAt !== undefined) yield ["HPEXPIRE", expiresAt - now, "FIELDS", 1, name];
+    if (expiresAt !== undefined) yield ["HPEXPIRE", ttlUntil(expiresAt, now), "FIELDS", 1, name];
   }
 }

@@ -98,7 +98,9 @@ function* groupCommands({
   yield ["XGROUP CREATE", name, deliveredId, ...(read === undefined ? [] : ["ENTRIESREAD", read])];
   for (const consumer of consumers) yield ["XGROUP CREATECONSUMER", name, consumer];
   for (const { id, consumer, idleMs, deliveries } of pending) {
-    const state = ["IDLE", Math.max(0, idleMs), "RETRYCOUNT", deliveries];
+    // XNACK FATAL sets the count to 2^63 - 1, which a double rounds up to an invalid number.
+    const count = Math.min(deliveries, Number.MAX_SAFE_INTEGER);
+    const state = ["IDLE", Math.max(0, idleMs), "RETRYCOUNT", count];
     yield ["XCLAIM", name, consumer, 0, id, ...state, "JUSTID", "FORCE"];
   }
 }

@@ -14,6 +14,8 @@ const stateValues: ReadonlyMap<string, RegExp> = new Map([
   ["wish", /^\{"id":"[^"]+","turn":"(?:switch|back)"/],
   ["flushed", /^\{"generation":\d+,"note":\d+\}$/],
   ["source-only", /^\{"sourceOnly":\[/],
+  ["gate", /^\{"isForward":(?:true|false),"stop":/],
+  ["resume", /^\{"resumedStop":"/],
   ["unused", /^\[[\d,]*\]$/],
   ["script", /^"script [\da-f]{40} calls /],
   ["flush", /^""$/],

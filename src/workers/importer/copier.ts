@@ -9,6 +9,7 @@ import type { KeyCommand, KeyContent } from "../../redis/rdb/key-content.js";
 import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
 import { ChangeWatch } from "./change-watch.js";
 import { messageOf, textOf, Unreachable } from "./connection.js";
+import { type CopyGate, CopyStopped } from "./copy-gate.js";
 import { isCopyable, isValidKey, readKey } from "./key-reader.js";
 import { isTransient, writeKey } from "./key-writer.js";
 import { MemberCopies, membersOf } from "./member-copies.js";
@@ -21,6 +22,8 @@ export type CopierOptions = ServerPair & {
    * and the first pass takes priority over changes.
    */
   readonly guard?: SourceGuard | undefined;
+  /** Decides whether `to` may be changed. Default: always. */
+  readonly gate?: CopyGate;
   /** Called for every key that has changed; undefined means any may have. */
   readonly onChange?: (key: Uint8Array | undefined) => void;
 };
@@ -338,7 +341,8 @@ export class Copier {
   }
 
   async #passIfDue(): Promise<void> {
-    if (this.isComplete) return;
+    const { gate } = this.#options;
+    if (this.isComplete || gate?.stop !== undefined) return;
     this.passes++;
     // Later changes are either reported or trigger another pass.
     await this.catchUp();
@@ -347,6 +351,7 @@ export class Copier {
     this.skipped.clear();
     for await (const keys of this.#options.from.keyPages()) {
       this.#stopping.signal.throwIfAborted();
+      if (gate?.stop !== undefined) return;
       await Promise.all(keys.map((key) => this.#scheduleCopy(textOf(key))));
       this.scanned += keys.length;
     }
@@ -387,6 +392,8 @@ export class Copier {
     const copying = (isFullCopy ? this.#write(name) : this.#writeMembers(name)).then(
       () => undefined,
       (error: unknown) => {
+        // A full pass follows if copying resumes.
+        if (error instanceof CopyStopped) return undefined;
         this.#changed.set(name, "whole");
         const until = Math.max(this.#pausedUntil.get(name) ?? 0, performance.now() + slowMs);
         this.#pausedUntil.set(name, until);
@@ -401,27 +408,30 @@ export class Copier {
   }
 
   async #writeMembers(name: string): Promise<void> {
-    if (!(await this.#members.copy(name, () => this.catchUp()))) await this.#write(name);
+    const beforeWrite = async (): Promise<void> => this.#options.gate?.confirm();
+    const isCopied = await this.#members.copy(name, () => this.catchUp(), beforeWrite);
+    if (!isCopied) await this.#write(name);
   }
 
   async #write(name: string): Promise<void> {
-    const { to, guard } = this.#options;
+    const { to, guard, gate } = this.#options;
     const key = Buffer.from(name, "latin1");
     try {
       if (guard?.isStopped(key)) throw new SlotLost();
       if (!(await this.#writeValue(key))) {
-        await guard?.confirmRead(key);
+        await (guard?.confirmRead(key) ?? gate?.confirm());
         await to.call(key, "UNLINK", key);
       }
       guard?.sourceOnly.delete(key);
       this.skipped.delete(name);
     } catch (error) {
-      if (isTransient(error)) throw error;
+      if (isTransient(error) || error instanceof CopyStopped) throw error;
       if (error instanceof SlotLost) return void this.skipped.delete(name);
       if (this.skipped.size < skippedMax) this.skipped.set(name, messageOf(error));
       // In the cluster, a miss is better than a stale value. The source may have the only copy.
       // ⚑ failed-copy-keeps-old-value
       if (guard !== undefined) return;
+      await gate?.confirm();
       await to.call(key, "UNLINK", key).catch((failure: unknown) => {
         if (isTransient(failure)) throw failure;
       });
@@ -430,7 +440,7 @@ export class Copier {
 
   /** Returns false if `from` has no such key. */
   async #writeValue(key: Uint8Array): Promise<boolean> {
-    const { from, to, guard } = this.#options;
+    const { from, to, guard, gate } = this.#options;
     const name = textOf(key);
     const startedAt = performance.now();
     const commands = new Set<string>();
@@ -440,6 +450,7 @@ export class Copier {
     };
     this.#members.beginFullCopy(name);
     const content = await readKey(from, key, { isTracked: true, ...(guard && { hasChanged }) });
+    await gate?.confirm();
     const isLarge = content !== undefined && content.length >= largeLength;
     const observed = isLarge ? { ...content, parts: recordCommands(content, commands) } : content;
     const mode = guard === undefined ? "in-place" : "whole";

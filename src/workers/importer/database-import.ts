@@ -2,26 +2,35 @@
 // (PROTOCOL §19). Exactly one side is authoritative at any time, and a copier keeps the other in
 // sync. Requests are held during cutover and rollback.
 
-import { setTimeout as delay } from "node:timers/promises";
-import { CacheError } from "../../model/cache-error.js";
-import { importLossProblem } from "../../model/import-losses.js";
 import type { ImportPhase } from "../../model/namespace-config.js";
+import { ServerError } from "../../protocol/resp/reply-parser.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import { type Cluster, clusterAsRedis, syncAllNodes } from "./cluster-side.js";
 import { messageOf, textOf } from "./connection.js";
 import { Copier } from "./copier.js";
+import { type CopyCheck, CopyGate, stopProblem } from "./copy-gate.js";
+import { EmptiedSourceCheck } from "./emptied-source.js";
 import { EventForwarder } from "./event-forwarder.js";
-import type { ImportStateStore, ImportStatus, PhaseRequest } from "./import-state-store.js";
+import type {
+  ImportStateStore,
+  ImportStatus,
+  Overrides,
+  PhaseRequest,
+} from "./import-state-store.js";
+import { isTransient } from "./key-writer.js";
 import { LeftBehind } from "./left-behind.js";
+import { defaultPauseMs, type Pause, Refusal, rejectOnError, withinPause } from "./pause.js";
+import { cutoverBlocker, rollbackBlocker } from "./phase-checks.js";
 import type { RedisServer, ServerPair } from "./redis-server.js";
 import { Relay } from "./relay.js";
 import { Sampler } from "./sampler.js";
-import { listSourceClients } from "./source-clients.js";
+import { listSourceClients, type SourceClients } from "./source-clients.js";
 import { parseSourceEviction } from "./source-eviction.js";
 import { SourceFence } from "./source-fence.js";
 import { SourceGuard } from "./source-guard.js";
 import { SourceOnlyKeys } from "./source-only-keys.js";
-import { clusterTarget, forceHint, sourceTarget, Verification } from "./verification.js";
+import { SourceUseCheck } from "./source-use.js";
+import { clusterTarget, sourceTarget, Verification } from "./verification.js";
 
 export type DatabaseImportDeps = {
   readonly cluster: Cluster;
@@ -44,24 +53,24 @@ export type DatabaseImportDeps = {
 
 export type Progress = Omit<ImportStatus, "namespace" | "importer" | "source" | "answer">;
 
-/** A phase change that was rejected without effect. Any other error must end the term. */
-export class Refusal extends Error {
-  override readonly name = "Refusal";
-}
-
 type Prepared = {
-  /** To be confirmed while requests are held; undefined if the change is forced. */
+  /** To be confirmed while requests are held; undefined if missing keys are accepted. */
   readonly verification: Verification | undefined;
+  /** Whether the side that takes over stays as it is, because copying has stopped. */
+  readonly keepsTarget: boolean;
   /** Only for a cutover. */
   readonly leftBehind: LeftBehind | undefined;
 };
 
-/** Bounds the time for which a phase change holds requests. */
-type Pause = { readonly msMax: number; readonly throwIfCancelled: () => void };
+/** The parts that copy in one direction. A phase change replaces them. */
+type Copy = {
+  readonly copier: Copier;
+  readonly gate: CopyGate;
+  readonly check: CopyCheck;
+  /** Present if the copier writes to the source. */
+  readonly guard: SourceGuard | undefined;
+};
 
-/** Held requests time out after five seconds. */
-const defaultPauseMs = 3000;
-const cancellationCheckMs = 250;
 const examplesMax = 5;
 
 export class DatabaseImport {
@@ -72,9 +81,7 @@ export class DatabaseImport {
   /** The source server. Anything that writes to it must use these fenced connections. */
   readonly #source: RedisServer;
   #namespace: NamespaceView;
-  #copier: Copier;
-  /** Present while the copier writes to the source. */
-  #guard: SourceGuard | undefined;
+  #copy: Copy;
   readonly #sampler = new Sampler();
   readonly #events: EventForwarder;
   #scriptProblem: string | undefined;
@@ -96,22 +103,23 @@ export class DatabaseImport {
       confirm: deps.confirmClaim,
     });
     this.#source = this.#fence.server;
-    this.#guard = this.#isSwitched() ? this.#guardWith(deps.sourceOnly) : undefined;
-    this.#copier = this.#copierFor(this.#guard);
+    this.#copy = this.#isSwitched() ? this.#copyToSource(deps.sourceOnly) : this.#copyToCluster();
     this.#events = new EventForwarder(this.#sides("following"), deps.database);
     this.relay = new Relay({
       sourceServer: this.#source,
       onWritten: (key) =>
-        key === undefined ? this.#copier.requestFullPass() : this.#copier.onKeyChanged(key),
-      beginWrite: (write) => this.#copier.beginWrite(write),
-      catchUp: () => this.#copier.catchUp(),
+        key === undefined
+          ? this.#copy.copier.requestFullPass()
+          : this.#copy.copier.onKeyChanged(key),
+      beginWrite: (write) => this.#copy.copier.beginWrite(write),
+      catchUp: () => this.#copy.copier.catchUp(),
       ttls: () => this.#namespace.config,
     });
   }
 
   /** Undefined before the cutover. */
   get sourceOnly(): SourceOnlyKeys | undefined {
-    return this.#guard?.sourceOnly;
+    return this.#copy.guard?.sourceOnly;
   }
 
   #isSwitched(): boolean {
@@ -125,39 +133,47 @@ export class DatabaseImport {
     if (this.#namespace.config.import === "returning") await this.#setPhase("switched");
     await this.forwardEvents().catch(() => undefined);
     this.#openRelay();
-    await this.#readSourceEviction();
+    await this.#readSourceInfo().catch(() => undefined);
+    await this.#copy.gate.load();
     this.#stats.switchedAt = (await stateStore.getRecord(this.#namespace.name))?.switchedAt ?? null;
     // A node that does not respond now must do so before the next phase change.
     await syncAllNodes(cluster, this.#streamHeader()).catch(() => undefined);
-    await this.#copier.listen();
-    this.#copier.start(false);
+    await this.#copy.copier.listen();
+    this.#copy.copier.start(false);
   }
 
   async close(): Promise<void> {
     this.relay.close("the importer has stopped");
     this.#events.stop();
-    const stopped = this.#copier.stop();
+    const stopped = this.#copy.copier.stop();
     this.#target.close();
     await stopped;
     this.#fence.close();
   }
 
   progress(): Progress {
-    const { isComplete, scanned, pending, skipped, recentError, trackingError } = this.#copier;
-    const skippedKeys = this.#copier.skippedExamples(examplesMax);
+    const { isComplete, scanned, pending, skipped, recentError, trackingError } = this.#copy.copier;
+    const { guard, gate } = this.#copy;
+    const skippedKeys = this.#copy.copier.skippedExamples(examplesMax);
     return {
       ...this.#stats,
       ...this.#sampler.stats,
-      ...this.#guard?.progress(),
+      ...guard?.progress(),
+      ...(gate.stop && { stop: gate.stop }),
       checksLosses: true,
       ...(this.#fence.problem !== undefined && { fencingError: this.#fence.problem }),
       ...{ isComplete, scanned, pending, skipped: skipped.size, skippedKeys },
-      oldClients: this.#stats.oldClients?.slice(0, examplesMax) ?? null,
       phase: this.#namespace.config.import,
       relayed: this.relay.relayed,
       deafness: trackingError ?? null,
-      trouble: recentError ?? this.#source.refusal ?? this.#scriptProblem ?? null,
+      trouble:
+        this.#stopProblem() ?? recentError ?? this.#source.refusal ?? this.#scriptProblem ?? null,
     };
+  }
+
+  #stopProblem(): string | undefined {
+    const { gate, check } = this.#copy;
+    return gate.stop && stopProblem(this.#namespace.name, check.isForward, gate.stop);
   }
 
   /**
@@ -179,8 +195,8 @@ export class DatabaseImport {
 
   /** After the cutover, removes flushed keys from the source server. */
   async applyFlushes(): Promise<void> {
-    const [{ stateStore }, { name }, copier] = [this.#deps, this.#namespace, this.#copier];
-    if (copier.isForward) return;
+    const [{ stateStore }, { name }, copier] = [this.#deps, this.#namespace, this.#copy.copier];
+    if (copier.isForward || this.#copy.gate.stop !== undefined) return;
     const latest = await stateStore.latestFlushes(name);
     const applied = await stateStore.appliedFlushes(name);
     // A missing flush marker indicates data loss, which must not propagate to the source.
@@ -196,15 +212,16 @@ export class DatabaseImport {
 
   /** Counts keys and clients, and compares a few keys. */
   async inspect(): Promise<void> {
-    const [copier, guard] = [this.#copier, this.#guard];
+    const { copier, guard } = this.#copy;
     const sides = this.#sides(copier.isForward ? "following" : "switched");
     const stats = this.#stats;
     const { name } = this.#namespace;
     this.#scriptProblem = copier.isForward
       ? await this.#deps.stateStore.scriptProblem(name)
       : undefined;
-    stats.oldClients = await listSourceClients(this.#deps.sourceServer, this.#deps.selected);
-    await this.#readSourceEviction();
+    const { examples, denial } = await this.#listClients();
+    stats.oldClients = denial === undefined ? examples : null;
+    await this.#readSourceInfo();
     // The cluster's own count would scan small namespaces in full.
     stats.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
     const { eviction, ttlMaxMs, ttlDefaultMs } = this.#namespace.config;
@@ -219,36 +236,51 @@ export class DatabaseImport {
     const [{ stateStore, source }, { name }] = [this.#deps, this.#namespace];
     if ((await stateStore.getRecord(name)) === undefined)
       await stateStore.setRecord(name, { source, switchedAt: this.#stats.switchedAt });
-    await this.#guard?.maintain();
+    await this.#copy.guard?.maintain();
   }
 
-  /** The result is only advisory, so a denied INFO is not an error. */
-  async #readSourceEviction(): Promise<void> {
+  /** Decides whether copying is still safe, and follows the operator's request to resume it. */
+  maintainGate(): Promise<void> {
+    return this.#copy.gate.maintain();
+  }
+
+  #listClients(): Promise<SourceClients> {
+    return listSourceClients(this.#deps.sourceServer, this.#deps.selected, 0);
+  }
+
+  /** If the source denies INFO, its eviction policy and its restarts are unknown. */
+  async #readSourceInfo(): Promise<void> {
     const { sourceServer, database } = this.#deps;
-    const replies = await sourceServer.callAll("INFO").catch(() => undefined);
-    if (replies === undefined) return;
-    this.#stats.sourceEviction = parseSourceEviction(replies.map(textOf).join("\n"), database);
+    const replies = await sourceServer.callAll("INFO").catch((error: unknown) => {
+      if (error instanceof ServerError && !isTransient(error)) return [null];
+      throw error;
+    });
+    const [info, { check }] = [replies.map(textOf), this.#copy];
+    this.#stats.sourceEviction = parseSourceEviction(info.join("\n"), database);
+    if (check instanceof EmptiedSourceCheck) check.observe(info);
   }
 
   /** @throws {Refusal} when the phase change is rejected without effect */
   async changePhase(request: PhaseRequest, isAwaited: () => boolean): Promise<void> {
     const { turn, isForced, maxPauseMs = defaultPauseMs } = request;
     if (this.#isSwitched() === (turn === "switch")) return;
+    const forced = turn === "switch" ? { ignoreClients: true } : { keepSource: true };
+    const overrides: Overrides = { ...request.overrides, ...(isForced && forced) };
     const throwIfCancelled = (): void => {
       this.#deps.signal.throwIfAborted();
       if (!isAwaited())
         throw new Refusal("the cutover or rollback request was cancelled or expired");
     };
     const prepared = await rejectOnError(async () => {
-      const result = await this.#prepare(isForced, throwIfCancelled);
+      const result = await this.#prepare(overrides, throwIfCancelled);
       await syncAllNodes(this.#deps.cluster, this.#streamHeader());
       throwIfCancelled();
       return result;
     });
     try {
       const pause = { msMax: maxPauseMs, throwIfCancelled };
-      if (prepared.leftBehind === undefined) await this.#rollBack(prepared.verification, pause);
-      else await this.#switch(prepared.verification, prepared.leftBehind, pause);
+      if (prepared.leftBehind === undefined) await this.#rollBack(prepared, pause);
+      else await this.#switch(prepared, prepared.leftBehind, pause);
       this.#openRelay();
     } catch (error) {
       // Otherwise the authoritative side is unknown: requests wait for the next term.
@@ -260,80 +292,99 @@ export class DatabaseImport {
     const switchedAt = turn === "switch" ? new Date().toISOString() : null;
     this.#stats.switchedAt = switchedAt;
     await stateStore.setRecord(name, { source, switchedAt }).catch(() => undefined);
+    await this.maintainGate().catch(() => undefined);
   }
 
-  async #prepare(isForced: boolean, throwIfCancelled: () => void): Promise<Prepared> {
-    const { cluster } = this.#deps;
+  async #prepare(overrides: Overrides, throwIfCancelled: () => void): Promise<Prepared> {
     const { name, config } = this.#namespace;
-    const copier = this.#copier;
-    const target = copier.isForward
-      ? clusterTarget(cluster.cache, name)
-      : sourceTarget(this.#source);
+    const { copier, gate, guard } = this.#copy;
+    const { isForward } = copier;
+    // An operator who gives up the latest changes can roll back to a source that does not respond.
+    const ignoreIfGivenUp = (error: unknown): void => {
+      if (isForward || !overrides.allowIncomplete || error instanceof Refusal) throw error;
+    };
+    await this.#readSourceInfo()
+      .then(() => gate.refresh())
+      .catch(ignoreIfGivenUp);
+    if (gate.stop !== undefined && (isForward ? overrides.keepCopy : overrides.keepSource)) {
+      if (!isForward) return { verification: undefined, keepsTarget: true, leftBehind: undefined };
+      await this.#checkConditions(overrides);
+      // Any key of the source may be one that the cluster never had.
+      const leftBehind = new LeftBehind(new SourceOnlyKeys(undefined), this.#source, copier);
+      return { verification: undefined, keepsTarget: true, leftBehind };
+    }
+    const throwIfEnded = (): void => {
+      throwIfCancelled();
+      this.#throwIfStopped();
+    };
     const verification = new Verification({
       ...this.#sides(config.import),
       copier,
-      target,
-      throwIfCancelled,
+      guard,
+      target: isForward
+        ? clusterTarget(this.#deps.cluster.cache, name)
+        : sourceTarget(this.#source, overrides.allowEviction === true),
+      isCounted: isForward && !overrides.skipCount,
+      throwIfCancelled: throwIfEnded,
     });
-    const leftBehind = copier.isForward
+    const leftBehind = isForward
       ? new LeftBehind(SourceOnlyKeys.atCutover(), this.#source, copier)
       : undefined;
-    if (isForced) {
-      await this.#deps.checkDatabases();
-      if (copier.isForward) await verification.recopy();
-      // A forced rollback accepts the loss of changes only if they cannot be copied.
-      else await verification.completeCopy().catch(() => undefined);
-      await leftBehind?.addMissing(verification);
-      return { verification: undefined, leftBehind };
-    }
+    throwIfEnded();
     // The verification may take long, so the conditions are checked before and after it.
-    await this.#checkConditions();
-    using _rollback = this.#guard?.beginRollback();
-    await verification.recopy();
-    await verification.check();
-    await this.#checkConditions();
-    return { verification, leftBehind };
+    await this.#checkConditions(overrides);
+    using _rollback = overrides.keepSource ? undefined : guard?.beginRollback();
+    await verification.recopy().catch(ignoreIfGivenUp);
+    if (overrides.allowIncomplete) await leftBehind?.addMissing(verification);
+    else await verification.check();
+    await this.#checkConditions(overrides);
+    const confirmed = overrides.allowIncomplete ? undefined : verification;
+    return { verification: confirmed, keepsTarget: false, leftBehind };
   }
 
-  async #checkConditions(): Promise<void> {
-    await this.#guard?.refresh();
-    const lost = this.#guard?.stoppedSlots ?? [];
-    // ⚑ rollback-refuses-after-loss
-    if (lost.length > 0) throw new Refusal(importLossProblem(this.#namespace.name, lost));
-    const problem = (await this.#deps.checkDatabases()) ?? (await this.#findBlocker());
-    if (problem !== undefined) throw new Refusal(`${problem}${forceHint}`);
+  #throwIfStopped(): void {
+    const problem = this.#stopProblem();
+    if (problem !== undefined) throw new Refusal(problem);
   }
 
-  async #findBlocker(): Promise<string | undefined> {
-    const { name, config } = this.#namespace;
-    if (this.#isSwitched()) {
-      if (config.nearAllowed) return this.#guard?.rollbackProblem;
-      return "changes to the namespace cannot be tracked with near_allowed=false";
-    }
-    const clients = (await listSourceClients(this.#deps.sourceServer, this.#deps.selected))
-      ?.slice(0, examplesMax)
-      .join(", ");
-    if (clients) return `clients are still using the source server directly: ${clients}`;
-    return this.#deps.stateStore.scriptProblem(name);
+  async #checkConditions(overrides: Overrides): Promise<void> {
+    const [{ cluster, stateStore }, { name }, { guard }] = [
+      this.#deps,
+      this.#namespace,
+      this.#copy,
+    ];
+    await guard?.refresh();
+    const unknownClients = (error: unknown) => ({ examples: [], denial: messageOf(error) });
+    const facts = {
+      databaseProblem: await this.#deps.checkDatabases(),
+      namespace: await cluster.cache.admin.namespace(name),
+      clients: overrides.ignoreClients
+        ? { examples: [] }
+        : await this.#listClients().catch(unknownClients),
+      sourcePolicy: this.#stats.sourceEviction?.policy,
+      scriptProblem: guard ? undefined : await stateStore.scriptProblem(name),
+      fenceProblem: this.#fence.problem,
+    };
+    const problem = guard
+      ? rollbackBlocker(facts, guard, overrides)
+      : cutoverBlocker(facts, overrides);
+    if (problem !== undefined) throw new Refusal(problem);
   }
 
-  async #copyLastChanges(verification: Verification | undefined): Promise<void> {
-    await this.#copier.drain();
+  async #copyLastChanges({ verification, keepsTarget }: Prepared): Promise<void> {
+    if (keepsTarget) return;
+    await this.#copy.copier.drain().finally(() => this.#throwIfStopped());
     await verification?.confirm();
   }
 
-  async #switch(
-    verification: Verification | undefined,
-    leftBehind: LeftBehind,
-    pause: Pause,
-  ): Promise<void> {
+  async #switch(prepared: Prepared, leftBehind: LeftBehind, pause: Pause): Promise<void> {
     const [{ stateStore }, { name }] = [this.#deps, this.#namespace];
-    const guard = this.#guardWith(leftBehind.keys);
+    const next = this.#copyToSource(leftBehind.keys);
     const copyLastChanges = async (): Promise<void> => {
       await this.relay.hold();
       // A direct write to the source is then either copied below, or noticed by the guard.
-      await guard.catchUp();
-      await this.#copyLastChanges(verification);
+      await next.guard.catchUp();
+      await this.#copyLastChanges(prepared);
       await leftBehind.addSkipped();
       await stateStore.setSourceOnlyKeys(name, leftBehind.keys.toRecord());
     };
@@ -341,50 +392,51 @@ export class DatabaseImport {
       await stateStore.setAppliedFlushes(name, await stateStore.latestFlushes(name));
       await withinPause(copyLastChanges(), pause, performance.now());
     }).catch((error: unknown) => {
-      guard.close();
+      next.guard.close();
       throw error;
     });
     // A late copy, such as of a key that expires now, would overwrite new client writes.
-    await this.#copier.stop();
-    const next = this.#copierFor(guard);
+    await this.#copy.copier.stop();
     try {
-      await next.listen();
+      await next.gate.open();
+      await next.copier.listen();
       await this.#setPhase("switched");
     } catch (error) {
-      await next.stop();
+      await next.copier.stop();
       throw error;
     }
     this.#events.stop();
-    this.#copier = next;
-    this.#guard = guard;
-    next.start(true);
+    this.#copy = next;
+    next.copier.start(!prepared.keepsTarget);
   }
 
-  async #rollBack(verification: Verification | undefined, pause: Pause): Promise<void> {
+  async #rollBack(prepared: Prepared, pause: Pause): Promise<void> {
+    const isVerified = prepared.verification !== undefined;
     await this.relay.hold();
     await this.#setPhase("returning");
     try {
       const heldAt = performance.now();
       await withinPause(syncAllNodes(this.#deps.cluster, this.#streamHeader()), pause, heldAt);
-      const copying = this.#copyLastChanges(verification);
-      await withinPause(copying, pause, heldAt).catch((error: unknown) => {
-        if (verification !== undefined || error instanceof Refusal) throw error;
+      await withinPause(this.#copyLastChanges(prepared), pause, heldAt).catch((error: unknown) => {
+        if (isVerified || error instanceof Refusal) throw error;
       });
     } catch (error) {
       await this.#setPhase("switched");
       throw new Refusal(messageOf(error));
     }
     // A late copy would overwrite new writes by the source server's clients.
-    await this.#copier.stop();
+    await this.#copy.copier.stop();
     await this.#fence.seal().catch((error: unknown) => {
-      if (verification !== undefined) throw error;
+      if (isVerified) throw error;
     });
     await this.#setPhase("following");
-    this.#guard = undefined;
-    this.#copier = this.#copierFor(undefined);
+    const next = this.#copyToCluster();
+    // If the source does not respond, it is checked once it does.
+    await next.gate.open().catch(() => undefined);
+    this.#copy = next;
     await this.forwardEvents().catch(() => undefined);
-    await this.#copier.listen();
-    this.#copier.start(false);
+    await next.copier.listen();
+    next.copier.start(false);
   }
 
   async #setPhase(phase: ImportPhase): Promise<void> {
@@ -414,55 +466,44 @@ export class DatabaseImport {
       : { from: this.#target, to: this.#source };
   }
 
-  /** Copies to the source if there is a guard for it, and otherwise to the cluster. */
-  #copierFor(guard: SourceGuard | undefined): Copier {
-    if (guard !== undefined) return new Copier({ ...this.#sides("switched"), guard });
+  #copyToCluster(): Copy {
+    const sides = this.#sides("following");
+    const check = new EmptiedSourceCheck(sides);
+    const gate = this.#gateWith(check);
     const onChange = (key: Uint8Array | undefined): void => this.relay.items.onKeyChanged(key);
-    return new Copier({ ...this.#sides("following"), onChange });
+    return { copier: new Copier({ ...sides, gate, onChange }), gate, check, guard: undefined };
   }
 
-  #guardWith(sourceOnly: SourceOnlyKeys): SourceGuard {
-    return new SourceGuard({
-      sides: this.#sides("switched"),
+  #copyToSource(sourceOnly: SourceOnlyKeys): Copy & { readonly guard: SourceGuard } {
+    const { sourceServer, database } = this.#deps;
+    const sides = this.#sides("switched");
+    const sourcePolicy = (): string | undefined => this.#stats.sourceEviction?.policy;
+    const check = new SourceUseCheck({
+      // The applications of other databases may not have moved yet.
+      listClients: (withinMs) => listSourceClients(sourceServer, [database], withinMs),
+      namespace: () => guard.namespace,
+      sourcePolicy,
+    });
+    const gate = this.#gateWith(check);
+    const guard: SourceGuard = new SourceGuard({
+      ...{ sides, gate, sourceOnly, sourcePolicy },
       admin: this.#deps.cluster.cache.admin,
       stateStore: this.#deps.stateStore,
       namespace: this.#namespace,
-      sourceOnly,
-      sourcePolicy: () => this.#stats.sourceEviction?.policy,
-      onDiverged: () => this.#copier.requestFullPass(),
+      onDiverged: () => this.#copy.copier.requestFullPass(),
+      onDirectWrite: () => check.suspect(),
     });
+    return { copier: new Copier({ ...sides, gate, guard }), gate, check, guard };
+  }
+
+  #gateWith(check: CopyCheck): CopyGate {
+    const [{ stateStore }, { name: namespace }] = [this.#deps, this.#namespace];
+    const onChange = (): void => this.#copy.copier.requestFullPass();
+    return new CopyGate({ namespace, stateStore, check, onChange });
   }
 
   async #itemCount(): Promise<number> {
     const { admin } = this.#deps.cluster.cache;
     return (await admin.namespaceStats({ name: this.#namespace.name })).stats[0]?.items ?? 0;
   }
-}
-
-/** Runs work that leaves the phase unchanged. @throws {Refusal} on any error */
-async function rejectOnError<T>(work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    throw error instanceof Refusal ? error : new Refusal(messageOf(error));
-  }
-}
-
-/**
- * @throws {CacheError} DEADLINE_EXCEEDED if the work outlasts the pause that began at `heldAt`
- * @throws {Refusal} if the operator cancels the phase change
- */
-async function withinPause(work: Promise<void>, pause: Pause, heldAt: number): Promise<void> {
-  const done = work.then(() => true);
-  const remainingMs = (): number => Math.max(0, heldAt + pause.msMax - performance.now());
-  do {
-    const interval = delay(Math.min(remainingMs(), cancellationCheckMs), false);
-    if (await Promise.race([done, interval])) return;
-    pause.throwIfCancelled();
-  } while (remainingMs() > 0);
-  throw new CacheError(
-    "DEADLINE_EXCEEDED",
-    `copying the final changes took over ${pause.msMax / 1000} s: a large key may be changing ` +
-      "constantly, or a server is slow; allow a longer pause with --max-pause",
-  );
 }

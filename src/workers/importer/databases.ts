@@ -25,8 +25,14 @@ export async function openSource(source: SourceAddress, database: number): Promi
     return server;
   } catch (error) {
     server.close();
-    throw new CacheError("ORIGIN_FAILED", `cannot use the source server: ${messageOf(error)}`);
+    return throwUnusable(error);
   }
+}
+
+/** Turns a failed request to the source server into an error for the operator. */
+export function throwUnusable(error: unknown): never {
+  if (error instanceof CacheError) throw error;
+  throw new CacheError("ORIGIN_FAILED", `cannot use the source server: ${messageOf(error)}`);
 }
 
 /** The namespace that Redis clients select by a number, if it exists. */

@@ -2,18 +2,21 @@
 // operator chose databases, an empty database is added when either side first uses it. Creating all
 // namespaces in advance would divide the cluster's memory among them.
 
+import { emptyBytes } from "../../base/bytes.js";
 import { invalid } from "../../model/cache-error.js";
 import { isImporting } from "../../model/import-losses.js";
+import { errorTextOf } from "../../protocol/resp/reply-parser.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { type Cluster, mayImportInto } from "./cluster-side.js";
-import { listOf, messageOf, textOf } from "./connection.js";
+import { messageOf } from "./connection.js";
 import {
   createDatabase,
   type DatabaseChoice,
   ensureNamespaces,
   namespaceOf,
   openSource,
+  throwUnusable,
 } from "./databases.js";
 import { ImportStateStore } from "./import-state-store.js";
 import type { RedisServer } from "./redis-server.js";
@@ -204,6 +207,8 @@ export class Enrollment {
       if (phase === "switched" && (view === undefined || unbegun !== undefined)) {
         const keys = SourceOnlyKeys.atCutover();
         await this.#stateStore.setSourceOnlyKeys(one.namespace, keys.toRecord());
+        const gate = { isForward: false, stop: null, baseline: null, checkedAt: Date.now() };
+        await this.#stateStore.setGateRecord(one.namespace, gate);
       }
       this.databases.push(one);
     } catch (error) {
@@ -229,11 +234,8 @@ export class Enrollment {
   /** Returns the namespace if its import has not begun. @throws {CacheError} if it is unsuitable */
   async #validate(one: EnrolledDatabase, phase: Phase): Promise<NamespaceView | undefined> {
     const { cache, isExplicit } = this.#deps;
-    const { namespace: name, sourceServer, source } = one;
-    const roles = await sourceServer.callAll("ROLE").catch(() => []);
-    if (roles.some((role) => textOf(listOf(role)[0]) !== "master")) {
-      throw invalid(`${source} is a read-only replica; use the primary that applications write to`);
-    }
+    const { namespace: name } = one;
+    await requireWritable(one).catch(throwUnusable);
     const namespace = await cache.admin.namespace(name);
     const { config } = namespace;
     if (isInProgress(namespace)) await requireSource(one, this.#stateStore);
@@ -280,6 +282,19 @@ export async function requireSource(
   const record = await stateStore.getRecord(namespace);
   if (record === undefined || record.source === source) return;
   throw invalid(`namespace ${namespace} is being imported from ${record.source}, not ${source}`);
+}
+
+async function requireWritable({ sourceServer, source }: EnrolledDatabase): Promise<void> {
+  const roles = await Promise.all(sourceServer.primaries.map((one) => sourceServer.isReplica(one)));
+  if (roles.includes(true)) {
+    throw invalid(`${source} is a read-only replica; use the primary that applications write to`);
+  }
+  // A server that denies MULTI runs the commands after it one by one, and leaves partial keys.
+  const [reply = emptyBytes] = await sourceServer.run(emptyBytes, [["PING"]], { isAtomic: true });
+  const error = errorTextOf(reply);
+  if (error !== undefined && /^(?:ERR|NOPERM|EXECABORT) /.test(error)) {
+    throw invalid(`${source} refuses transactions (${error}); grant its user +multi +exec`);
+  }
 }
 
 async function isEmpty(cache: CacheClient, namespace: string): Promise<boolean> {

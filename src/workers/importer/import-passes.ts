@@ -6,6 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { NotCopyable } from "../../redis/rdb/key-content.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { confirmed } from "./cluster-side.js";
+import { type KeyCount, skipCountHint } from "./key-count.js";
 import type { WriteChecks } from "./key-writer.js";
 import type { RedisServer } from "./redis-server.js";
 import { withRetries } from "./retries.js";
@@ -22,6 +23,8 @@ export type PassDeps = {
   readonly cache: CacheClient;
   /** The source's databases, unless it is a file. */
   readonly servers: readonly RedisServer[];
+  /** One for each of those, unless the operator has waived the check. */
+  readonly counts: readonly KeyCount[];
   readonly targets: readonly { readonly server: RedisServer; readonly report: Counts }[];
   /** The number of keys when the import began. */
   readonly total: number;
@@ -60,12 +63,14 @@ export class ImportPasses {
       await pass();
       for (const [at, counts] of earlier.entries()) recount(reports[at], counts, hasLostKeys);
       const tokens = await withRetries(() => this.#readTokens());
-      const cause = this.#interruption(tokens);
+      const interruption = this.#interruption(tokens);
+      const cause = interruption ?? (await withRetries(() => this.#shortfall()));
       // ⚑ interrupted-pass-is-repeated
       if (cause === undefined) return;
       if (count === passesMax) {
         const text = `the import is incomplete: ${cause} in each of ${passesMax} passes`;
-        throw new CacheError("ORIGIN_FAILED", `${text}; run it again`);
+        const remedy = interruption ? "run it again" : skipCountHint;
+        throw new CacheError("ORIGIN_FAILED", `${text}; ${remedy}`);
       }
       if (tokens.source !== this.#tokens.source) await this.#requireIntactSource();
       this.#deps.onWarning(`${cause}; copying all keys again`);
@@ -91,6 +96,10 @@ export class ImportPasses {
     return cluster === this.#tokens.cluster ? undefined : "the cluster may have lost keys";
   }
 
+  async #shortfall(): Promise<string | undefined> {
+    return (await Promise.all(this.#deps.counts.map((one) => one.shortfall()))).find(Boolean);
+  }
+
   async #readTokens(): Promise<Tokens> {
     const { cache, servers, targets } = this.#deps;
     await Promise.all(servers.map((one) => one.discover()));
@@ -106,6 +115,7 @@ export class ImportPasses {
   /** A pass over a source that has restarted without its data would succeed. */
   async #requireIntactSource(): Promise<void> {
     const { servers, total } = this.#deps;
+    if (total === 0) return;
     const counts = await Promise.all(servers.map((one) => withRetries(() => one.count())));
     const left = counts.reduce((sum, count) => sum + count, 0);
     if (left >= total / 2) return;

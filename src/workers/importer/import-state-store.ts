@@ -47,6 +47,8 @@ export type ImportStatus = {
   readonly checksLosses?: true;
   /** The slots that are no longer copied, because the cluster lost data there after the cutover. */
   readonly lostSlots?: readonly Range[];
+  /** Set while nothing is copied, until the operator chooses the data of one side. */
+  readonly stop?: CopyStop;
   /** After the cutover, the known keys of the source that the cluster never had. */
   readonly sourceOnly?: number;
   /** Set if keys that are deleted while changes are not tracked may stay in the source. */
@@ -63,11 +65,39 @@ export type ImportStatus = {
   readonly answer: { readonly id: string; readonly refusal: string | null } | null;
 };
 
+/** Why nothing is copied. */
+export type CopyStop = { readonly id: string; readonly reason: string };
+
+/** The state of a `CopyGate`, which the next importer continues from. */
+export type GateRecord = {
+  readonly isForward: boolean;
+  readonly stop: CopyStop | null;
+  /** The conditions that its check has last seen. */
+  readonly baseline: string | null;
+  /** Unix time in milliseconds at which an importer last knew that copying was safe or stopped. */
+  readonly checkedAt: number;
+};
+
+/** Each waives one check of a phase change. Most are named after their flag. */
+export type Overrides = {
+  readonly ignoreClients?: boolean | undefined;
+  readonly ignoreScripts?: boolean | undefined;
+  readonly allowEviction?: boolean | undefined;
+  readonly allowIncomplete?: boolean | undefined;
+  readonly skipCount?: boolean | undefined;
+  /** Cuts over with the cluster's copy as it is, if copying has stopped. */
+  readonly keepCopy?: boolean | undefined;
+  /** Rolls back without changing the source's keys where they may be the better ones. */
+  readonly keepSource?: boolean | undefined;
+};
+
 /** An operator's request to change the phase. */
 export type PhaseRequest = {
   readonly id: string;
   readonly turn: "switch" | "back";
+  /** `--force`: `ignoreClients` for a cutover, and `keepSource` for a rollback. */
   readonly isForced: boolean;
+  readonly overrides?: Overrides | undefined;
   /** How long clients' requests may be held. */
   readonly maxPauseMs?: number | undefined;
 };
@@ -165,6 +195,7 @@ export class ImportStateStore {
       importMarkerKey("flush", namespace),
       `flushed:${namespace}`,
       `source-only:${namespace}`,
+      `gate:${namespace}`,
     ];
     await Promise.all(stale.map((key) => this.#items().delete(key)));
     await this.setRecord(namespace, { source, switchedAt: null });
@@ -213,6 +244,24 @@ export class ImportStateStore {
   async setSourceOnlyKeys(namespace: string, record: SourceOnlyRecord): Promise<void> {
     if (isDeepStrictEqual(await this.sourceOnlyKeys(namespace), record)) return;
     await this.#items().set(`source-only:${namespace}`, record, { ttl: "none" });
+  }
+
+  /** Returns undefined if no importer has stored one, or the cluster has lost it. */
+  gateRecord(namespace: string): Promise<GateRecord | undefined> {
+    return this.#get(`gate:${namespace}`);
+  }
+
+  async setGateRecord(namespace: string, record: GateRecord): Promise<void> {
+    await this.#items().set(`gate:${namespace}`, record, { ttl: "none" });
+  }
+
+  /** The ID of the stop that an operator wants to end. */
+  async resumedStop(namespace: string): Promise<string | undefined> {
+    return (await this.#get<{ resumedStop: string }>(`resume:${namespace}`))?.resumedStop;
+  }
+
+  async requestResume(namespace: string, resumedStop: string): Promise<void> {
+    await this.#items().set(`resume:${namespace}`, { resumedStop }, { ttl: requestTtlMs });
   }
 
   phaseRequest(namespace: string): Promise<PhaseRequest | undefined> {

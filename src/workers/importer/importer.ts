@@ -16,7 +16,7 @@ import {
 import type { Logger } from "../../ports/logger.js";
 import { NodeLinks } from "../../sdk/node-links.js";
 import { messageOf } from "./connection.js";
-import { DatabaseImport, type Progress, Refusal } from "./database-import.js";
+import { DatabaseImport, type Progress } from "./database-import.js";
 import type { DatabaseChoice } from "./databases.js";
 import {
   type EnrolledDatabase,
@@ -26,6 +26,7 @@ import {
   requireSource,
 } from "./enrollment.js";
 import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import-state-store.js";
+import { Refusal } from "./pause.js";
 import { slotWarning } from "./slot-warning.js";
 import { type OldServerOptions, sourceAddressOf } from "./source-address.js";
 import { SourceOnlyKeys } from "./source-only-keys.js";
@@ -268,6 +269,7 @@ export class Importer implements AsyncDisposable {
         () => migration.inspect(),
         () => migration.applyFlushes(),
         () => migration.guardSource(),
+        () => migration.maintainGate(),
         () => migration.forwardEvents(),
       ];
       inspecting = tasks.map((task) => this.#repeat(inspectionMs, signal, assignment, task));

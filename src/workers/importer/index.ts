@@ -2,7 +2,7 @@
 
 export { clusterOf } from "./cluster-side.js";
 export { durabilityWarning } from "./durability.js";
-export type { ImportStatus } from "./import-state-store.js";
+export type { ImportStatus, Overrides } from "./import-state-store.js";
 export { Importer, type ImportOptions } from "./importer.js";
 export type { DatabaseReport } from "./key-loader.js";
 export {
@@ -11,8 +11,9 @@ export {
   type ImportView,
   listImports,
   notCutOverError,
+  resumeCopy,
 } from "./operations.js";
 export { importFile, importServer } from "./single-import.js";
 export { slotWarning } from "./slot-warning.js";
 export { sourceAddressOf } from "./source-address.js";
-export { evictionWarnings } from "./source-eviction.js";
+export { evictionHint, evictionWarnings } from "./source-eviction.js";

@@ -11,7 +11,7 @@ import { type Cluster, clusterAsRedis } from "./cluster-side.js";
 import { ContentDigest } from "./comparison.js";
 import { messageOf } from "./connection.js";
 import { ensureNamespaces, evictionsOf } from "./databases.js";
-import { ImportPasses } from "./import-passes.js";
+import { ImportPasses, type PassDeps } from "./import-passes.js";
 import { isValidKey, readKey } from "./key-reader.js";
 import { type WriteChecks, type WriteOutcome, writeKey } from "./key-writer.js";
 import type { RdbFile } from "./rdb-file.js";
@@ -123,7 +123,7 @@ export class KeyLoader implements Disposable {
 
   /**
    * Imports the keys of some targets, and returns the reports of all.
-   * @param servers the source's databases, unless it is a file
+   * @param live empty for a file
    * @throws {CacheError} CONFLICT if a namespace with dependent keys has a different value for one
    * @throws {CacheError} ORIGIN_FAILED if no pass completes without an interruption
    */
@@ -131,7 +131,7 @@ export class KeyLoader implements Disposable {
     targets: readonly Target[],
     source: KeySource,
     total: number,
-    servers: readonly RedisServer[] = [],
+    live: Pick<PassDeps, "servers" | "counts"> = { servers: [], counts: [] },
   ): Promise<DatabaseReport[]> {
     const { cache, onBegin } = this.#deps;
     const populated: Target[] = [];
@@ -145,7 +145,7 @@ export class KeyLoader implements Disposable {
     const onProgress = onBegin(total);
     for await (const keys of source(populated)) await Promise.all(keys.map(checkKey));
     requireNoConflicts(targets, "No keys were imported");
-    const passes = new ImportPasses({ ...this.#deps, servers, targets, total });
+    const passes = new ImportPasses({ ...this.#deps, ...live, targets, total });
     await passes.repeat(async () => {
       let done = 0;
       for await (const keys of source(targets)) {

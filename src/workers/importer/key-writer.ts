@@ -8,6 +8,7 @@ import {
   type KeyContent,
   NotCopyable,
   sizeOf,
+  ttlUntil,
 } from "../../redis/rdb/key-content.js";
 import { type Command, Unreachable, unwrapReply } from "./connection.js";
 import { TornRead } from "./key-reader.js";
@@ -72,7 +73,7 @@ export async function writeKey(
   mode: WriteMode,
   checks: WriteChecks = {},
 ): Promise<WriteOutcome> {
-  const remainingMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
+  const remainingMs = () => (expiresAt === undefined ? undefined : ttlUntil(expiresAt, Date.now()));
   if ((remainingMs() ?? 1) <= 0) return "empty";
   using temp = new TempCollection(server, key, mode, checks);
   try {
@@ -156,8 +157,11 @@ class TempCollection implements Disposable {
     if (this.#mode === "whole" && isSafe) this.#name = this.#key;
     const name = this.#name;
     const isStaged = name !== this.#key && (this.#isStarted || this.#mode === "whole");
-    // If the key has expired, the last part creates it again, and must not be renamed into place.
-    if (isStaged) await this.#sendPart(name);
+    // A failing command does not abort its transaction, so the rename must wait for the replies.
+    // And if the key has expired, the last part creates it again.
+    // ⚑ rename-follows-replies
+    if (isStaged || (name !== this.#key && this.#parts.length > 1)) await this.#sendPart(name);
+    if (this.#isKept) return "kept";
     await this.#checks.beforeCommit?.(isStaged);
     const remainingMs = ttlOf();
     const finalCommands: Command[] = [];

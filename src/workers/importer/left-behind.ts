@@ -1,4 +1,4 @@
-// Finds the keys that a forced cutover to Holdfast leaves behind in the old Redis server. Changes
+// Finds the keys that an incomplete cutover leaves behind in the old Redis server. Changes
 // are copied back to that server afterwards, and these keys must not be taken for deleted ones.
 
 import type { Copier } from "./copier.js";
@@ -22,8 +22,7 @@ export class LeftBehind {
   /** Adds the keys that the cluster has evicted or refused. */
   async addMissing(verification: Verification): Promise<void> {
     for await (const [missing] of verification.missingKeys()) {
-      for (const key of missing) await this.#add(key);
-      if (this.keys.hasOverflowed) return;
+      for (const key of missing) if (!this.keys.hasOverflowed) await this.#add(key);
     }
     await this.addSkipped();
   }

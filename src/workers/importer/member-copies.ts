@@ -11,6 +11,7 @@ import { bytesOf, type Command, listOf, textOf, unwrapReply } from "./connection
 import type { ServerPair } from "./redis-server.js";
 
 type Args = readonly Uint8Array[];
+type Step = () => Promise<void>;
 type TypeCommands = {
   readonly add: string;
   readonly read: string;
@@ -121,8 +122,9 @@ export class MemberCopies {
   /**
    * Copies the pending members and the TTL. Returns false if the key needs a full copy.
    * @param catchUp resolves once the notifications of completed writes have arrived
+   * @param beforeWrite runs between each read and its write, and throws to prevent the write
    */
-  async copy(name: string, catchUp: () => Promise<void>): Promise<boolean> {
+  async copy(name: string, catchUp: Step, beforeWrite: Step): Promise<boolean> {
     const type = this.#largeKeys.get(name);
     if (type === undefined) return false;
     const waiting = this.#pendingKeys.get(name)?.members;
@@ -132,7 +134,8 @@ export class MemberCopies {
     const key = Buffer.from(name, "latin1");
     try {
       for (;;) {
-        const surplus = await copyMembers(this.#sides, key, type, members.splice(-memberBatchSize));
+        const batch = members.splice(-memberBatchSize);
+        const surplus = await copyMembers(this.#sides, key, type, batch, beforeWrite);
         if (surplus === undefined) return false;
         // The sizes can only be compared once no write is open.
         if (members.length === 0) return !this.#closeIfIdle(name) || surplus === 0;
@@ -157,6 +160,7 @@ async function copyMembers(
   key: Uint8Array,
   { add, read, remove, count }: TypeCommands,
   members: Args,
+  beforeWrite: Step,
 ): Promise<number | undefined> {
   const reads: Command[] = [
     ["PTTL", key],
@@ -165,6 +169,7 @@ async function copyMembers(
   if (members.length > 0) reads.push([read, key, ...members]);
   const [ttlMs, size, values] = (await from.run(key, reads, { isAtomic: true })).map(unwrapReply);
   if (ttlMs === -2) return undefined;
+  await beforeWrite();
   const changes = members.map((member, at): Command => {
     const value = listOf(values)[at];
     if (value === null || value === 0) return [remove, key, member];

@@ -8,7 +8,12 @@ import type { ImportPhase } from "../../model/namespace-config.js";
 import type { Range } from "../../model/slot-ranges.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { isInProgress } from "./enrollment.js";
-import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import-state-store.js";
+import {
+  type CopyStop,
+  ImportStateStore,
+  type ImportStatus,
+  type PhaseRequest,
+} from "./import-state-store.js";
 import { evictionWarning } from "./source-eviction.js";
 
 export type ImportView = {
@@ -18,6 +23,8 @@ export type ImportView = {
   readonly status: ImportStatus | null;
   /** The slots that are no longer copied, because the cluster lost data there after the cutover. */
   readonly lostSlots?: readonly Range[] | undefined;
+  /** Present if copying has stopped, even if no importer is running. */
+  readonly stop?: CopyStop | undefined;
   /** Present if the namespace evicts keys that the source would keep. */
   readonly evictionWarning?: string | undefined;
 };
@@ -34,11 +41,14 @@ export async function listImports(cache: CacheClient, only?: string): Promise<Im
     .filter(({ name }) => (only ?? name) === name)
     .map(async (view) => {
       const status = (await stateStore.status(view.name)) ?? null;
+      const gate = await stateStore.gateRecord(view.name);
+      const isCurrent = gate?.isForward === (view.config.import === "following");
       return {
         namespace: view.name,
         phase: view.config.import,
         status,
         lostSlots: view.lostSlots,
+        stop: status?.stop ?? ((isCurrent && gate.stop) || undefined),
         evictionWarning: evictionWarning(view, status?.sourceEviction?.policy),
       };
     });
@@ -81,6 +91,26 @@ export async function changeImportPhase(
     "ORIGIN_FAILED",
     `no importer is running for namespace ${namespace}; ${fix}`,
   );
+}
+
+/**
+ * Ends a stop of the copy, so that the authoritative side overwrites the other again.
+ * @throws {CacheError} ORIGIN_FAILED if no importer confirms it
+ */
+export async function resumeCopy(
+  cache: CacheClient,
+  namespace: string,
+  stop: CopyStop,
+): Promise<void> {
+  const stateStore = new ImportStateStore(cache);
+  await stateStore.requestResume(namespace, stop.id);
+  for (const end = performance.now() + importerTimeoutMs; performance.now() < end; ) {
+    await delay(pollIntervalMs);
+    const record = await stateStore.gateRecord(namespace);
+    if (record !== undefined && record.stop?.id !== stop.id) return;
+  }
+  const text = `no importer has resumed copying namespace ${namespace}; see cachectl import status`;
+  throw new CacheError("ORIGIN_FAILED", text);
 }
 
 /**

@@ -6,6 +6,7 @@ import { slotCount, slotOf } from "../../model/slot.js";
 import {
   errorTextOf,
   type ParsedReply,
+  ServerError,
   splitArrayReply,
 } from "../../protocol/resp/reply-parser.js";
 import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
@@ -18,6 +19,7 @@ import {
   Unreachable,
   unwrapReply,
 } from "./connection.js";
+import { isClusterNode, isReplicaNode } from "./source-identity.js";
 
 export type ProtocolVersion = 2 | 3;
 
@@ -35,6 +37,9 @@ export type RunOptions = {
 export type ServerPair = { readonly from: RedisServer; readonly to: RedisServer };
 
 export type KeyPage = { readonly cursor: bigint; readonly keys: readonly Uint8Array[] };
+
+/** Runs the request for the page at a cursor. It may retry or observe that request. */
+export type PageFetcher = (cursor: bigint, fetch: () => Promise<KeyPage>) => Promise<KeyPage>;
 
 /** For a Redis Cluster, the cursor also encodes the node. */
 const nodesMax = 1024n;
@@ -77,21 +82,35 @@ export class RedisServer {
     return server;
   }
 
-  /** Detects Redis Cluster and fetches its slot map. */
+  /**
+   * Detects Redis Cluster and fetches its slot map.
+   * @throws {Unreachable} @throws {ServerError} if it may be a cluster, but withholds that map
+   */
   async discover(): Promise<void> {
     let failure: unknown;
     for (const address of new Set([this.#address, ...this.primaries])) {
       try {
-        const reply = await (await this.#connection(address, 2)).send(["CLUSTER", "SLOTS"]);
-        // A standalone server rejects this command, and a managed one may not support it.
-        if (errorTextOf(reply) === undefined)
+        const connection = await this.#connection(address, 2);
+        const reply = await connection.send(["CLUSTER", "SLOTS"]);
+        const error = errorTextOf(reply);
+        if (error === undefined) {
           this.#owners = parseSlotOwners(unwrapReply(reply), address);
+          return;
+        }
+        // ⚑ denied-slots-are-not-standalone
+        if (this.isCluster || (await isClusterNode(connection)) !== false)
+          throw unlistedNodesError(error, address);
         return;
       } catch (error) {
         failure ??= error;
       }
     }
     throw failure;
+  }
+
+  /** Returns undefined if the node does not reveal its role. @throws {Unreachable} */
+  async isReplica(address: string): Promise<boolean | undefined> {
+    return isReplicaNode(await this.#connection(address, 2));
   }
 
   /** Set while the server refuses writes, such as after its demotion to a replica. */
@@ -170,24 +189,26 @@ export class RedisServer {
     const { primaries } = this;
     const nodes = this.isCluster ? nodesMax : 1n;
     const node = cursor % nodes;
-    const connection = await this.#connection(primaries[Number(node)] ?? this.#address, 2);
-    const reply = await connection.call("SCAN", `${cursor / nodes}`, ...options);
+    const address = this.scannedNode(cursor);
+    const reply = await this.callAt(address, "SCAN", `${cursor / nodes}`, ...options);
     const [nodeCursor, keys] = listOf(reply);
     const next = BigInt(textOf(nodeCursor)) * nodes;
     const nextCursor = next !== 0n ? next + node : (node + 1n) % BigInt(primaries.length);
     return { cursor: nextCursor, keys: listOf(keys).map(bytesOf) };
   }
 
-  /**
-   * Scans all keys but the temporary ones of imports.
-   * @param attempt runs each request, and may retry it
-   */
+  /** The node that a cursor of {@link scan} refers to. */
+  scannedNode(cursor: bigint): string {
+    return this.primaries[this.isCluster ? Number(cursor % nodesMax) : 0] ?? this.#address;
+  }
+
+  /** Scans all keys but the temporary ones of imports. */
   async *keyPages(
-    attempt = (request: () => Promise<KeyPage>): Promise<KeyPage> => request(),
+    fetchPage: PageFetcher = (_cursor, fetch) => fetch(),
   ): AsyncIterable<readonly Uint8Array[]> {
     let cursor = 0n;
     do {
-      const page = await attempt(() => this.scan(cursor, "COUNT", pageSize));
+      const page = await fetchPage(cursor, () => this.scan(cursor, "COUNT", pageSize));
       yield page.keys.filter((key) => !isUnfinishedCopy(key));
       cursor = page.cursor;
     } while (cursor !== 0n);
@@ -204,6 +225,11 @@ export class RedisServer {
 
   close(): void {
     this.#isClosed = true;
+    this.disconnect();
+  }
+
+  /** Closes the shared connections. The next command opens new ones. */
+  disconnect(): void {
     for (const opening of this.#connections.values()) {
       opening.then((connection) => connection.close()).catch(() => undefined);
     }
@@ -254,6 +280,12 @@ export async function sendAll(
   const refusal = replies.find((reply) => errorTextOf(reply) !== undefined);
   if (refusal !== undefined) return commands.map(() => refusal);
   return results;
+}
+
+/** It begins with the server's own code, which tells whether a retry may succeed. */
+function unlistedNodesError(error: string, address: string): ServerError {
+  const problem = "the nodes of a Redis Cluster cannot be listed without CLUSTER SLOTS";
+  return new ServerError(`${error} (${address}); ${problem}, so grant its user +cluster|slots`);
 }
 
 function isReadOnly(reply: Uint8Array): boolean {

@@ -1,6 +1,7 @@
 // One-time import from a Redis server or an RDB file. The cluster can stay in use: readers never
 // see a partial collection, and existing keys are either kept or replaced atomically.
 
+import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { formatDuration } from "../../model/quantity.js";
 import {
@@ -10,8 +11,9 @@ import {
   sizeOf,
 } from "../../redis/rdb/key-content.js";
 import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
-import { type DatabaseChoice, openSource } from "./databases.js";
+import { type DatabaseChoice, openSource, throwUnusable } from "./databases.js";
 import type { ImportOptions } from "./importer.js";
+import { KeyCount } from "./key-count.js";
 import {
   type DatabaseReport,
   KeyLoader,
@@ -22,7 +24,7 @@ import {
 } from "./key-loader.js";
 import { readKey } from "./key-reader.js";
 import { RdbFile, type RdbKey, type RdbOptions } from "./rdb-file.js";
-import type { RedisServer } from "./redis-server.js";
+import type { PageFetcher, RedisServer } from "./redis-server.js";
 import {
   ageOf,
   hasOrigin,
@@ -40,7 +42,7 @@ const concurrency = 128;
 
 /** @throws {CacheError} when a side cannot be used, or keeps failing */
 export async function importServer(
-  options: ImportOptions,
+  options: ImportOptions & { readonly skipCount?: boolean | undefined },
   deps: SingleImportDeps,
 ): Promise<DatabaseReport[]> {
   const source = sourceAddressOf(options);
@@ -52,13 +54,20 @@ export async function importServer(
     for (const database of selected ?? (await catalog.listNonEmpty())) {
       servers.set(database, await openSource(source, database));
     }
-    const counts = await Promise.all(
-      [...servers.values()].map((one) => one.count().catch(() => 0)),
-    );
+    const counts = new Map<number, KeyCount>();
+    let total = 0;
+    for (const [database, server] of servers) {
+      const count = new KeyCount(server);
+      const denial = await withRetries(() => count.denial());
+      if (denial === undefined) total += await withRetries(() => server.count());
+      if (options.skipCount) continue;
+      if (denial !== undefined) throw new CacheError("ORIGIN_FAILED", denial);
+      counts.set(database, count);
+    }
     using loader = await KeyLoader.open([...servers.keys()], options.namespace, deps);
-    const total = counts.reduce((sum, count) => sum + count, 0);
-    const keys: KeySource = (targets) => serverKeys(servers, targets);
-    return await loader.load(loader.targets, keys, total, [...servers.values()]);
+    const keys: KeySource = (targets) => serverKeys(servers, counts, targets);
+    const live = { servers: [...servers.values()], counts: [...counts.values()] };
+    return await loader.load(loader.targets, keys, total, live);
   } finally {
     catalog.close();
     for (const server of servers.values()) server.close();
@@ -67,12 +76,17 @@ export async function importServer(
 
 async function* serverKeys(
   servers: ReadonlyMap<number, RedisServer>,
+  counts: ReadonlyMap<number, KeyCount>,
   targets: readonly Target[],
 ): AsyncIterable<readonly SourceKey[]> {
   for (const [database, server] of servers) {
     const target = targets.find(({ report }) => report.database === database);
     if (target === undefined) continue;
-    for await (const keys of server.keyPages(withRetries)) {
+    const fetchPage: PageFetcher = (cursor, fetch) =>
+      withRetries(() => counts.get(database)?.observe(cursor, fetch) ?? fetch()).catch(
+        throwUnusable,
+      );
+    for await (const keys of server.keyPages(fetchPage)) {
       yield keys.map((key) => ({
         target,
         key,

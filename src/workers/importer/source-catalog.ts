@@ -1,8 +1,9 @@
 // Lists the databases of a source server, even if an ACL or a managed service blocks INFO.
 
-import { CacheError } from "../../model/cache-error.js";
 import { errorTextOf, parseReply } from "../../protocol/resp/reply-parser.js";
-import { type Connection, listOf, messageOf, textOf, unwrapReply } from "./connection.js";
+import { type Connection, listOf, textOf, unwrapReply } from "./connection.js";
+import { throwUnusable } from "./databases.js";
+import { RedisServer } from "./redis-server.js";
 import { type SourceAddress, sourceDial } from "./source-address.js";
 
 /** Redis has this many databases by default, and the cluster creates this many on demand. */
@@ -14,22 +15,24 @@ const probedMax = 10_000;
  */
 export class SourceCatalog {
   readonly #sourceAddress: SourceAddress;
-  /** Not shared, because probing changes the selected database. */
-  #connection: Connection | undefined;
+  readonly #server: RedisServer;
+  /** By node. They are not shared, because probing changes the selected database. */
+  readonly #connections = new Map<string, Connection>();
 
   constructor(source: SourceAddress) {
     this.#sourceAddress = source;
+    this.#server = new RedisServer(source.address, sourceDial(source, 0));
   }
 
-  /** The databases that have keys. */
-  listNonEmpty(): Promise<number[]> {
-    return this.#withConnection(async (connection) => {
-      const info = textOf(await connection.send(["INFO"]));
-      // One node of a Redis Cluster knows only its own keys.
-      if (/^cluster_enabled:1/m.test(info)) return [0];
-      if (!/^# Keyspace/im.test(info)) return probe(connection);
-      return Array.from(info.matchAll(/^db(\d+):/gm), ([, number]) => Number(number));
-    });
+  /** The databases that have keys on any primary. A Valkey cluster may have several. */
+  async listNonEmpty(): Promise<number[]> {
+    await this.#server.discover().catch(throwUnusable);
+    const lists = this.#server.primaries.map((address) =>
+      this.#withConnection(nonEmptyDatabases, address),
+    );
+    // No connection may still be opening when the caller closes the catalog.
+    await Promise.allSettled(lists);
+    return [...new Set((await Promise.all(lists)).flat())].sort((a, b) => a - b);
   }
 
   /** Returns the default databases that the importer can select. */
@@ -67,19 +70,31 @@ export class SourceCatalog {
   }
 
   close(): void {
-    this.#connection?.close();
+    this.#server.close();
+    for (const connection of this.#connections.values()) connection.close();
   }
 
-  async #withConnection<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
+  async #withConnection<T>(
+    work: (connection: Connection) => Promise<T>,
+    address = this.#sourceAddress.address,
+  ): Promise<T> {
     try {
-      if (this.#connection?.isClosed !== false) {
-        this.#connection = await sourceDial(this.#sourceAddress, 0)(this.#sourceAddress.address, 2);
+      let connection = this.#connections.get(address);
+      if (connection?.isClosed !== false) {
+        connection = await this.#server.dial(address, 2);
+        this.#connections.set(address, connection);
       }
-      return await work(this.#connection);
+      return await work(connection);
     } catch (error) {
-      throw new CacheError("ORIGIN_FAILED", `cannot use the source server: ${messageOf(error)}`);
+      return throwUnusable(error);
     }
   }
+}
+
+async function nonEmptyDatabases(connection: Connection): Promise<number[]> {
+  const info = textOf(await connection.send(["INFO", "keyspace"]));
+  if (!/^# Keyspace/im.test(info)) return probe(connection);
+  return Array.from(info.matchAll(/^db(\d+):/gm), ([, number]) => Number(number));
 }
 
 async function probe(connection: Connection): Promise<number[]> {
@@ -93,7 +108,7 @@ async function probe(connection: Connection): Promise<number[]> {
     if (error?.startsWith("ERR")) return database <= 1 ? [0] : used;
     const denial = error ?? errorTextOf(size);
     if (denial !== undefined) {
-      const fix = "grant the user INFO, or SELECT and DBSIZE, or choose databases with --databases";
+      const fix = "grant its user +info, or +select +dbsize, or choose them with --databases";
       throw new Error(`its databases cannot be listed (${denial}); ${fix}`);
     }
     if (unwrapReply(size) !== 0) used.push(database);

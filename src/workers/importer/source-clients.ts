@@ -3,9 +3,18 @@
 
 import { ServerError } from "../../protocol/resp/reply-parser.js";
 import { textOf } from "./connection.js";
+import { isTransient } from "./key-writer.js";
 import type { RedisServer } from "./redis-server.js";
 import { clientName } from "./source-address.js";
 
+export type SourceClients = {
+  /** Some of them, by address and last command. */
+  readonly examples: readonly string[];
+  /** Why they are unknown, with the remedy. */
+  readonly denial?: string;
+};
+
+const examplesMax = 5;
 /** How many seconds a client counts as active after its last command. */
 const activeSeconds = 5;
 /** Commands sent by monitors, replicas and idle pools. */
@@ -15,25 +24,51 @@ const ignoredCommands = new Set([
 ]);
 
 /**
- * Lists the source's clients by address and last command; null if it does not report them.
  * @param databases those that are migrated; undefined means all
+ * @param withinMs extends the time for which a client counts as active
  */
 export async function listSourceClients(
   server: RedisServer,
   databases: readonly number[] | undefined,
-): Promise<string[] | null> {
-  let lines: string[];
+  withinMs: number,
+): Promise<SourceClients> {
+  const unknown = (cause: string): SourceClients => ({
+    examples: [],
+    denial: `the source's clients cannot be listed (${cause})`,
+  });
   try {
-    lines = (await server.callAll("CLIENT", "LIST")).flatMap((list) => textOf(list).split("\n"));
+    if (server.isCluster) await server.discover();
+    const [lists, roles] = await Promise.all([
+      server.callAll("CLIENT", "LIST"),
+      Promise.all(server.primaries.map((address) => server.isReplica(address))),
+      // Without their names, importers would count as applications.
+      server.callAll("CLIENT", "SETNAME", clientName),
+    ]);
+    if (roles.includes(true)) {
+      // After a failover, the same host name resolves to the new primary.
+      server.disconnect();
+      return unknown("it is a replica, and they use its primary");
+    }
+    if (roles.includes(undefined)) return unknown("it may be a replica; grant its user +role");
+    const lines = lists.flatMap((list) => textOf(list).split("\n"));
+    const idleSecondsMax = Math.max(activeSeconds, withinMs / 1000);
+    return { examples: activeClients(lines, databases, idleSecondsMax).slice(0, examplesMax) };
   } catch (error) {
-    if (error instanceof ServerError) return null;
-    throw error;
+    if (!(error instanceof ServerError) || isTransient(error)) throw error;
+    return unknown(`${error.message}; grant its user +client|list +client|setname`);
   }
+}
+
+function activeClients(
+  lines: readonly string[],
+  databases: readonly number[] | undefined,
+  idleSecondsMax: number,
+): string[] {
   return lines.flatMap((line) => {
     const field = (name: string) => new RegExp(`(?:^| )${name}=(\\S*)`).exec(line)?.[1] ?? "";
     const [command, flags] = [field("cmd"), field("flags")];
     // Clients blocked on a job or a message appear idle, but would wait forever.
-    const isActive = Number(field("idle")) < activeSeconds || /[bP]/.test(flags);
+    const isActive = Number(field("idle")) < idleSecondsMax || /[bP]/.test(flags);
     const isInternal = field("name").split(":")[0] === clientName || /[MS]/.test(flags);
     const isSentinel = /^sentinel-\w+-(?:cmd|pubsub)$/.test(field("name"));
     if (command === "" || isSentinel || isInternal || !isActive) return [];

@@ -1,5 +1,5 @@
-// Warns when a namespace evicts keys that its source server would keep. The import never changes
-// the policy itself, since every unconfigured Redis reports `noeviction`.
+// Finds out whether a namespace evicts keys that its source server would keep. The import never
+// changes the policy itself, since every unconfigured Redis reports `noeviction`.
 
 import { isUnevictable } from "../../model/namespace-config.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
@@ -7,6 +7,8 @@ import type { CacheClient } from "../../sdk/cache-client.js";
 import type { ImportStatus } from "./import-state-store.js";
 import { type OldServerOptions, sourceAddressOf } from "./source-address.js";
 import { SourceCatalog } from "./source-catalog.js";
+
+export const evictionHint = ". To proceed anyway, add --allow-eviction";
 
 /** @param info the INFO replies of the source's primaries; managed services forbid CONFIG */
 export function parseSourceEviction(
@@ -41,6 +43,25 @@ export function evictionWarning({ name, config }: NamespaceView, policy = ""): s
     `(eviction=${config.eviction}). After the cutover of a live migration, evictions also delete ` +
     "keys from the source. To match its policy, run " +
     `\`cachectl namespace set ${name} eviction=${neverEvicts ? "none" : volatile}\``
+  );
+}
+
+/** Whether the namespace's evictions may delete keys that the source would keep. */
+export function mayEvictMore(namespace: NamespaceView, policy: string | undefined): boolean {
+  return evictionProblem(namespace, policy) !== undefined;
+}
+
+/** Like {@link evictionWarning}, but a source whose policy is unknown may keep every key. */
+export function evictionProblem(
+  namespace: NamespaceView,
+  policy: string | undefined,
+): string | undefined {
+  const { name, config } = namespace;
+  if (policy !== undefined || config.eviction === "none") return evictionWarning(namespace, policy);
+  return (
+    `the source does not report its maxmemory-policy, and the evictions of namespace ${name} ` +
+    "would also delete keys from it. Grant its user +info, or run " +
+    `\`cachectl namespace set ${name} eviction=none\``
   );
 }
 

@@ -11,6 +11,7 @@ import { includes, type Range } from "../../model/slot-ranges.js";
 import type { AdminClient } from "../../sdk/admin/admin-client.js";
 import type { NamespaceView } from "../../sdk/admin/admin-view.js";
 import { Unreachable } from "./connection.js";
+import type { CopyGate } from "./copy-gate.js";
 import { DirectWrites } from "./direct-writes.js";
 import type { ImportStateStore, ImportStatus } from "./import-state-store.js";
 import type { WriteChecks } from "./key-writer.js";
@@ -25,11 +26,14 @@ export type SourceGuardDeps = {
   readonly admin: AdminClient;
   readonly stateStore: ImportStateStore;
   readonly namespace: NamespaceView;
+  readonly gate: CopyGate;
   readonly sourceOnly: SourceOnlyKeys;
   /** The source's `maxmemory-policy`; undefined if it is unknown. */
   readonly sourcePolicy: () => string | undefined;
   /** Called when any key of the source may differ. */
   readonly onDiverged: () => void;
+  /** Called when a client may have changed a key of the source that the cluster also has. */
+  readonly onDirectWrite: () => void;
 };
 
 /** The cluster has lost data in the key's slot, so the source keeps what it has. */
@@ -51,7 +55,12 @@ export class SourceGuard {
     this.sourceOnly = deps.sourceOnly;
     this.#losses = new LossCheck(deps.admin, deps.namespace);
     this.#memory = new SourceMemory(deps.sides.to);
-    this.#directWrites = new DirectWrites(deps.sides, deps.sourceOnly, deps.onDiverged);
+    this.#directWrites = new DirectWrites(deps.sides, deps.sourceOnly, deps);
+  }
+
+  /** The namespace according to the last check. */
+  get namespace(): NamespaceView {
+    return this.#losses.latest;
   }
 
   /** Whether both sides may evict any key, so that neither can be relied on to have one. */
@@ -78,11 +87,15 @@ export class SourceGuard {
     this.#hadStoppedSlots = hasStoppedSlots;
   }
 
-  /** Call between reading a key and writing it. @throws {SlotLost} @throws {Unreachable} */
+  /**
+   * Call between reading a key and writing it.
+   * @throws {SlotLost} @throws {CopyStopped} @throws {Unreachable}
+   */
   async confirmRead(key: Uint8Array): Promise<void> {
     await this.refresh();
     // ⚑ lost-slots-are-not-copied
     if (this.isStopped(key)) throw new SlotLost();
+    await this.#deps.gate.confirm();
   }
 
   /** The checks for one attempt to write a key. */

@@ -1,4 +1,4 @@
-// The keys of the source server that the cluster never had: those that a forced cutover left
+// The keys of the source server that the cluster never had: those that an incomplete cutover left
 // behind, and those that a client has written there since. The cluster has not deleted them.
 
 import { createHash } from "node:crypto";

@@ -9,7 +9,10 @@ import type { CacheClient } from "../../sdk/cache-client.js";
 import { textOf } from "./connection.js";
 import type { Copier } from "./copier.js";
 import { evictionsOf } from "./databases.js";
-import type { RedisServer, ServerPair } from "./redis-server.js";
+import { KeyCount, skipCountHint } from "./key-count.js";
+import { isTransient } from "./key-writer.js";
+import type { PageFetcher, RedisServer, ServerPair } from "./redis-server.js";
+import type { SourceGuard } from "./source-guard.js";
 
 /** The side that is about to become authoritative. */
 export type Target = {
@@ -22,12 +25,16 @@ export type Target = {
 
 export type VerificationDeps = ServerPair & {
   readonly copier: Copier;
+  /** Present for a rollback. */
+  readonly guard: SourceGuard | undefined;
   readonly target: Target;
-  /** Throws if the operator has cancelled the request. */
+  /** Whether the scan of `from` is compared with its key count. */
+  readonly isCounted: boolean;
+  /** Throws if the operator has cancelled the request, or copying has stopped. */
   readonly throwIfCancelled: () => void;
 };
 
-export const forceHint = "; use --force to continue anyway";
+export const incompleteHint = "; use --allow-incomplete to continue without those keys";
 
 const passesMax = 5;
 /** Missing keys are copied again, so verification fails only if the loss recurs. */
@@ -46,11 +53,14 @@ export function clusterTarget(cache: CacheClient, namespace: string): Target {
   return { name: "the namespace", limit: "max_bytes", lossToken };
 }
 
-export function sourceTarget(server: RedisServer): Target {
+/** @param allowsEviction whether evictions may go unnoticed, if the server does not report them */
+export function sourceTarget(server: RedisServer, allowsEviction: boolean): Target {
   const lossToken = async (): Promise<string> => {
     const info = await server.callAll("INFO", "all").catch((error: unknown) => {
-      if (error instanceof ServerError) return [];
-      throw error;
+      if (!(error instanceof ServerError) || isTransient(error)) throw error;
+      if (allowsEviction) return [];
+      const problem = `cannot check whether the source evicts keys (${error.message})`;
+      throw new Error(`${problem}; grant its user +info, or use --allow-eviction`);
     });
     const counters = /^(?:run_id:|evicted_keys:|cmdstat_(?:flushall|flushdb|swapdb):calls=)\w+/gm;
     return [server.disconnects, info.map(textOf).join("\n").match(counters)?.sort()].join();
@@ -61,23 +71,21 @@ export function sourceTarget(server: RedisServer): Target {
 /** Call `recopy`, `check` and `confirm` in this order. Each throws the reason for a refusal. */
 export class Verification {
   readonly #deps: VerificationDeps;
+  readonly #count: KeyCount | undefined;
   #lossToken: string | undefined;
 
   constructor(deps: VerificationDeps) {
     this.#deps = deps;
+    this.#count = deps.isCounted ? new KeyCount(deps.from) : undefined;
   }
 
   /** Copies every key again, and removes those that only the target has. */
   async recopy(): Promise<void> {
-    const { copier, from, to } = this.#deps;
-    await Promise.all([from.callAll("PING"), to.callAll("PING")]);
-    copier.requestFullPass();
-    await this.completeCopy();
-  }
-
-  /** Waits for a pass that is due or in progress, and copies the pending changes. */
-  async completeCopy(): Promise<void> {
     const { copier, from, to, throwIfCancelled } = this.#deps;
+    await Promise.all([from.callAll("PING"), to.callAll("PING")]);
+    const denial = await this.#count?.denial();
+    if (denial !== undefined) throw new Error(denial);
+    copier.requestFullPass();
     const lastPass = copier.passes + passesMax;
     while (!copier.isComplete) {
       throwIfCancelled();
@@ -112,7 +120,7 @@ export class Verification {
     this.#throwIfSkipped();
     if (this.#lossToken === (await lossToken())) return;
     const event = `${name} had evictions, a flush or a failover during the verification`;
-    throw new Error(`${event}; check its ${limit} and try again${forceHint}`);
+    throw new Error(`${event}; check its ${limit} and try again${incompleteHint}`);
   }
 
   #throwIfSkipped(): void {
@@ -120,16 +128,30 @@ export class Verification {
     const [example] = copier.skippedExamples(1);
     if (example === undefined) return;
     throw new Error(
-      `${copier.skipped.size} keys cannot be copied, for example ${example}${forceHint}`,
+      `${copier.skipped.size} keys cannot be copied, for example ${example}${incompleteHint}`,
     );
   }
 
-  /** Yields the keys that the target lacks, with the number of keys that were looked up. */
-  async *missingKeys(): AsyncIterable<readonly [readonly Uint8Array[], number]> {
-    const { from, copier, throwIfCancelled } = this.#deps;
-    for await (const keys of from.keyPages()) {
-      throwIfCancelled();
-      yield [await copier.findUnchanged(keys, (one) => isMissing(this.#deps, one)), keys.length];
+  /**
+   * Yields the keys that the target lacks, with the number of keys that were looked up.
+   * @param onRestart called before a scan that was too short is repeated
+   */
+  async *missingKeys(
+    onRestart?: () => void,
+  ): AsyncIterable<readonly [readonly Uint8Array[], number]> {
+    const { from, copier, guard, throwIfCancelled } = this.#deps;
+    const fetchPage: PageFetcher = (cursor, fetch) =>
+      this.#count?.observe(cursor, fetch) ?? fetch();
+    for (let scans = 1; ; scans++) {
+      for await (const page of from.keyPages(fetchPage)) {
+        throwIfCancelled();
+        const keys = page.filter((key) => !guard?.isStopped(key));
+        yield [await copier.findUnchanged(keys, (one) => isMissing(this.#deps, one)), keys.length];
+      }
+      const shortfall = await this.#count?.shortfall();
+      if (shortfall === undefined) return;
+      if (scans === passesMax) throw new Error(`${shortfall}; ${skipCountHint}`);
+      onRestart?.();
     }
   }
 
@@ -137,7 +159,10 @@ export class Verification {
   async #findMissing(): Promise<string | undefined> {
     const { copier, target } = this.#deps;
     let [total, missing, example] = [0, 0, ""];
-    for await (const [keys, count] of this.missingKeys()) {
+    const reset = (): void => {
+      [total, missing] = [0, 0];
+    };
+    for await (const [keys, count] of this.missingKeys(reset)) {
       total += count;
       for (const key of keys) {
         missing++;
@@ -147,7 +172,7 @@ export class Verification {
     }
     if (missing === 0) return undefined;
     const finding = `${target.name} is missing ${missing} of ${total} keys, for example ${example}`;
-    return `${finding}; its ${target.limit} may be too small${forceHint}`;
+    return `${finding}; its ${target.limit} may be too small${incompleteHint}`;
   }
 }
 

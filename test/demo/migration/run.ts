@@ -107,7 +107,7 @@ class Migration {
   async changePhase(verb: "switch" | "back"): Promise<number> {
     const startedAt = performance.now();
     // The demo's namespace evicts, unlike its source.
-    const consent = verb === "switch" ? ["--yes"] : [];
+    const consent = verb === "switch" ? ["--allow-eviction"] : [];
     for (let tries = 1; ; tries++) {
       try {
         await promisify(execFile)(process.execPath, [...this.#args(verb), ...consent]);

@@ -5,6 +5,7 @@ import { originServiceDefinition } from "../../../src/gen/services.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
 import { clusterAsRedis } from "../../../src/workers/importer/cluster-side.js";
 import { clusterOf, Importer, listImports } from "../../../src/workers/importer/index.js";
+import { clientName } from "../../../src/workers/importer/source-address.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { cachectl } from "../../cli/run-cachectl.js";
 import { eventually } from "../../eventually.js";
@@ -118,10 +119,12 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
 
   it("rolls back every type, including deletes that no importer received", async () => {
     await using source = await RedisProcess.start();
-    const redis = source.client({ protocol: 2 });
+    const redis = source.client({ protocol: 2, connectionName: clientName });
     await redis.multi().set("deleted", 1).setrange("huge", 9_000_000, "x").exec();
     const first = await follow(source.url);
-    await runPhase("switch", "--force");
+    await untilCopied();
+    expect((await run("switch", "--force")).err).toMatch(/"huge".*--allow-incomplete/);
+    await runPhase("switch", "--allow-incomplete");
     await first.close();
     await holdfast.del("deleted");
     await writeSamples(holdfast);
@@ -214,7 +217,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await using source = await RedisProcess.start();
     await using _importer = await follow(source.url);
     await runPhase("switch");
-    const redis = source.client();
+    const redis = source.client({ connectionName: clientName });
     for (const flush of [() => holdfast.flushdb(), () => cache.admin.flushNamespace("default")]) {
       await holdfast.set("flushed", 1);
       await eventually(async () => expect(await redis.get("flushed")).toBe("1"));
@@ -361,7 +364,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   });
 
   it("follows a server with disabled admin commands, from an origin worker", async () => {
-    const disabled = ["CLIENT", "CONFIG", "PSYNC", "SYNC", "CLUSTER", "ROLE", "DUMP"];
+    const disabled = ["CLIENT", "CONFIG", "PSYNC", "SYNC", "CLUSTER", "ROLE", "DUMP", "DEBUG"];
     await using source = await RedisProcess.start({
       flags: disabled.flatMap((one) => ["--rename-command", one, ""]),
     });
@@ -375,7 +378,8 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await eventually(() => holdfast.set("passed on", 1));
     await untilCopied();
     await source.client().set("unheard", 1);
-    await runPhase("switch");
+    expect((await run("switch")).err).toMatch(/cannot be listed.*--ignore-clients/);
+    await runPhase("switch", "--ignore-clients");
     expect(await holdfast.mget("unheard", "passed on")).toEqual(["1", "1"]);
     await runPhase("finish");
     await using restarted = await Importer.start({ url: source.url }, cluster());

@@ -1,5 +1,5 @@
 // Live migrations in two linked clusters: only the clients' changes reach the other source server.
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import type { Epoch } from "../../../src/model/ids.js";
 import { relayedChanges } from "../../../src/redis/commands/relayed-changes.js";
 import { bytesOf, textOf } from "../../../src/redis/types/args.js";
@@ -22,6 +22,11 @@ it.each([
   ["deletes", "DEL a b;RPUSH a 1;SET c 1", ":0 :1 +OK", "ab"],
   ["net-deletes", "DEL a b;RPUSH a 1", ":0 :1", "b"],
   ["deletes", "EXPIRE a 9;EXPIRE b 0;GETEX c;RENAME d e", ":1 :0 $1 +OK", "bd"],
+  ["deletes", "SREM a x;HDEL b f;ZREMRANGEBYRANK c 0 1;LTRIM d 1 0", ":1 :0 :2 +OK", "acd"],
+  ["deletes", "LPOP a;SPOP b;SMOVE c x m;RPOPLPUSH d y;BZPOPMIN e f 0", "$1 _ :1 $1 *3", "acdef"],
+  ["deletes", "SINTERSTORE a x;SINTERSTORE b x;SORT x STORE c;SORT y", ":0 :1 :0 *0", "ac"],
+  ["deletes", "HEXPIRE a 0 FIELDS 1 f;HEXPIRE b 9 FIELDS 1 f", "*1 *1", "a"],
+  ["net-deletes", "SREM a x;SREM b x;SADD a y", ":1 :1 :1", "b"],
   ["writes", "SET a 1 NX;LPOP b;INCR c;GET d;SETNX e 1", "$-1 _ -ERR $1 :0", ""],
   [
     "writes",
@@ -101,6 +106,24 @@ it.skipIf(!hasRedis7())(
   },
 );
 
+it.skipIf(!hasRedis7())("forwards the keys of a script whose calls are unknown", async () => {
+  await using pair = await startLinkedPair({ default: { link: "deletes" } });
+  await using source = await RedisProcess.start();
+  await using _importer = await follow(pair.eu, source);
+  const us = pair.us.namespace("default", { codec: text });
+  for (const key of ["deleted", "hash", "set"]) await us.set(key, "old");
+  const header = { namespace: "default", term: 0, configVersion: 0 };
+  const eu = clusterAsRedis(clusterOf(pair.eu), header);
+  onTestFinished(() => eu.close());
+  const failing = "redis.call('del', KEYS[1]) error('no')";
+  await expect(eu.callAll("EVAL", failing, 1, "deleted")).rejects.toThrow("no");
+  const long =
+    "for i = 1, 3000 do redis.call('hlen', KEYS[1]) end redis.call('hdel', KEYS[1], 'f')";
+  await eu.callAll("EVAL", long, 1, "hash");
+  await pair.awaitDelivery();
+  expect(await us.getMany(["deleted", "hash", "set"])).toEqual([undefined, undefined, "old"]);
+});
+
 it.skipIf(!hasRedis7())("reports a link's flush that an importing region skips", async () => {
   await using pair = await startLinkedPair({ default: { link: "deletes" } });
   await using source = await RedisProcess.start();
@@ -119,7 +142,10 @@ it.skipIf(!hasRedis7())("reports a link's flush that an importing region skips",
   await eu.invalidateAll();
   await expect(eu.invalidateAll({ wait: "all", timeoutMs: 500 })).rejects.toThrow();
   await pair.awaitDelivery();
-  expect((await run("import switch --force --yes")).err).toContain(report);
+  const cutover = "import switch --force --allow-eviction";
+  expect(await run(cutover)).toMatchObject({ code: 1, err: expect.stringContaining(report) });
+  await run("link dismiss default");
+  await eventually(async () => expect(await run(cutover)).toMatchObject({ code: 0 }));
   expect(await us.getMany(["set", "deleted"])).toEqual(["1", undefined]);
   await eu.invalidateAll({ wait: "all" });
   expect(await us.get("set")).toBeUndefined();

@@ -18,7 +18,7 @@ async function cutOver(settings?: string, flags?: readonly string[]): Promise<Mi
   await stage.redis.mset(sessions.flatMap((key) => [key, "ada"]));
   await stage.redis.rpush("jobs", ...names("job", 1000));
   // The source would keep the keys that an evicting namespace may not.
-  await stage.cutOver(settings?.includes("eviction=adaptive") ? " --yes" : "");
+  await stage.cutOver(settings?.includes("eviction=adaptive") ? " --allow-eviction" : "");
   return stage;
 }
 

@@ -1,7 +1,8 @@
 // A real Redis and a node that can restart, with a live migration between them.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { expect } from "vitest";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
@@ -11,15 +12,12 @@ import { clientName } from "../../../src/workers/importer/source-address.js";
 import { cachectl, type Run } from "../../cli/run-cachectl.js";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
+import { documentedAcl } from "../../support/documented-users.js";
 import { freePort } from "../../support/port-block.js";
 import { RedisProcess } from "../../support/redis-server.js";
 
-const guide = readFileSync("docs/guides/migrate-from-redis.md", "utf8");
 /** The flags that create the guide's user. */
-export const documentedUser = [
-  "--user",
-  ...(/^ACL SETUSER (.*)$/m.exec(guide)?.[1]?.split(" ") ?? []),
-];
+export const documentedUser = ["--user", ...documentedAcl("mover")];
 
 export function names(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${prefix}:${at}`);
@@ -79,9 +77,13 @@ export class MigrationStage implements AsyncDisposable {
     return (await listImports(this.cache, "default"))[0]?.status;
   }
 
+  async startImporter(): Promise<void> {
+    this.#importer = await Importer.start({ url: `${this.url}/0` }, clusterOf(this.cache));
+  }
+
   /** Starts an importer, and waits until it has copied everything. */
   async follow(): Promise<void> {
-    this.#importer = await Importer.start({ url: `${this.url}/0` }, clusterOf(this.cache));
+    await this.startImporter();
     await this.untilCopied();
   }
 
@@ -94,6 +96,12 @@ export class MigrationStage implements AsyncDisposable {
     await eventually(() =>
       expect(this.#importer?.statuses()).toMatchObject([{ isComplete: true, pending: 0 }]),
     );
+  }
+
+  /** Waits until the importer has handled every earlier change, even if it copies nothing. */
+  async untilIdle(): Promise<void> {
+    await delay(200);
+    await eventually(() => expect(this.#importer?.statuses()).toMatchObject([{ pending: 0 }]));
   }
 
   /** Waits until a later importer would know of this many keys that only the source has. */

@@ -11,7 +11,7 @@ describe.skipIf(!hasRedis7())("after a rollback (needs redis-server 7 or newer)"
     await using stage = await MigrationStage.start("eviction=adaptive");
     const keys = ["deleted", "set", "incremented", "invalidated"];
     await stage.redis.mset(keys.flatMap((key) => [key, 1]));
-    await stage.cutOver(" --force");
+    await stage.cutOver(" --allow-eviction");
     const near = { maxBytes: "1mb" };
     await using cache = await connect({ endpoints: [stage.node.endpoint], shared: false, near });
     const items = cache.namespace("default", { codec: text });

@@ -1,6 +1,5 @@
 // A migration under seeded random writes and restarts, compared with a Redis that runs the same
 // commands. The importer has exactly the ACL of the guide. MIGRATION_SEEDS=2,3 runs other seeds.
-import { readFileSync } from "node:fs";
 import type { Redis } from "ioredis";
 import { expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
@@ -9,13 +8,13 @@ import { clusterOf, Importer } from "../../../src/workers/importer/index.js";
 import { cachectl } from "../../cli/run-cachectl.js";
 import { eventually } from "../../eventually.js";
 import { startRedisNode } from "../../redis/redis-node.js";
+import { documentedAcl } from "../../support/documented-users.js";
 import { hasRedis7, RedisProcess, redisPrograms } from "../../support/redis-server.js";
 import { RandomWrites, type Write } from "./random-writes.js";
 import { contentsOf } from "./sample-keys.js";
 
 const seeds = (process.env["MIGRATION_SEEDS"] ?? "1").split(",").map(Number);
-const guide = readFileSync("docs/guides/migrate-from-redis.md", "utf8");
-const acl = /^ACL SETUSER (.*)$/m.exec(guide)?.[1]?.split(" ") ?? [];
+const acl = documentedAcl("mover");
 
 type Server = Pick<RedisProcess, "client">;
 

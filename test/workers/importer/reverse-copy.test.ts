@@ -40,6 +40,17 @@ describe.skipIf(!hasRedis7())("a key in the source (needs redis-server 7 or newe
     expect([await redis.keys("*"), await redis.lrange("k", 0, -1)]).toEqual([["k"], ["old"]]);
   });
 
+  it.each(["replace", "if-absent"] as const)("is not created in part in mode %s", async (mode) => {
+    await using source = await RedisProcess.start();
+    const parts: KeyCommand[] = [
+      ["XADD", "1-1", "a", 1],
+      ["XSETID", "0-1"],
+    ];
+    const writing = writeKey(await open(source), key, { expiresAt: undefined, parts }, mode);
+    await expect(writing).rejects.toThrow("XSETID");
+    expect(await source.client().dbsize()).toBe(0);
+  });
+
   it("keeps its value until the last part of a large one has arrived", async () => {
     await using source = await RedisProcess.start();
     const [server, redis] = [await open(source), source.client()];
@@ -110,7 +121,7 @@ describe.skipIf(!hasRedis7())("a key in the source (needs redis-server 7 or newe
     const { redis, holdfast } = stage;
     await redis.mset("deleted", 1, "kept", 1, "refused", "x".repeat(2000));
     await redis.setrange("oversized", 9_000_000, "x");
-    await stage.cutOver(" --force");
+    await stage.cutOver(" --allow-incomplete");
     await redis.set("direct", 1);
     await holdfast.set("later", 1);
     await stage.untilSourceOnlyStored(2);

@@ -8,9 +8,11 @@ import { RdbFile } from "../../../src/workers/importer/rdb-file.js";
 import { cachectl, cachectlJson } from "../../cli/run-cachectl.js";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
+import { documentedAcl } from "../../support/documented-users.js";
 import { freePort } from "../../support/port-block.js";
 import { hasRedis7, RedisProcess, redisPrograms } from "../../support/redis-server.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
+import { SourceNodes } from "./source-nodes.js";
 
 describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)", () => {
   let node: RedisNode;
@@ -133,11 +135,11 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     async (rule) => {
       await using server = await RedisProcess.start();
       const redis = server.client();
-      await redis.call("ACL", ..."SETUSER reader on >word ~* +@read +@connection".split(" "), rule);
+      await redis.call("ACL", "SETUSER", ...documentedAcl("reader"), rule);
       const jobs = Array.from({ length: 3000 }, (_, at) => at);
       await redis.rpush("jobs", ...jobs);
       await server.client({ db: 3 }).mset("text", "three", "empty", "");
-      const url = server.url.replace("//", "//reader:word@");
+      const url = server.url.replace("//", "//reader:PASSWORD@");
       let isDone = false;
       const imported = run(url).finally(() => {
         isDone = true;
@@ -153,6 +155,34 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
         err: expect.stringContaining("--databases"),
       });
       expect(await run(`${url}/0`)).toMatchObject({ code: 0 });
+    },
+  );
+
+  it("does not take a cluster that denies CLUSTER SLOTS for one server", async () => {
+    await using source = await SourceNodes.start({ isCluster: true, databases: [0] });
+    await source.callAll("ACL", "SETUSER", ...documentedAcl("reader"), "-cluster|slots");
+    const err = expect.stringContaining("+cluster|slots");
+    expect(await run(source.url("reader"))).toMatchObject({ code: 1, err });
+  });
+
+  it.each(redisPrograms().filter(({ major }) => major >= 8))(
+    "copies the greatest delivery count and expiries of $name",
+    async ({ program }) => {
+      await using server = await RedisProcess.start({ program });
+      const [redis, holdfast] = [server.client(), node.client()];
+      for (const [name = "", ...rest] of [
+        ...["XADD jobs 1-1 n 1", "XGROUP CREATE jobs g 0", "PEXPIREAT jobs 9223372036854775807"],
+        `XCLAIM jobs g c 0 1-1 RETRYCOUNT ${2n ** 63n - 1n} FORCE`,
+        ...["HSET hash a 1", `HPEXPIREAT hash ${2 ** 46 - 1} FIELDS 1 a`],
+      ].map((line) => line.split(" ")))
+        await redis.call(name, ...rest);
+      for (const source of [server.url, await saveRdb(server)]) {
+        expect(await run(source, "--replace")).toMatchObject({ code: 0 });
+        const [pending] = (await holdfast.xpending("jobs", "g", "-", "+", 9)) as unknown[][];
+        expect(Number(pending?.[3])).toBeGreaterThan(2 ** 52);
+        const [fieldTtl] = (await holdfast.call("HTTL", "hash", "FIELDS", 1, "a")) as number[];
+        expect(Math.min(await holdfast.ttl("jobs"), Number(fieldTtl))).toBeGreaterThan(3e8);
+      }
     },
   );
 

@@ -6,9 +6,16 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
 import { clusterAsRedis } from "../../../src/workers/importer/cluster-side.js";
+import { Unreachable } from "../../../src/workers/importer/connection.js";
 import { ImportStateStore } from "../../../src/workers/importer/import-state-store.js";
-import { clusterOf, Importer, listImports } from "../../../src/workers/importer/index.js";
+import {
+  changeImportPhase,
+  clusterOf,
+  Importer,
+  listImports,
+} from "../../../src/workers/importer/index.js";
 import { writeKey } from "../../../src/workers/importer/key-writer.js";
+import { RelayedItems } from "../../../src/workers/importer/relayed-items.js";
 import { evictionWarning } from "../../../src/workers/importer/source-eviction.js";
 import { Verification } from "../../../src/workers/importer/verification.js";
 import { cachectl, type TerminalOptions } from "../../cli/run-cachectl.js";
@@ -24,6 +31,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     cachectl([...line.split(" "), "--endpoints", node.endpoint], terminal);
   const phase = async () => (await cache.admin.namespace("default")).config.import;
   const cutOver = "import switch --force --max-pause 1m";
+  const evictingCutOver = `${cutOver} --allow-eviction`;
 
   async function follow(url: string): Promise<Importer> {
     const importer = await Importer.start({ url }, { ...clusterOf(cache), isExplicit: true });
@@ -73,11 +81,15 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await node.client().flushall();
     await using _importer = await follow(source.url);
     expect(await run("import status")).toMatchObject(warned);
-    expect((await run(cutOver, { confirms: false })).err).toContain("1 key without a TTL");
+    expect((await run(cutOver, { confirms: false })).err).toContain("never evicts keys");
     expect(await phase()).toBe("following");
-    expect(await run(cutOver)).toMatchObject({ code: 1, err: expect.stringContaining("--yes") });
+    expect(await run(cutOver)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("--allow-eviction"),
+    });
     expect(await phase()).toBe("following");
-    expect(await run(`${cutOver} --yes`)).toMatchObject(warned);
+    expect(await run(evictingCutOver)).toMatchObject({ code: 0 });
+    expect(await run("import status")).toMatchObject(warned);
     expect(await run(advice)).toMatchObject({ code: 0 });
     expect(await run("import status")).toMatchObject({ code: 0, err: "" });
   });
@@ -85,7 +97,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   it.each([
     ["all keys expire", ["SET", "k", "v", "EX", "1000"]],
     ["INFO is denied", ["ACL", "SETUSER", "default", "-info"]],
-  ] as const)("cuts over without asking if %s", async (_, [name, ...args]) => {
+  ] as const)("needs consent for evictions even if %s", async (_, [name, ...args]) => {
     await using source = await RedisProcess.start();
     await source
       .client()
@@ -94,7 +106,13 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
       .call(name, ...args)
       .exec();
     await using _importer = await follow(source.url);
-    expect(await run(cutOver, { confirms: false })).toMatchObject({ code: 0 });
+    await eventually(async () =>
+      expect((await run(cutOver)).err).toMatch(/eviction=none.*--allow-eviction/),
+    );
+    // The importer decides, whatever the version of cachectl.
+    const request = { turn: "switch", isForced: true } as const;
+    await expect(changeImportPhase(cache, "default", request)).rejects.toThrow("--allow-eviction");
+    expect(await run(evictingCutOver)).toMatchObject({ code: 0 });
   });
 
   it.each([
@@ -184,11 +202,31 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await eventually(async () => expect(await redis.info()).toContain("master_link_status:up"));
     await write("a").catch(() => undefined);
     for (const key of keys) expect(await write(key)).toBe(true);
+    // The check for clients must also move to the new primary.
+    await eventually(async () =>
+      expect((await listImports(cache))[0]?.status?.oldClients).not.toBeNull(),
+    );
+  });
+
+  it("does not repeat an increment whose reply was lost, even in another term", async () => {
+    await using source = await RedisProcess.start();
+    await using _importer = await follow(source.url);
+    const { execute } = RelayedItems.prototype;
+    const spy = vi.spyOn(RelayedItems.prototype, "execute");
+    spy.mockImplementationOnce(async function (this: RelayedItems, request) {
+      // Without its identity, the importer forgets it as a successor would.
+      await execute.call(this, { ...request, identity: undefined } as typeof request);
+      throw new Unreachable("connection closed by the importer", true);
+    });
+    const counting = cache.namespace("default").increment("n");
+    await expect(counting).rejects.toMatchObject({ code: "INDETERMINATE" });
+    expect(await source.client().get("n")).toBe("1");
   });
 
   it("holds requests for at most --max-pause, or until the command is cancelled", async () => {
     await using source = await RedisProcess.start();
     await using _importer = await follow(source.url);
+    await run("namespace set default eviction=none");
     const [client, store] = [node.client(), new ImportStateStore(cache)];
     for (const turn of ["switch", "back"] as const) {
       const before = await phase();
@@ -220,11 +258,12 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await using _importer = await follow(source.url);
     const client = node.client();
     await client.eval("redis.call('get', 'a') redis.call('get', 'b')", 0);
-    await run(cutOver);
+    await run(`${evictingCutOver} --ignore-scripts`);
     await client.flushdb();
     await run("import finish");
     const request = { id: "1", turn: "switch", isForced: false } as const;
     await new ImportStateStore(cache).setPhaseRequest("default", request);
+    await new ImportStateStore(cache).requestResume("default", "1");
     await cache.namespace("imports", { codec: text }).set("status:17", "uploaded");
     const file = join(source.folder, "export.rdb");
     async function* parts() {
