@@ -25,6 +25,7 @@ const checkers: Readonly<Record<Exclude<InvariantName, `I${number}`>, string>> =
   crash: "no process exits without a fault",
   conservation: "a job is queued or was delivered, once",
   order: "a connection's commands run in order and once; WATCH loses no update",
+  isolation: "successful transactions and writes take effect one after another",
   convergence: "no cache keeps a value that was changed, removed, evicted or expired",
   loss: "no data is lost without a cause",
   recovery: "errors are bounded, and service returns to normal under load",

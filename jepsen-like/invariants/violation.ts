@@ -4,6 +4,7 @@
 export type ProtocolRule =
   | "conservation"
   | "order"
+  | "isolation"
   | "convergence"
   | "loss"
   | "recovery"

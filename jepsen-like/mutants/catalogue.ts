@@ -42,6 +42,7 @@ import { standbyMutants } from "./catalogue-standbys.js";
 import { stepMutants } from "./catalogue-steps.js";
 import { streamMutants } from "./catalogue-stream.js";
 import { tagMutants } from "./catalogue-tags.js";
+import { transactionMutants } from "./catalogue-transactions.js";
 import { upgradeMutants } from "./catalogue-upgrades.js";
 import { verificationMutants } from "./catalogue-verification.js";
 import { writeBehindMutants } from "./catalogue-write-behind.js";
@@ -90,6 +91,7 @@ export const catalogue: readonly Mutant[] = [
   ...stepMutants,
   ...redisMutants,
   ...requestMutants,
+  ...transactionMutants,
   ...coordinationMutants,
   ...regionMutants,
 ];

@@ -38,7 +38,7 @@ export class Unavailable extends Error {
 }
 
 /** Steps start together at these intervals: they race more often, and nodes wake up less often. */
-const tickMs = 250;
+export const tickMs = 250;
 const retryMs = 200;
 const retriesMsMax = 20_000;
 /** Requests in flight from one call of `atRate`; further arrivals are dropped. */

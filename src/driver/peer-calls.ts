@@ -106,6 +106,7 @@ export const methods = [
   "near-read-10",
   "client-activity",
   "holdings",
+  "key-holds",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -146,6 +146,8 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const results = new ResultTransfer(shards.retained, calls, clock);
   const requests = new LeaderRequests({
     onRelease: (shard) => results.send(shard),
+    holds: shards.holds,
+    clock,
     shard: (id) => shards.get(id),
     isTakeoverWaitOver: (shard, epoch) => leases.isTakeoverWaitOver(shard, epoch),
   });

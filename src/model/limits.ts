@@ -81,6 +81,10 @@ export const limits = {
   respArgsMax: 128 * 1024,
   /** Commands of one transaction. */
   respQueuedCommandsMax: 128 * 1024,
+  /** Distinct keys of a transaction across slots. A larger one is not isolated. */
+  transactionHoldsMax: 4096,
+  /** The keys that transactions and renames may hold on one node. */
+  keyHoldsMax: 256 * 1024,
   /** Bytes of one argument: a value, with a little more for scripts. */
   respBulkBytesMax: 8 * mib + 64 * kib,
   /** Bytes of a Lua script: a longer one would block its node while it is compiled. */

@@ -6,12 +6,15 @@ import { runRedisClients } from "../../jepsen-like/scenarios/redis-clients/run.j
 import { Recording } from "../../jepsen-like/world/sim/recording.js";
 import { repetitions } from "../support/repetitions.js";
 
-it("keeps all guarantees under each fault", async () => {
+it.each([
+  ["redis-clients", faultNames],
+  ["redis-transactions", ["long-stall", "lag-and-kill", "reshard"]],
+])("keeps all guarantees of %s under %j", async (family, faults) => {
   const seedsPerFault = repetitions({ usual: 1, thorough: 4 });
-  const jobs = Array.from({ length: seedsPerFault }, () => faultNames)
+  const jobs = Array.from({ length: seedsPerFault }, () => faults)
     .flat()
     .map((fault, index) => {
-      return { scenario: `redis-clients:${fault}`, seed: 1 + index };
+      return { scenario: `${family}:${fault}`, seed: 1 + index };
     });
   const reports: FinishedJob[] = [];
   await runJobs(jobs, {}, (report) => reports.push(report));

@@ -128,16 +128,20 @@ export type SimFaultName = keyof typeof simFaults;
 
 export const faultNames = Object.keys(simFaults) as SimFaultName[];
 
-export const redisClientScenarios: readonly { name: string; summary: string }[] = [
-  {
-    name: "redis-clients",
-    summary: "the protocol workloads on both Redis ports, under each fault in turn",
-  },
+const families = {
+  "redis-clients": "the protocol workloads on both Redis ports, under each fault in turn",
+  "redis-transactions": "racing transactions across slots, which each fault in turn interrupts",
+};
+
+export const redisClientScenarios: readonly { name: string; summary: string }[] = Object.entries(
+  families,
+).flatMap(([family, summary]) => [
+  { name: family, summary },
   ...faultNames.map((name) => ({
-    name: `redis-clients:${name}`,
+    name: `${family}:${name}`,
     summary: "the same, with this fault",
   })),
-];
+]);
 
 function someNode({ random, primary, backup }: SimFaultContext): SimNode {
   return random.pick([primary, primary, primary, backup]);

@@ -9,7 +9,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import { timingOf } from "../../protocols/call.js";
 import type { Finding } from "../../protocols/checkers/finding.js";
 import { type Clock, sleep } from "../../protocols/ports.js";
-import { nth, Round } from "../../protocols/round.js";
+import { nth, Round, tickMs } from "../../protocols/round.js";
 import {
   type InjectedFault,
   runRound,
@@ -17,6 +17,7 @@ import {
   workloads,
 } from "../../protocols/run-round.js";
 import { renames } from "../../protocols/workloads/renames.js";
+import { transfers } from "../../protocols/workloads/transfers.js";
 import { AsyncRuntime } from "../../world/sim/async-runtime.js";
 import { SimRedis } from "../../world/sim/sim-redis.js";
 import { directedKnobs, toFailure } from "../directed/directed.js";
@@ -31,6 +32,7 @@ const roundMsMax = 240_000;
 /** The stage already has a namespace `small`, with a limit of its own. */
 const unlimited = { max_items: "0" };
 const valueBytesMax = 70_000;
+const racingMs = 20;
 
 /** @param scenario one of {@link redisClientScenarios} */
 export async function runRedisClients(
@@ -55,6 +57,7 @@ export async function runRedisClients(
       fault,
       shard,
       recording,
+      isTransactional: scenario.startsWith("redis-transactions"),
     });
     const text = findings.flatMap(({ check, message, history }) => [
       `${check} under ${fault}: ${message}`,
@@ -96,13 +99,15 @@ type Plan = {
   readonly fault: SimFaultName;
   readonly shard: number;
   readonly recording: RunWatch["recording"];
+  /** Whether transactions across slots replace the usual workloads. */
+  readonly isTransactional: boolean;
 };
 
 async function runClients(
   stage: Stage,
   plan: Plan,
 ): Promise<{ findings: Finding[]; calls: number }> {
-  const { seed, settings, shard, recording } = plan;
+  const { seed, settings, shard, recording, isTransactional } = plan;
   const { cluster } = stage;
   const { scheduler } = cluster;
   const clock: Clock = {
@@ -131,8 +136,8 @@ async function runClients(
     inject: () => inject(stage, clock, plan),
     // No fault here ends all replicas, so nothing may be lost.
     storageOf: () => ({ isDurable: false, isOnDisk: () => false }),
-    workloads: Object.keys(workloads) as WorkloadName[],
-    extras: [renames],
+    workloads: isTransactional ? [] : (Object.keys(workloads) as WorkloadName[]),
+    extras: [isTransactional ? transfers : renames],
     fullCache: false,
   });
   const findings = await runtime.run(running, roundMsMax, () => stage.sampleIfDue());
@@ -142,7 +147,7 @@ async function runClients(
 async function inject(
   stage: Stage,
   clock: Clock,
-  { seed, settings, fault, shard, recording }: Plan,
+  { seed, settings, fault, shard, recording, isTransactional }: Plan,
 ): Promise<InjectedFault> {
   const { cluster } = stage;
   const primary = stage.primary(shard);
@@ -151,7 +156,9 @@ async function inject(
   const roles = { primary, backup, spare: nth(stage.others(primary, backup), 0) };
   const random = new Random(~seed);
   const wait = (ms: number): Promise<void> => sleep(clock, ms);
-  await wait(250 * random.float());
+  // Transactions start at a tick, and take a few milliseconds.
+  const untilTick = tickMs - (clock.now() % tickMs);
+  await wait(isTransactional ? untilTick + racingMs * random.float() : tickMs * random.float());
   const from = stage.now;
   stage.note(`${fault}: primary ${primary.id}, backup ${backup.id}`);
   const run: SimFault = simFaults[fault];

@@ -17,6 +17,7 @@ export class ClientState {
   isNoTouch = false;
   transaction: Transaction | undefined;
   isExecuting = false;
+  hold: Client["hold"] = undefined;
   queue: ConnectionQueue | undefined;
   watched: WatchedKey[] = [];
   tracker: Tracker | undefined;

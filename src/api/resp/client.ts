@@ -3,6 +3,7 @@
 
 import type { Action } from "../../model/access.js";
 import type { NodeId, Slot } from "../../model/ids.js";
+import type { KeyHold } from "../../model/key-hold.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import type { ErrorReply, Reply } from "../../protocol/resp/reply.js";
 import type { RespVersion } from "../../protocol/resp/reply-writer.js";
@@ -110,6 +111,8 @@ export type Client = Subscriber & {
   transaction: Transaction | undefined;
   /** Whether the client's transaction is executing. */
   isExecuting: boolean;
+  /** Set while that transaction holds its keys. */
+  hold: KeyHold | undefined;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
   readonly queue: ConnectionQueue | undefined;
   watched: WatchedKey[];

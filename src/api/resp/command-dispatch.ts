@@ -45,6 +45,7 @@ import type { OneSlots } from "../../service/single-slot-namespaces.js";
 import type { Completion, SentRequest, Writer } from "./completion.js";
 import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
 import type { Databases } from "./databases.js";
+import type { HoldRequests } from "./hold-requests.js";
 import { readInChunks } from "./long-reads.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { NamespaceMeta, NamespaceMetaCache } from "./namespace-meta.js";
@@ -68,6 +69,8 @@ export type DataClient = Writer & {
   readonly readMode?: ReadMode | undefined;
   /** Whether its current command is part of a transaction. */
   readonly isExecuting?: boolean;
+  /** Lets the steps of its transaction use the keys that the transaction holds. */
+  readonly hold?: StepRequest["hold"];
   /** Whether the client has enabled replica reads with READONLY. */
   readonly readsReplicas?: boolean;
   readonly isNoTouch?: boolean;
@@ -90,6 +93,7 @@ export type DataOptions = {
   readonly databases: Pick<Databases, "create" | "isUnused" | "configOf">;
   readonly slots: OneSlots;
   readonly imports: ImportGate;
+  readonly holds: HoldRequests;
   readonly clock: Clock;
   readonly self: NodeId;
   /** Unique across processes. */
@@ -137,6 +141,8 @@ export type StepOptions = {
   /** Whether a saturated link may refuse it. */
   readonly isSheddable?: boolean;
   readonly hold?: StepRequest["hold"];
+  /** Overrides the client's queue. */
+  readonly queue?: ConnectionQueue | undefined;
   readonly onApplied?: ExecuteOptions["onApplied"];
   readonly defer?: SentRequest["defer"];
 };
@@ -366,8 +372,8 @@ export class Data {
       options,
       call,
     };
-    const { readYourWrites, queue } = client;
-    const { turn, onApplied, isSheddable } = options;
+    const { readYourWrites } = client;
+    const { turn, onApplied, isSheddable, queue = client.queue } = options;
     // Retries, holds and imports depend on checks that a wait for the link would make outdated.
     const sender = client.isImporter || options.hold !== undefined ? undefined : client;
     const response = this.execute(
@@ -542,7 +548,7 @@ function callOf(
 function requestOf(
   client: DataClient,
   key: Uint8Array,
-  { isRead, turn, repeats, isForReplicas, hold }: StepOptions,
+  { isRead, turn, repeats, isForReplicas, hold = client.hold }: StepOptions,
   call: LocalCall,
 ): StepRequest {
   return {

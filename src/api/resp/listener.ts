@@ -47,6 +47,7 @@ import { Connection } from "./connection.js";
 import type { SharedDeps } from "./connection-options.js";
 import { type Database, Databases } from "./databases.js";
 import { directSocket } from "./direct-socket.js";
+import { HoldRequests } from "./hold-requests.js";
 import { Keyspace } from "./keyspace.js";
 import type { MaybeAsync } from "./maybe-async.js";
 import { NamespaceMetaCache } from "./namespace-meta.js";
@@ -350,6 +351,7 @@ export class RedisListener {
         slots,
         hasEventSubscribers: () => pubsub.remote.hasEventSubscribers(),
       }),
+      holds: new HoldRequests(node, clock),
       leaseWaitMs: () => node.state.settings.leaseWaitMs,
       leads: (slot) => plain.leads(slot),
       processName: `wait-${bootId}`,

@@ -2,6 +2,7 @@
 // reply. A shared queue keeps their per-slot operations in order (service/ordered-requests.ts). A
 // request whose operations are not all known in advance waits for the earlier replies instead.
 
+import { emptyBytes } from "../../base/bytes.js";
 import { keysOf } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import { ConnectionQueue } from "../../service/request-context.js";
@@ -28,23 +29,41 @@ export class ScriptPipeline {
 
 /** Whether a request is a script or transaction whose steps can be queued. */
 export function mayQueue(client: Client, command: Command, args: Args): boolean {
-  if (command.name !== "exec" && !isScript(command)) return false;
-  const { namespace, tracker, transaction, services } = client;
-  const { isImported, isUnused, tag, slotOf } = services.data.options.meta.of(namespace);
-  if (tracker !== undefined || isImported || isUnused) return false;
-  const isOneSlot = tag !== undefined;
+  const { namespace, transaction, watched, services } = client;
   if (command.name === "exec") {
-    if (transaction === undefined || client.watched.length > 0) return false;
-    return (
-      (isOneSlot || transaction.queued.length < bulkCommandsMin) &&
-      transaction.queued.every(isOneSlotCommand)
-    );
+    if (transaction === undefined || watched.length > 0) return false;
+    const { queued } = transaction;
+    // It would wait for its holds outside the queue, and later requests would overtake it.
+    // ⚑ holder-is-not-queued
+    return hasKnownSteps(client, queued) && !needsHolds(client, queued);
   }
-  if (isOneSlot) return true;
+  if (!isScript(command) || !usesQueues(client)) return false;
+  const { tag, slotOf } = services.data.options.meta.of(namespace);
+  if (tag !== undefined) return true;
   // The slot of a script without keys is known only after a first attempt.
   const keys = keysOf(command, args);
   if (!keys[0]?.length) return false;
   return keys.length === 1 || new Set(keys.map(slotOf)).size === 1;
+}
+
+/** Whether all steps of a transaction without watched keys can enter a queue at once. */
+export function hasKnownSteps(client: Client, queued: readonly QueuedCommand[]): boolean {
+  const isOneSlot = client.services.data.options.meta.of(client.namespace).tag !== undefined;
+  const isBulk = !isOneSlot && queued.length >= bulkCommandsMin;
+  return usesQueues(client) && !isBulk && queued.every(isOneSlotCommand);
+}
+
+/** @param queued commands of one slot each, in the client's database */
+function needsHolds({ services, namespace }: Client, queued: readonly QueuedCommand[]): boolean {
+  const { holds, meta } = services.data.options;
+  const { slotOf } = meta.of(namespace);
+  const slots = queued.map(({ command, args }) => slotOf(keysOf(command, args)[0] ?? emptyBytes));
+  return holds.isEnabled && slots.some((slot) => slot !== slots[0]);
+}
+
+function usesQueues({ namespace, tracker, services }: Client): boolean {
+  const { isImported, isUnused } = services.data.options.meta.of(namespace);
+  return tracker === undefined && !isImported && !isUnused;
 }
 
 function isOneSlotCommand({ command, args }: QueuedCommand): boolean {

@@ -70,13 +70,18 @@ export function isBarrier(stage: Stage): boolean {
   return "single" in stage && !isIndependent(stage.single.command);
 }
 
-/** @param watched one of the watched keys */
+/**
+ * @param watched one of the watched keys
+ * @param startsTogether whether the steps may start at once, since a queue keeps their order or
+ * nobody can observe it
+ */
 export function planTransaction(
   client: Client,
   queued: readonly QueuedCommand[],
   watched: WatchedKey | undefined,
+  startsTogether: boolean,
 ): TransactionPlan {
-  const planner = new Planner(client, queued.length >= bulkCommandsMin, watched);
+  const planner = new Planner(client, queued.length >= bulkCommandsMin, watched, startsTogether);
   const replies = queued.map((one) => planner.add(one));
   return { stages: planner.finish(), replies };
 }
@@ -92,6 +97,7 @@ class Planner {
   /** Whether an earlier SCRIPT command in the transaction may change the script cache. */
   #areScriptsChanged = false;
   readonly #isBulk: boolean;
+  readonly #startsTogether: boolean;
   /** A watched key. A script without keys may write it, and so is tried in its slot. */
   readonly #watched: WatchedKey | undefined;
   /** The last stage of steps, and the command that started it. */
@@ -100,7 +106,13 @@ class Planner {
   /** The index of the command being added. */
   #position = -1;
 
-  constructor(client: Client, isBulk: boolean, watched: WatchedKey | undefined) {
+  constructor(
+    client: Client,
+    isBulk: boolean,
+    watched: WatchedKey | undefined,
+    startsTogether: boolean,
+  ) {
+    this.#startsTogether = startsTogether;
     this.#watched = watched;
     this.#isBulk = isBulk;
     this.#client = client;
@@ -196,11 +208,7 @@ class Planner {
     this.#openSteps.set(name, step);
     const last = this.#last;
     const isRun = this.#isBulk && last?.startedBy.command === command && !isScript(command);
-    // Steps in the client's queue keep their order even though they start together.
-    if (
-      last !== undefined &&
-      (last.startedBy === queued || isRun || this.#client.queue !== undefined)
-    ) {
+    if (last !== undefined && (last.startedBy === queued || isRun || this.#startsTogether)) {
       last.steps.push(step);
     } else {
       this.#last = { steps: [step], startedBy: queued };

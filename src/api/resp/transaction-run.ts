@@ -1,8 +1,9 @@
 // EXEC: validates the whole transaction, then runs the stages of its plan. A rejected step has no
-// effect, and no later command on its slot runs. Other slots may still commit.
+// effect, and no later command on its slot runs. Other slots may still commit. A transaction
+// across slots runs while it holds its keys (transaction-holds.ts).
 
 import { createHash } from "node:crypto";
-import { CacheError } from "../../model/cache-error.js";
+import { CacheError, errorTable } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { TimeSlicer } from "../../platform/time-slicer.js";
@@ -10,6 +11,7 @@ import { type ErrorReply, errorReply, isError, type Reply } from "../../protocol
 import { keysOf } from "../../redis/commands/command.js";
 import { type StepCall, tentativeScript } from "../../redis/steps.js";
 import { bytesOf, CommandError, crossSlot } from "../../redis/types/args.js";
+import { ConnectionQueue } from "../../service/request-context.js";
 import {
   type Client,
   type Confirmations,
@@ -31,7 +33,9 @@ import { isScript, type ScriptCall } from "./commands/scripting.js";
 import type { Database } from "./databases.js";
 import { andThen, inSequence, type MaybeAsync, withCleanup } from "./maybe-async.js";
 import { checkPermission } from "./permissions.js";
+import { hasKnownSteps } from "./script-pipeline.js";
 import { runInRounds } from "./slot-rounds.js";
+import { keysToHold, whileHolding } from "./transaction-holds.js";
 import {
   isBarrier,
   isIndependent,
@@ -58,6 +62,10 @@ const watchFailedLate = errorReply(
 const watchCrossSlot =
   "CROSSSLOT Watched keys and the transaction's keys must be in one " +
   "slot; give them a common {tag}, or use a namespace with one_slot=true";
+
+const holdLost = "a hold on one of its keys has expired or its primary has changed";
+/** How often a transaction that only reads is repeated if it loses a hold. */
+const repeatsMax = 3;
 
 /** The maximum scripts per step. More would block the node for too long. */
 const scriptsPerStepMax = 256;
@@ -119,6 +127,7 @@ function runOnlyStep(
     isCached: cachesReads(client),
     isForReplicas: false,
     turn: undefined,
+    hold: isRead ? data.options.holds.awaitsOthers : undefined,
   };
   return andThen(data.step(client, key, options), repliesOrError);
 }
@@ -131,8 +140,15 @@ function runStages(
   client: Client,
   queued: readonly QueuedCommand[],
   watched: readonly WatchedKey[],
+  repeats = 0,
 ): MaybeAsync<Reply> {
-  const { stages, replies } = planTransaction(client, queued, watched[0]);
+  const keys = keysToHold(client, queued, watched);
+  const isHeldRead = keys !== undefined && queued.every(hasNoEffect);
+  const hasOwnQueue =
+    keys !== undefined && !isHeldRead && watched.length === 0 && hasKnownSteps(client, queued);
+  const queue = hasOwnQueue ? new ConnectionQueue() : client.queue;
+  const startsTogether = isHeldRead || queue !== undefined;
+  const { stages, replies } = planTransaction(client, queued, watched[0], startsTogether);
   const rejection = slotRejection(client, queued, stages, watched);
   if (rejection !== undefined) return rejection;
   const { database, namespace } = client;
@@ -144,21 +160,42 @@ function runStages(
   if (watched.length > 0 && guard.step === undefined && stepsOf(stages).some(writes)) {
     return errorReply(watchCrossSlot);
   }
-  const run = new TransactionRun(client, guard, stages);
+  const run = new TransactionRun(client, guard, stages, queue);
   const restore = (): void => {
     run.publishBefore(queued.length);
     select(client, { database, namespace });
   };
-  return andThen(
-    withCleanup(() => run.run(), restore),
-    (abortReply) => {
-      if (abortReply !== undefined) return abortReply;
-      // Every command carries the database that is selected after it.
-      const last = queued[queued.length - 1];
-      if (last !== undefined && last.database !== database) select(client, last);
-      return replies.map((reply) => reply());
-    },
-  );
+  const execute = (): MaybeAsync<Reply | undefined> => withCleanup(() => run.run(), restore);
+  const reply = (abortReply: Reply | undefined): Reply => {
+    if (abortReply !== undefined) return abortReply;
+    // Every command carries the database that is selected after it.
+    const last = queued[queued.length - 1];
+    if (last !== undefined && last.database !== database) select(client, last);
+    return replies.map((one) => one());
+  };
+  if (keys === undefined) return andThen(execute(), reply);
+  return andThen(whileHolding(client, keys, execute), (held) => {
+    if ("kind" in held) return held;
+    if (held.result !== undefined) return held.result;
+    const { failure } = run;
+    // ⚑ failed-slot-fails-exec
+    if (failure !== undefined) return run.mayHaveEffect ? interrupted(failure.text) : failure;
+    // ⚑ lost-hold-fails-exec
+    if (held.isIsolated) return reply(undefined);
+    if (!isHeldRead) return interrupted(holdLost);
+    if (repeats < repeatsMax) return runStages(client, queued, watched, repeats + 1);
+    return errorOf(new CacheError("CONFLICT", `the transaction was not isolated: ${holdLost}`));
+  });
+}
+
+function hasNoEffect({ command }: QueuedCommand): boolean {
+  if (command.writes === true) return false;
+  return !isClientCommand(command) || command.name === "select";
+}
+
+function interrupted(cause: string): ErrorReply {
+  const text = "the transaction was interrupted; any of its commands may have taken effect";
+  return errorOf(new CacheError("INDETERMINATE", `${text}: ${cause}`));
 }
 
 function select(client: Client, { database, namespace }: Database): void {
@@ -208,12 +245,17 @@ function slotRejection(
 }
 
 class TransactionRun {
+  /** The first error that was caused by the state of the cluster, and not by a command. */
+  failure: ErrorReply | undefined;
+  readonly #queue: ConnectionQueue | undefined;
   readonly #client: Client;
   readonly #watched: readonly WatchedKey[];
   readonly #guard: WatchGuard;
   readonly #isCached: boolean;
   /** Whether any command of the transaction may have written so far. */
   #hasWritten = false;
+  /** Whether a step that failed may have taken effect nevertheless. */
+  #isInDoubt = false;
   /** Rejections by namespace and slot, or by namespace alone if the slot is unknown. */
   #rejected: Map<string, Map<Slot | undefined, ErrorReply>> | undefined;
   /** Messages published by scripts, held because steps may run out of command order. */
@@ -222,7 +264,13 @@ class TransactionRun {
   /** Additional steps for scripts that have left the watched slot. */
   readonly #displaced: SlotStep[] = [];
 
-  constructor(client: Client, guard: WatchGuard, stages: readonly Stage[]) {
+  constructor(
+    client: Client,
+    guard: WatchGuard,
+    stages: readonly Stage[],
+    queue: ConnectionQueue | undefined,
+  ) {
+    this.#queue = queue;
     this.#stages = stages;
     this.#client = client;
     this.#guard = guard;
@@ -257,6 +305,10 @@ class TransactionRun {
     if (this.#watched.length === 0) return inSequence(stages.length, runStage);
     const checked = first === undefined ? this.#checkWatched() : this.#runGuarded(first);
     return andThen(checked, (abortReply) => abortReply ?? inSequence(stages.length, runStage));
+  }
+
+  get mayHaveEffect(): boolean {
+    return this.#hasWritten || this.#isInDoubt || this.#stages.some((stage) => "single" in stage);
   }
 
   /** Sends the messages of the scripts before a position in the transaction. */
@@ -403,7 +455,10 @@ class TransactionRun {
     const defer: StepOptions["defer"] = (at, publish) => {
       this.#messages.push({ position: pieces[at]?.position ?? 0, publish });
     };
+    const { data } = this.#client.services;
     const options = {
+      queue: this.#queue,
+      hold: isRead ? (this.#client.hold ?? data.options.holds.awaitsOthers) : undefined,
       work: workOf(pieces, step.key, mayDisplace),
       isRead,
       isCached: this.#isCached,
@@ -411,7 +466,7 @@ class TransactionRun {
       defer,
     };
     select(this.#client, step);
-    return this.#client.services.data.step(this.#client, step.key, options);
+    return data.step(this.#client, step.key, options);
   }
 
   #storeReplies(
@@ -443,12 +498,15 @@ class TransactionRun {
     this.#hasWritten ||= command.writes === true;
     const reply = earlier ?? (await serve(this.#client, single));
     const isRejection = isError(reply) && "code" in reply;
-    if (isRejection && earlier === undefined) this.#reject(namespace, slots, reply);
+    if (isRejection && earlier === undefined) this.#reject(namespace, slots, reply as Rejection);
     return reply;
   }
 
   /** @param slots empty means unknown */
-  #reject(namespace: string, slots: readonly Slot[], error: ErrorReply): void {
+  #reject(namespace: string, slots: readonly Slot[], error: Failure): void {
+    const row = error.code && errorTable[error.code];
+    if (row?.retryable) this.failure ??= error;
+    this.#isInDoubt ||= row?.outcome === "indeterminate";
     this.#rejected ??= new Map();
     const rejected = this.#rejected.get(namespace) ?? new Map();
     this.#rejected.set(namespace, rejected);

@@ -7,7 +7,13 @@ import type { Slot } from "../../model/ids.js";
 import { type ErrorReply, errorReply } from "../../protocol/resp/reply.js";
 import { keysOf, type SlotOf } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
-import { type Client, isClientCommand, type QueuedCommand, type WatchedKey } from "./client.js";
+import {
+  type Client,
+  type Command,
+  isClientCommand,
+  type QueuedCommand,
+  type WatchedKey,
+} from "./client.js";
 import { isScript } from "./commands/scripting.js";
 import { isBarrier, type Piece, type SlotStep, type Stage } from "./transaction-plan.js";
 
@@ -18,6 +24,8 @@ export const notAtomicError = errorReply(
 
 /** Commands that change the watched keys of their own transaction. */
 const invalidatingCommands = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
+const storingCommands = new Set(["sort", "georadius", "georadiusbymember"]);
+const noKeys: Args = [];
 
 /** More watched keys than this are handled in time slices. */
 export const watchedAtOnce = 1024;
@@ -137,9 +145,8 @@ export class WatchGuard {
       if (command.writes !== true) return false;
       const keys = keysOf(command, args);
       if (!isClientCommand(command)) {
-        // SORT and GEORADIUS name their destination in an option.
-        const stored = args.filter((_, at) => /^STORE(DIST)?$/.test(optionOf(args[at - 1])));
-        return [...keys, ...stored].some((key) => this.#keys().has(`${namespace} ${textOf(key)}`));
+        const named = [...keys, ...destinationsOf(command, args)];
+        return named.some((key) => this.#keys().has(`${namespace} ${textOf(key)}`));
       }
       if (!isScript(command)) return false;
       // A script may write any key of its slot, and without keys it chooses the slot.
@@ -158,6 +165,12 @@ export class WatchGuard {
   #slotName(namespace: string, key: Uint8Array): string {
     return `${namespace} ${this.#client.services.data.options.slots.slotsOf(namespace)(key)}`;
   }
+}
+
+/** SORT and GEORADIUS name their destination in an option, so it is not among their keys. */
+export function destinationsOf({ name }: Command, args: Args): Args {
+  if (!storingCommands.has(name)) return noKeys;
+  return args.filter((_, at) => /^STORE(DIST)?$/.test(optionOf(args[at - 1])));
 }
 
 function optionOf(arg: Uint8Array | undefined): string {

@@ -1,8 +1,9 @@
-// Short exclusive locks (holds) on keys of this node's primaries, for RENAME and COPY between hash
-// slots (PROTOCOL §16).
+// Short exclusive locks (holds) on keys of this node's primaries, for RENAME, COPY and transactions
+// between hash slots (PROTOCOL §16).
 //
-// Invariant: while a key is held, only its owner writes it. Reads, invalidations, expiry and
-// eviction never wait. Holds are not replicated, so an owner must expect to lose one.
+// Invariant: while a key is held, only its owner changes it, and no other transaction or writing
+// step reads it. Plain reads, invalidations, expiry and eviction never wait. Holds are not
+// replicated, so an owner must expect to lose one.
 //
 //   free ── acquire ──→ held ── release, deadline or end of the epoch ──→ free
 
@@ -22,7 +23,7 @@ import type { NamespaceId } from "../../model/ids.js";
 import { holdMs, type KeyHold } from "../../model/key-hold.js";
 import { limits } from "../../model/limits.js";
 import { unaliasEmptyKey } from "../../model/one-slot.js";
-import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
+import type { MutationRequest, ShardStore, UsedKeys } from "../../model/shard-store.js";
 import { WaitQueue } from "../../model/wait-queue.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Timer, Timers } from "../../ports/timers.js";
@@ -31,6 +32,8 @@ import { deadlineOf, refuse, type ShardCall, withRemainingWait } from "./shard-c
 
 type Primary = {
   readonly store: Pick<ShardStore, "resolve">;
+  readonly replica: { releasing(): boolean };
+  mayServe(): boolean;
   /** Returns false, without a response, when it may not serve now. */
   execute(request: DataRequest, call: ShardCall): boolean;
 };
@@ -45,13 +48,23 @@ type Hold = {
   isFlushed: boolean;
   /** Of its namespace. An operator's flush raises it instead of committing a write. */
   readonly generation: number | undefined;
+  /** Whether {@link KeyHolds.take} has granted or confirmed it, rather than only a step. */
+  isTaken: boolean;
 };
+type Target = Pick<StepRequest, "namespace" | "key">;
+/** A handover that waits for the transactions on its shard. */
+type Drain = { readonly until: Instant; readonly proceed: () => void };
 type Change = PlainItem | readonly DataRecord[];
-type Source = { readonly request: MutationRequest; readonly call: ShardCall };
+type Source = {
+  readonly request: MutationRequest;
+  readonly call: ShardCall;
+  readonly used?: UsedKeys | undefined;
+};
 type Waiter = Source & { readonly primary: Primary };
 
 const checkMs = 20;
 const resumedPerTurn = 512;
+const drainMsMax = 1000;
 /**
  * The share of its remaining time that a request may wait, so that its rejection arrives in time.
  */
@@ -62,6 +75,7 @@ export class KeyHolds {
   /** Both are indexed by {@link nameOf}. */
   readonly #holds = new Map<string, Hold>();
   readonly #waiting = new WaitQueue<Waiter, string>(({ request }) => valueBytesOf(request));
+  readonly #drains = new Map<Primary, Drain>();
   #timer: Timer | undefined;
 
   constructor(options: KeyHoldsOptions) {
@@ -77,32 +91,69 @@ export class KeyHolds {
   ): boolean {
     const name = targetOf(primary, request);
     const hold = this.#holds.get(name);
-    const until = after(call.now, holdMs);
     if (hold?.owner === owner) {
-      hold.until = until;
-      if (action !== "release") return true;
-      this.#holds.delete(name);
-      this.#resume(call.now, name);
+      hold.until = after(call.now, holdMs);
+      if (action === "release") this.#free(name, call.now);
       return true;
     }
     // A write is checked when it commits, so that a repeated one still gets its first result.
     const isRequired = action === "require" || action === "prepare-delete";
     if (isRequired && request.isRead) refuse(call, errorFor("hold-lost"));
     else if (action !== "acquire") return true;
-    else if (hold !== undefined) this.#wait(name, { primary, request, call });
-    else if (this.#holds.size >= limits.parkedRequestsMax) refuse(call, overloaded());
-    else {
-      const generation = generationOf(primary, request);
-      this.#holds.set(name, { primary, owner, until, generation, isFlushed: false });
-      this.#watchDeadlines();
-      return true;
-    }
+    else if (hold !== undefined || this.#drains.has(primary))
+      this.#wait(name, { primary, request, call });
+    else if (this.#grant(name, primary, request, owner, call.now) !== undefined) return true;
+    else refuse(call, overloaded());
     return false;
+  }
+
+  /** Takes or renews a transaction's hold. Returns false if it would have to wait. */
+  take(primary: Primary, target: Target, owner: string, now: Instant): boolean {
+    if (!primary.mayServe() || this.#drains.has(primary)) return false;
+    if (primary.store.resolve(target.namespace) === undefined) return false;
+    const name = targetOf(primary, target);
+    const hold = this.#holds.get(name) ?? this.#grant(name, primary, target, owner, now);
+    // ⚑ held-key-is-not-taken
+    if (hold?.owner !== owner) return false;
+    hold.until = after(now, holdMs);
+    hold.isTaken = true;
+    return true;
+  }
+
+  /** Returns false if the owner does not have the hold. */
+  renew(primary: Primary, target: Target, owner: string, now: Instant): boolean {
+    const hold = this.#holds.get(targetOf(primary, target));
+    if (hold?.owner === owner) hold.until = after(now, holdMs);
+    return hold?.owner === owner;
+  }
+
+  /**
+   * Ends a transaction's hold. Returns whether it has lasted since it was taken. The caller has
+   * checked the node's lease, so only a handover can have given the shard another primary.
+   */
+  release(primary: Primary, target: Target, owner: string, now: Instant): boolean {
+    const name = targetOf(primary, target);
+    const hold = this.#holds.get(name);
+    if (hold?.owner !== owner) return false;
+    this.#free(name, now);
+    // A delayed duplicate of a step may have acquired the key again after the hold was lost.
+    // ⚑ restored-hold-is-lost
+    return hold.isTaken && !primary.replica.releasing();
+  }
+
+  /** Grants no more holds on a shard, and calls `proceed` once its transactions have ended. */
+  drain(primary: Primary, now: Instant, proceed: () => void): void {
+    if (this.#drains.has(primary)) return;
+    // ⚑ handover-awaits-transactions
+    if (this.#hasTransactions(primary)) {
+      this.#drains.set(primary, { until: after(now, drainMsMax), proceed });
+    } else proceed();
   }
 
   /** Whether a write needs a hold that its owner does not have. */
   isLost(primary: Primary, request: MutationRequest, change: Change): boolean {
     if (request.kind !== "step" || request.hold === undefined) return false;
+    if (request.hold.action === "transact") return false;
     const hold = this.#holds.get(targetOf(primary, request));
     if (hold?.owner !== request.hold.owner) return true;
     const isFlushed = hold.isFlushed || hold.generation !== generationOf(primary, request);
@@ -132,6 +183,22 @@ export class KeyHolds {
         this.#wait(name, { primary, request: source.request, call: source.call });
       return true;
     }
+    // ⚑ write-awaits-key-it-reads
+    return source !== undefined && this.blocksUse(primary, source);
+  }
+
+  /** Whether a transaction or a writing step has used another owner's key. It then waits. */
+  blocksUse(primary: Primary, { request, call, used }: Source): boolean {
+    if (this.#holds.size === 0 || request.kind !== "step" || used === undefined) return false;
+    if (request.isRead && request.hold?.action !== "transact") return false;
+    const namespace = primary.store.resolve(request.namespace)?.id;
+    for (const { key } of used) {
+      const name = nameOf(namespace, key);
+      const hold = this.#holds.get(name);
+      if (hold === undefined || hold.owner === request.hold?.owner) continue;
+      this.#wait(name, { primary, request, call });
+      return true;
+    }
     return false;
   }
 
@@ -148,6 +215,33 @@ export class KeyHolds {
       request.identity?.clientId === clientId &&
       request.identity.requestSeq === requestSeq;
     this.#reject(matches, primaryChanged);
+  }
+
+  /** Returns undefined if the node has too many holds. */
+  #grant(
+    name: string,
+    primary: Primary,
+    target: Target,
+    owner: string,
+    now: Instant,
+  ): Hold | undefined {
+    if (this.#holds.size >= limits.keyHoldsMax) return undefined;
+    const [until, generation] = [after(now, holdMs), generationOf(primary, target)];
+    const hold = { primary, owner, until, generation, isFlushed: false, isTaken: false };
+    this.#holds.set(name, hold);
+    this.#watchDeadlines();
+    return hold;
+  }
+
+  #free(name: string, now: Instant): void {
+    this.#holds.delete(name);
+    if (this.#waiting.has(name)) this.#resume(now, name);
+  }
+
+  #hasTransactions(primary: Primary): boolean {
+    for (const hold of this.#holds.values())
+      if (hold.isTaken && hold.primary === primary) return true;
+    return false;
   }
 
   #markFlushed(namespace: NamespaceId): void {
@@ -173,6 +267,11 @@ export class KeyHolds {
       const isOverdue = ({ call }: Waiter): boolean =>
         now - call.now >= (deadlineOf(call) - call.now) * waitFraction;
       this.#reject(isOverdue, () => errorFor("long-step-timeout"));
+      for (const [primary, { until, proceed }] of this.#drains) {
+        if (now < until && this.#hasTransactions(primary)) continue;
+        this.#drains.delete(primary);
+        proceed();
+      }
       this.#resume(now);
       if (this.#holds.size + this.#waiting.length > 0) this.#watchDeadlines();
     });
@@ -182,7 +281,8 @@ export class KeyHolds {
   #resume(now: Instant, only?: string): void {
     const nextOwners = new Map<string, string | undefined>();
     const isReady = (waiter: Waiter, name: string): boolean => {
-      const owner = holdOf(waiter)?.owner;
+      const hold = holdOf(waiter);
+      const owner = hold?.action === "acquire" ? hold.owner : undefined;
       if (nextOwners.get(name) === undefined) nextOwners.set(name, owner);
       // A resent request must not wait behind its own first attempt.
       return nextOwners.get(name) === owner;
@@ -207,11 +307,11 @@ function nameOf(namespace: NamespaceId | undefined, key: Uint8Array): string {
   return `${namespace} ${byteText(unaliasEmptyKey(key))}`;
 }
 
-function targetOf({ store }: Primary, { namespace, key }: StepRequest): string {
+function targetOf({ store }: Primary, { namespace, key }: Target): string {
   return nameOf(store.resolve(namespace)?.id, key);
 }
 
-function generationOf({ store }: Primary, { namespace }: StepRequest): number | undefined {
+function generationOf({ store }: Primary, { namespace }: Target): number | undefined {
   return store.resolve(namespace)?.generation;
 }
 
@@ -220,5 +320,5 @@ function holdOf({ request }: Source): KeyHold | undefined {
 }
 
 function primaryChanged(): CacheError {
-  return new CacheError("STALE_EPOCH", "the primary changed while the write awaited a rename");
+  return new CacheError("STALE_EPOCH", "the primary changed while the request awaited a held key");
 }

@@ -5,6 +5,8 @@ import type { Instant } from "../../base/time.js";
 import type { DropRequest, ReleaseRequest } from "../../core/control/lease/message.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
 import type { Shard } from "../../model/shard-map.js";
+import type { Clock } from "../../ports/clock.js";
+import type { KeyHolds } from "./key-holds.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 export type LeaderRequestsOptions = {
@@ -13,6 +15,8 @@ export type LeaderRequestsOptions = {
   /** Whether this process, as primary at the epoch, need not wait for its predecessor's lease. */
   readonly isTakeoverWaitOver: (shard: ShardId, epoch: Epoch) => boolean;
   readonly onRelease: (shard: Shard) => void;
+  readonly holds: Pick<KeyHolds, "drain">;
+  readonly clock: Clock;
 };
 
 /** The latest request of each kind for each shard, until it is done or outdated. */
@@ -45,12 +49,22 @@ export class LeaderRequests {
     if (record === undefined || record.epoch > epoch) this.#releases.delete(shard);
     if (record?.epoch !== epoch || record.pendingOp !== operation) return;
     this.#releases.delete(shard);
-    const wasReleasing = replica?.replica.releasing();
     // The successor does not wait for earlier leases, so this primary must not release the shard
     // during its own takeover wait (§6.4). The leader retries.
     // ⚑ release-after-wait
-    if (this.#options.isTakeoverWaitOver(shard, epoch)) replica?.beginRelease(operation, now);
-    if (!wasReleasing && replica?.replica.releasing()) this.#options.onRelease(record);
+    if (this.#options.isTakeoverWaitOver(shard, epoch) && replica !== undefined) {
+      // Holds end with the epoch, which would fail their transactions.
+      this.#options.holds.drain(replica, now, () => this.#beginRelease(replica, record, operation));
+    }
+  }
+
+  #beginRelease(driver: ShardDriver, { id, epoch }: Shard, operation: number): void {
+    const { record, replica } = driver;
+    const isCurrent = record?.epoch === epoch && record.pendingOp === operation;
+    if (!isCurrent || this.#options.shard(id) !== driver) return;
+    const wasReleasing = replica.releasing();
+    driver.beginRelease(operation, this.#options.clock.now());
+    if (!wasReleasing && replica.releasing()) this.#options.onRelease(record);
   }
 
   #drop({ shard, configVersion, member }: DropRequest["items"][number], now: Instant): void {

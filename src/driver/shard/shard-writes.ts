@@ -24,6 +24,7 @@ import type {
   MutationRequest,
   StoreNamespaces,
   StoreWrites,
+  UsedKeys,
 } from "../../model/shard-store.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { NodeWarnings } from "../node-warnings.js";
@@ -89,6 +90,7 @@ type Source = WriteCause & {
   readonly call: ShardCall;
   readonly insync: boolean;
   readonly needsRegions: boolean;
+  readonly used: UsedKeys | undefined;
 };
 
 /** Not an object with a `kind`, which every write would have to allocate. */
@@ -138,6 +140,8 @@ export class ShardWrites {
         markDirty();
         return true;
       }
+      // ⚑ transaction-awaits-held-key
+      if (node.holds.blocksUse(driver, { request, call, used: evaluation.used })) return true;
     }
     const { flushes } = this.#deps;
     const needsBase = evaluation.kind === "answer" && evaluation.status === "UNREAD";
@@ -285,8 +289,17 @@ export class ShardWrites {
     const { step, elsewhere, records } = evaluation;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     const emptied = step?.emptied;
+    const used = step?.used;
     // ⚑ link-sends-absent
-    const source = { request, call, insync, needsRegions, emptied, recreated: step?.recreated };
+    const source = {
+      request,
+      call,
+      insync,
+      needsRegions,
+      used,
+      emptied,
+      recreated: step?.recreated,
+    };
     const sequence = this.commit(records, elsewhere, minInSync, call.now, source);
     if (typeof sequence !== "number" || request.kind !== "step") return sequence;
     if (request.identity && step && hasLargeResult(evaluation)) {

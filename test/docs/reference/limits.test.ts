@@ -61,6 +61,8 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Inline command size", size(limits.respLineBytesMax)],
     ["Lua script size", size(limits.respScriptBytesMax)],
     ["Commands queued by `MULTI`", count(limits.respQueuedCommandsMax)],
+    ["Keys of a transaction that is isolated across slots", count(limits.transactionHoldsMax)],
+    ["Keys that all such transactions may hold, per node", count(limits.keyHoldsMax)],
     ["Keys changed per atomic operation", count(limits.longStepChangesMax)],
     ["Keys and values written per atomic operation", size(limits.longStepBytesMax)],
     ["Reply size of an atomic operation", size(limits.respLongReplyBytesMax)],

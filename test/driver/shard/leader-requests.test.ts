@@ -5,6 +5,7 @@ import { instant } from "../../../src/base/time.js";
 import { LeaderRequests } from "../../../src/driver/shard/leader-requests.js";
 import type { ShardDriver } from "../../../src/driver/shard/shard-driver.js";
 import { configVersion, epoch, incarnation, nodeId, shardId } from "../../../src/model/ids.js";
+import type { Clock } from "../../../src/ports/clock.js";
 
 const shard = shardId(3);
 const member = { node: nodeId("n2"), incarnation: incarnation(7) };
@@ -12,7 +13,7 @@ const now = instant(0);
 
 /** A primary with a mutable shard record, and a log of its actions. */
 function primary(isTakeoverWaitOver = true) {
-  const record = { epoch: 5, configVersion: 20, pendingOp: 11 as number | undefined };
+  const record = { id: shard, epoch: 5, configVersion: 20, pendingOp: 11 as number | undefined };
   const actions: unknown[] = [];
   const replica = {
     record,
@@ -22,6 +23,8 @@ function primary(isTakeoverWaitOver = true) {
   } as unknown as ShardDriver;
   const requests = new LeaderRequests({
     onRelease: () => undefined,
+    holds: { drain: (_primary, _now, proceed) => proceed() },
+    clock: { now: () => now } as Clock,
     shard: (id) => (id === shard ? replica : undefined),
     isTakeoverWaitOver: () => isTakeoverWaitOver,
   });

@@ -29,12 +29,12 @@ async function execute(
   key: Uint8Array | undefined,
   query: () => CoordinationRequest,
 ): Promise<Reply> {
-  const { namespace, services, readYourWrites } = client;
+  const { namespace, services, readYourWrites, hold } = client;
   try {
     const request = coordinationStep({ namespace, key: key ?? new Uint8Array(0) }, query());
     const moved = services.data.checkRedirect(client, request.key);
     if (moved !== undefined) return moved;
-    const reply = await services.data.execute(request, { readYourWrites });
+    const reply = await services.data.execute({ ...request, hold }, { readYourWrites });
     if (reply instanceof CacheError) return errorOf(reply);
     if (reply.kind !== "step") throw new CommandError("ERR unexpected response from the shard");
     const response = decodeResponse(reply.result);

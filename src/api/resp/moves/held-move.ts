@@ -7,12 +7,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../../model/cache-error.js";
 import { hasReason } from "../../../model/error-reason.js";
-import { holdMs, type KeyHold } from "../../../model/key-hold.js";
+import { type KeyHold, renewalMs } from "../../../model/key-hold.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import { CommandError } from "../../../redis/types/args.js";
 import type { Move, MovedValue } from "./move.js";
 
-const renewalMs = holdMs / 6;
 const deleteRetry = { intervalMs: 100, totalMs: 2000 };
 
 /** Returns undefined if a hold was lost before anything was written. */

@@ -19,7 +19,7 @@ import type { Sequence, ShardTime, Slot } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import { aliasEmptyKey } from "../../../model/one-slot.js";
 import { pagesId } from "../../../model/page-key.js";
-import { scanEnd } from "../../../model/shard-store.js";
+import { scanEnd, type UsedKeys } from "../../../model/shard-store.js";
 import { slotOf } from "../../../model/slot.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
@@ -93,6 +93,10 @@ export class StepView implements StepItems {
     // ⚑ steps-keep-their-clock
     this.#behindMs = decision.state.mergeHistory.behindMs(this.#slot);
     this.now = (now - this.#behindMs) as ShardTime;
+  }
+
+  get used(): UsedKeys {
+    return this.#drafts;
   }
 
   get(key: Uint8Array): StepItem | undefined {

@@ -44,7 +44,7 @@ function commit(
   const needsReplicas = view.needsReplicas();
   const changes = view.changes(needsReplicas);
   const dedupe = decision.dedupe(storedOutcome);
-  const { dependsOn, awaits } = view;
+  const { dependsOn, awaits, used } = view;
   // A no-op result is recorded too if the request may be retried. A denied rate limit is not,
   // since a flood would then become replicated writes.
   if (
@@ -64,6 +64,7 @@ function commit(
       awaits,
       acceptsFewReplicas: view.awaitsReplicas,
       keysRead: view.keysRead,
+      used,
     };
   }
   // If a failover lost a no-op result, a delayed duplicate could still take effect.
@@ -90,7 +91,7 @@ function commit(
     acceptsFewReplicas: !isRequired,
     outcome: storedOutcome,
     existed: false,
-    step: { result, dependsOn, recreated: view.recreated(), emptied: view.emptied() },
+    step: { result, dependsOn, recreated: view.recreated(), emptied: view.emptied(), used },
   };
 }
 
