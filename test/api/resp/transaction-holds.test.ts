@@ -96,7 +96,11 @@ it.each<[Request[], PlainReply]>([
 it.each<[Request, PlainReply, PlainReply]>([
   [["INCRBY", "b", 100], 111, ["9", "111"]],
   [["DEL", "b"], 1, ["9", null]],
-  [["EVAL", "return redis.call('MGET', unpack(KEYS))", 2, "b", "{b}x"], ["11", null], ["9", "11"]],
+  [
+    ["EVAL", "return redis.call('MGET', unpack(KEYS))", 2, "b", "{b}x"],
+    ["11", null],
+    ["9", "11"],
+  ],
   [["RENAME", "b", "a"], "OK", ["11", null]],
 ])("runs %j after a transfer that has begun", async (write, reply, after) => {
   expect(await race(transfer, () => other.call(...write))).toEqual([[9, 11], reply]);
