@@ -2,12 +2,16 @@
 // types, so it depends on neither framework.
 
 import { isIPv6 } from "node:net";
-import type { Key, LimitOptions, LimitResult } from "../sdk/index.js";
+import { limits as bounds } from "../model/limits.js";
+import { CacheError, type Key, type LimitOptions, type LimitResult } from "../sdk/index.js";
+import { durationOf } from "../sdk/item-fields.js";
 import type { OptionNames } from "../sdk/option-names.js";
 import { checkOptions } from "../sdk/unknown-options.js";
 
 /** The part of a namespace client that the limiter uses. */
 type Limits = { limit(key: Key, options: LimitOptions): Promise<LimitResult> };
+/** Missing from an application's own wrapper of a namespace client. */
+type Identified = { readonly name?: string; readonly owner?: object };
 
 /** The request fields that Express and Fastify have in common. */
 export type LimitedRequest = { readonly ip?: string | undefined };
@@ -30,7 +34,10 @@ export type RateLimitOptions<Request extends LimitedRequest> = Pick<
   LimitOptions,
   "max" | "per" | "timeoutMs"
 > & {
-  /** Limiters with the same name share counters. Default: derived from `max` and `per`. */
+  /**
+   * Limiters with the same name share counters, also across processes. Default: derived from `max`
+   * and `per`, which only one limiter of a client and namespace may use.
+   */
   readonly name?: string | undefined;
   /**
    * Returns the key to limit by, such as a user id, or undefined to exempt the request. Default:
@@ -62,6 +69,7 @@ const permanentCodes: readonly unknown[] = [
  * Creates rate limiting middleware for `app.use(…)` in Express or
  * `fastify.addHook("onRequest", …)`. It sets the `RateLimit-*` headers, and rejects requests over
  * the limit with status 429 and `Retry-After`.
+ * @throws {CacheError} INVALID_ARGUMENT if an option is invalid, or the limiter needs a `name`
  */
 export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   limits: Limits,
@@ -70,7 +78,8 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   checkOptions("rateLimit", options, optionNames);
   const { max, per, timeoutMs = defaultTimeoutMs, strict = false } = options;
   const keyOf = options.key ?? (({ ip }: Request) => networkOf(ip || "unknown"));
-  const prefix = `${options.name ?? `${max}/${per}`}:`;
+  durationOf("per", per, 1, bounds.ttlMsMax);
+  const prefix = `${options.name ?? claimDefaultName(limits, `${max}/${per}`)}:`;
   /** Returns undefined if the request is exempt, or passes because the cache is unavailable. */
   const count = async (request: Request): Promise<LimitResult | undefined> => {
     const key = await keyOf(request);
@@ -95,6 +104,23 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
       next(error || new Error("rateLimit: the key function failed")),
     );
   };
+}
+
+/** By client, the default names in use, each with its namespace. */
+const defaultNames = new WeakMap<object, Set<string>>();
+
+/** Two limiters with equal settings would count each other's requests, which is rarely meant. */
+function claimDefaultName(limits: Limits, name: string): string {
+  const { owner = limits, name: namespace } = limits as Identified;
+  const used = defaultNames.get(owner) ?? new Set();
+  if (used.has(`${namespace} ${name}`)) {
+    const text =
+      `another limiter without a name has the same max and per (${name}); ` +
+      "give each its own name, or both the same name to share their counts";
+    throw new CacheError("INVALID_ARGUMENT", text);
+  }
+  defaultNames.set(owner, used.add(`${namespace} ${name}`));
+  return name;
 }
 
 /**

@@ -327,6 +327,11 @@ export class NamespaceClient<Value> {
     return this.#deps.rules ?? this.#deps.router.map.rules.get(this.#name);
   }
 
+  /** @internal The same object for all namespace clients of one client. */
+  get owner(): object {
+    return this.#deps.router;
+  }
+
   /** @internal Resolves once {@link rules} is known, and rejects while that is impossible. */
   get connected(): Promise<void> | undefined {
     return this.rules === undefined ? this.#deps.outages?.connected() : undefined;

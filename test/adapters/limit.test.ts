@@ -66,7 +66,7 @@ describe.each([
   it("fails open while the cache is unreachable, unless strict", async () => {
     const cache = new FakeCache();
     const url = await serve(cache, { max: 1, per: "1m" });
-    const strict = await serve(cache, { max: 1, per: "1m", strict: true });
+    const strict = await serve(cache, { max: 1, per: "1m", name: "strict", strict: true });
     cache.refuse("NO_PRIMARY");
     for (let at = 0; at < 3; at++) expect((await fetch(url)).status).toBe(200);
     expect((await fetch(strict)).status).toBe(500);
@@ -144,7 +144,10 @@ describe("rateLimit", () => {
   it("awaits the key, and fails a request whose key is unusable", async () => {
     const limits = new FakeCache().namespace("limits");
     const tryKey = (key: () => Promise<unknown>) =>
-      isAllowed(rateLimit(limits, { max: 1, per: "1m", key: key as never }), "10.0.0.1");
+      isAllowed(
+        rateLimit(limits, { max: 1, per: "1m", name: "keyed", key: key as never }),
+        "10.0.0.1",
+      );
     const passed: unknown[] = [];
     for (const key of ["ann", 7, "ann", undefined, undefined])
       passed.push(await tryKey(async () => key));
@@ -159,4 +162,19 @@ describe("rateLimit", () => {
     const limiter = rateLimit(cache.namespace("limits"), { max: 1, per: "1m" });
     expect(await isAllowed(limiter, "10.0.0.1")).toMatchObject({ code: "UNKNOWN_NAMESPACE" });
   });
+});
+
+it("lets only one limiter of a client and namespace go without a name for its settings", () => {
+  const [cache, otherProcess] = [new FakeCache(), new FakeCache()];
+  const options = { max: 5, per: "1m" };
+  rateLimit(cache.namespace("limits"), options);
+  for (const source of [cache, cache.session()]) {
+    expect(() => rateLimit(source.namespace("limits"), options)).toThrow("give each its own name");
+  }
+  for (const other of [{ max: 6 }, { per: "2m" }, { name: "shared" }, { name: "shared" }]) {
+    rateLimit(cache.namespace("limits"), { ...options, ...other });
+  }
+  rateLimit(cache.namespace("other"), options);
+  rateLimit(otherProcess.namespace("limits"), options);
+  expect(() => rateLimit(cache.namespace("limits"), { max: 5, per: "60" })).toThrow("needs a unit");
 });

@@ -16,7 +16,7 @@ import { commandOperations } from "./command-operations.js";
 
 const exemptions: Record<string, Record<string, string>> = {
   "accesses no item": {
-    sdk: "name, rules, connected",
+    sdk: "name, rules, owner, connected",
     keyv: "capabilities, disconnect",
     session: "createSession, close",
     next: "resetRequestCache, getExpiration",
