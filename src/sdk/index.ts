@@ -67,8 +67,9 @@ export type {
   UserView,
 } from "./admin/user-admin.js";
 export { type Cache, CacheClient, connect } from "./cache-client.js";
+export type { TokenSource } from "./call/bearer-token.js";
 export type { SetResult } from "./call/operation.js";
-export type { TlsOptions, TokenSource } from "./call/secure-channel.js";
+export type { TlsOptions } from "./call/secure-channel.js";
 export type { CallOptions } from "./call-options.js";
 export { bytes, type Codec, json, text } from "./codec.js";
 export { type CompressionAlgorithm, type CompressionOptions, compressed } from "./compression.js";

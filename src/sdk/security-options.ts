@@ -3,7 +3,8 @@
 import { unknownFieldName } from "../base/redaction.js";
 import { invalid } from "../model/cache-error.js";
 import { parseToken } from "../model/user.js";
-import type { SecuritySettings, TlsOptions, TokenSource } from "./call/secure-channel.js";
+import type { TokenSource } from "./call/bearer-token.js";
+import type { SecuritySettings, TlsOptions } from "./call/secure-channel.js";
 
 /** The encryption and authentication options of `connect`. */
 export type SecurityOptions = {
@@ -14,9 +15,9 @@ export type SecurityOptions = {
    */
   readonly tls?: boolean | TlsOptions | undefined;
   /**
-   * The user's authentication token, or a function that returns it. The function is called for
-   * every new request or stream, so tokens can be rotated without a restart. Requires TLS. Default:
-   * `HOLDFAST_TOKEN`.
+   * The user's authentication token, or a function that returns it or a promise of it. The function
+   * is called for every new request or stream, so tokens can be rotated without a restart. If it
+   * fails, the call rejects with UNAUTHENTICATED. Requires TLS. Default: `HOLDFAST_TOKEN`.
    */
   readonly token?: TokenSource | undefined;
 };

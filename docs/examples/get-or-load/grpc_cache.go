@@ -11,6 +11,7 @@ import (
 	_ "embed"
 	"errors"
 	"log"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -50,7 +51,7 @@ func Connect(nodes []string, serverName, caFile, token string) (*grpc.ClientConn
 	list := manual.NewBuilderWithScheme("holdfast")
 	list.InitialState(state)
 	return grpc.Dial("holdfast:///"+serverName, grpc.WithResolvers(list),
-		grpc.WithTransportCredentials(tls), grpc.WithPerRPCCredentials(bearer(token)),
+		grpc.WithTransportCredentials(tls), grpc.WithPerRPCCredentials(bearer(strings.TrimSpace(token))),
 		grpc.WithDefaultServiceConfig(serviceConfig),
 		// A frozen node fails no health check. Only unanswered pings take it out of use.
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),

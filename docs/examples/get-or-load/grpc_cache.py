@@ -17,7 +17,7 @@ def connect(target, server_name, ca_file, token):
     """Returns a thread-safe stub that balances over healthy nodes, reconnects and retries."""
     credentials = grpc.composite_channel_credentials(
         grpc.ssl_channel_credentials(Path(ca_file).read_bytes()),
-        grpc.access_token_call_credentials(token),
+        grpc.access_token_call_credentials(token.strip()),
     )
     options = [
         ("grpc.service_config", Path(__file__).with_name("service-config.json").read_text()),

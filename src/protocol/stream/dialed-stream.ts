@@ -15,7 +15,9 @@ export type DialSecurity = {
   readonly checkServerIdentity: (host: string, certificate: PeerCertificate) => Error | undefined;
 };
 
-export type DialOptions = Opening & {
+export type DialOptions = Omit<Opening, "authorization"> & {
+  /** The value of the header. If it rejects, the stream uses the gRPC call, which reports why. */
+  readonly authorization?: Promise<string> | undefined;
   /** "host:port". */
   readonly address: string;
   /** Undefined means no TLS. */
@@ -58,7 +60,8 @@ type Write = { readonly frame: Buffer; readonly onWritten: () => void };
 
 export class DialedStream implements FrameStream {
   readonly #options: DialOptions;
-  readonly #socket: SocketStream;
+  /** Undefined while the authorization is pending. */
+  #socket: SocketStream | undefined;
   /** The underlying transport: the accepted socket or the gRPC call. */
   #transport: FrameStream | undefined;
   #listener: FrameListener | undefined;
@@ -73,14 +76,27 @@ export class DialedStream implements FrameStream {
   /** @throws {Error} when the address has no valid port */
   constructor(options: DialOptions) {
     this.#options = options;
+    if (options.authorization === undefined) this.#open(undefined);
+    else {
+      const closed = { code: status.CANCELLED, details: "the stream was not opened" };
+      options.authorization
+        .then((header) => (this.#isEnded ? this.#onSocketClosed(closed) : this.#open(header)))
+        .catch(() => this.#onSocketClosed(closed));
+    }
+  }
+
+  #open(authorization: string | undefined): void {
+    const options = this.#options;
     const socket: Socket = dial(options, () => this.#onConnected(socket));
-    this.#socket = new SocketStream(socket, timeouts, options.frameBytesMax, options.direct);
-    this.#socket.listen({
-      frame: (bytes) => (this.#transport ? this.#listener?.frame(bytes) : this.#onAccepted(bytes)),
+    const stream = new SocketStream(socket, timeouts, options.frameBytesMax, options.direct);
+    this.#socket = stream;
+    stream.listen({
+      frame: (bytes) =>
+        this.#transport ? this.#listener?.frame(bytes) : this.#onAccepted(stream, bytes),
       received: (bytes, isPartial) => this.#listener?.received?.(bytes, isPartial),
       closed: (closeStatus) => this.#onSocketClosed(closeStatus),
     });
-    this.#socket.write(encodeOpening(options), () => undefined);
+    stream.write(encodeOpening({ ...options, authorization }), () => undefined);
   }
 
   listen(listener: FrameListener): void {
@@ -104,7 +120,7 @@ export class DialedStream implements FrameStream {
 
   end(): void {
     this.#isEnded = true;
-    this.#socket.destroy();
+    this.#socket?.destroy();
     this.#transport?.end();
   }
 
@@ -114,19 +130,19 @@ export class DialedStream implements FrameStream {
     const { responseMsMax } = this.#options;
     if (responseMsMax === undefined) return;
     const giveUp = (): void => {
-      if (this.#transport === undefined) this.#socket.destroy();
+      if (this.#transport === undefined) this.#socket?.destroy();
     };
     // If the event loop was delayed, process any pending response before timing out.
     this.#timer = setTimeout(() => setImmediate(giveUp), responseMsMax).unref();
   }
 
-  #onAccepted(acceptance: Buffer): void {
+  #onAccepted(socket: SocketStream, acceptance: Buffer): void {
     if (!this.#isOpening) return;
     this.#isOpening = false;
     const { onAccepted, verify } = this.#options;
     onAccepted?.();
-    if (verify?.(decodeAcceptance(acceptance)) ?? true) this.#setTransport(this.#socket);
-    else this.#socket.destroy();
+    if (verify?.(decodeAcceptance(acceptance)) ?? true) this.#setTransport(socket);
+    else socket.destroy();
   }
 
   #setTransport(transport: FrameStream): void {

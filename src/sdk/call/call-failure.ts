@@ -104,6 +104,9 @@ export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): C
         : callError("OVERLOADED", "answered", text);
     case status.INVALID_ARGUMENT:
       return callError("INVALID_ARGUMENT", "answered", text);
+    // From the application's token function, or a proxy. Neither says anything about the node.
+    case status.UNAUTHENTICATED:
+      return callError("UNAUTHENTICATED", "answered", text);
     case status.NOT_FOUND:
       return callError("NOT_FOUND", "answered", text);
     case status.UNIMPLEMENTED:
@@ -198,6 +201,7 @@ function callError(
     | "ITEM_TOO_LARGE"
     | "OVERLOADED"
     | "INVALID_ARGUMENT"
+    | "UNAUTHENTICATED"
     | "NOT_FOUND"
     | "UNIMPLEMENTED",
   kind: FailureKind,

@@ -108,10 +108,7 @@ export type ChannelPoolDeps = {
    * aborts.
    */
   readonly make: (address: string, signal: AbortSignal) => Client;
-  /**
-   * Connection options for raw socket streams; undefined if streams use gRPC.
-   * @throws {Error} when the application's token cannot be obtained
-   */
+  /** Connection options for raw socket streams; undefined if streams use gRPC. */
   readonly socket?: ((address: string) => Pick<DialOptions, "tls" | "authorization">) | undefined;
   /** The current trace context for unary calls, if any. */
   readonly trace?: (() => TraceContext | undefined) | undefined;

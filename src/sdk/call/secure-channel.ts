@@ -13,10 +13,10 @@ import { CallCredentials, type ChannelCredentials, Metadata } from "@grpc/grpc-j
 import { decodeTextFile } from "../../base/text-files.js";
 import { invalid } from "../../model/cache-error.js";
 import { parseCertificateIdentity } from "../../model/certificate-identity.js";
-import { parseToken } from "../../model/user.js";
 import type { DialSecurity } from "../../protocol/stream/dialed-stream.js";
 import { channelCredentials } from "../../protocol/stream/grpc-stream.js";
 import { PemError, type PemText, parseCertificates, parseKeyPair } from "../../protocol/tls/pem.js";
+import { BearerToken, type TokenSource } from "./bearer-token.js";
 
 /** TLS options. Each is a PEM string or the path of a PEM file; files are reloaded on connect. */
 export type TlsOptions = {
@@ -27,9 +27,6 @@ export type TlsOptions = {
   /** The private key of `cert`. */
   readonly key?: string | undefined;
 };
-
-/** An authentication token, or a function that returns the current one, for rotation. */
-export type TokenSource = string | (() => string);
 
 export type SecuritySettings = {
   readonly tls: TlsOptions;
@@ -48,20 +45,21 @@ const rereadMs = 1000;
 /** The credentials of one client. */
 export class SecureChannels {
   readonly #settings: SecuritySettings;
+  readonly #token: BearerToken | undefined;
   #material: TlsMaterial;
   #readAt = 0;
 
   /** @throws {CacheError} INVALID_ARGUMENT when a file is missing or malformed */
   constructor(settings: SecuritySettings) {
     this.#settings = settings;
+    this.#token = settings.token === undefined ? undefined : new BearerToken(settings.token);
     this.#material = loadMaterial(settings.tls);
   }
 
   /** Credentials for one gRPC channel to "host:port". */
   credentialsFor(address: string): ChannelCredentials {
     const secure = channelCredentials(this.securityFor(address));
-    const { token } = this.#settings;
-    return token === undefined ? secure : secure.compose(withToken(token));
+    return this.#token === undefined ? secure : secure.compose(withToken(this.#token));
   }
 
   /** The TLS settings for one connection to "host:port". */
@@ -84,10 +82,9 @@ export class SecureChannels {
     return this.#material.chain[0];
   }
 
-  /** The authorization header, if there is a token. @throws {Error} when its source fails */
-  authorization(): string | undefined {
-    const { token } = this.#settings;
-    return token === undefined ? undefined : authorizationOf(token);
+  /** The authorization header, if there is a token. It rejects when the token's source fails. */
+  authorization(): Promise<string> | undefined {
+    return this.#token?.header();
   }
 
   /**
@@ -105,22 +102,13 @@ export class SecureChannels {
   }
 }
 
-function authorizationOf(source: TokenSource): string {
-  // Validated here, because the error for an invalid header would contain the token.
-  const token = parseToken(typeof source === "string" ? source : source());
-  if (token === undefined) throw invalid("the token function did not return a Holdfast token");
-  return `Bearer ${token}`;
-}
-
-function withToken(source: TokenSource): CallCredentials {
+function withToken(token: BearerToken): CallCredentials {
   return CallCredentials.createFromMetadataGenerator((_options, done) => {
-    try {
+    token.header().then((header) => {
       const metadata = new Metadata();
-      metadata.set("authorization", authorizationOf(source));
+      metadata.set("authorization", header);
       done(null, metadata);
-    } catch (error) {
-      done(error instanceof Error ? error : new Error(String(error)));
-    }
+    }, done);
   });
 }
 

@@ -25,15 +25,24 @@ export function subscribe(
 
 export function nearConnections(pool: Pick<ChannelPool, "channel">): NearConnect {
   let hasWarned = false;
-  return (address, { message, ended }) =>
-    subscribe(pool.channel(address), message, (failure) => {
+  /** The nodes whose last subscription was denied. After a token rotation, the next one succeeds. */
+  const denied = new Set<string>();
+  return (address, { message, ended }) => {
+    const onMessage = (response: StreamResponse): void => {
+      denied.delete(address);
+      message(response);
+    };
+    return subscribe(pool.channel(address), onMessage, (failure) => {
       const error = failure && errorOfCall(failure, address);
+      const isDenied = error !== undefined && isAccessError(error);
       // Reads still work without the near cache, so nothing else would show that it is off.
-      if (error !== undefined && isAccessError(error) && !hasWarned) {
+      if (isDenied && denied.has(address) && !hasWarned) {
         hasWarned = true;
         const text = `the near cache is off until access is granted: ${error.message}`;
         process.emitWarning(text, "HoldfastWarning", error.code);
       }
+      if (isDenied) denied.add(address);
       ended();
     });
+  };
 }
