@@ -61,7 +61,8 @@ export function optionsProblem(
   guess?: (name: string, known: readonly string[]) => string | undefined,
 ): string | undefined {
   if (typeof options !== "object" || options === null) {
-    return `options must be an object in ${method}, not ${options === null ? null : typeof options}`;
+    const type = options === null ? null : typeof options;
+    return `options must be an object in ${method}, not ${type}`;
   }
   for (const name in options) {
     if (name in names || (options as Record<string, unknown>)[name] === undefined) continue;

@@ -1,6 +1,7 @@
 // A token function may be asynchronous, and its failure is the error of a call.
-import { Client } from "@grpc/grpc-js";
+
 import { setTimeout as delay } from "node:timers/promises";
+import { Client } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { BearerToken } from "../../src/sdk/call/bearer-token.js";
 import { connect, type TokenSource, text } from "../../src/sdk/index.js";
@@ -89,6 +90,23 @@ it("shares a pending call of the function, and gives it up after ten seconds", a
   } finally {
     vi.useRealTimers();
   }
+});
+
+it("reuses a token for as long as its lookup took", async () => {
+  let now = 0;
+  using _clock = vi.spyOn(performance, "now").mockImplementation(() => now);
+  const source = vi.fn(async () => {
+    now += 3000;
+    return token;
+  });
+  const bearer = new BearerToken(source);
+  const calls: number[] = [];
+  for (const pauseMs of [0, 2999, 1]) {
+    now += pauseMs;
+    await bearer.header();
+    calls.push(source.mock.calls.length);
+  }
+  expect(calls).toEqual([1, 1, 2]);
 });
 
 it("warns that the near cache is off only if its token has not been replaced", async () => {

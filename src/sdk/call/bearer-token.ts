@@ -19,6 +19,7 @@ export class BearerToken {
   readonly #source: TokenSource;
   /** Concurrent requests share one call, so that a reconnect does not flood a secret store. */
   #pending: Promise<string> | undefined;
+  #recent: { readonly header: string; readonly until: number } | undefined;
 
   constructor(source: TokenSource) {
     this.#source = source;
@@ -26,6 +27,8 @@ export class BearerToken {
 
   /** The value of the header. */
   header(): Promise<string> {
+    const recent = this.#recent;
+    if (recent && performance.now() < recent.until) return Promise.resolve(recent.header);
     this.#pending ??= this.#obtain().finally(() => {
       this.#pending = undefined;
     });
@@ -33,26 +36,36 @@ export class BearerToken {
   }
 
   async #obtain(): Promise<string> {
-    const source = this.#source;
-    const given: unknown = typeof source === "string" ? source : await callInTime(source);
-    // Validated here, because the error for an invalid header would contain the token.
-    const token = typeof given === "string" ? parseToken(given) : undefined;
-    if (token !== undefined) return `Bearer ${token}`;
-    throw new TokenError("the token function did not return a Holdfast token");
+    const [source, startedAt] = [this.#source, performance.now()];
+    let given: unknown;
+    try {
+      given = typeof source === "string" ? source : source();
+      if (typeof given === "string") return headerOf(given);
+      given = await withinLimit(given);
+    } catch (error) {
+      if (error instanceof TokenError) throw error;
+      const reason = error instanceof Error ? error.message : String(error);
+      throw new TokenError(`the token function failed: ${reason}`);
+    }
+    // One call may open several streams in turn. Reusing a token for as long as its lookup took
+    // spares it a second wait, and at most doubles the token's age.
+    const now = performance.now();
+    this.#recent = { header: headerOf(given), until: now + (now - startedAt) };
+    return this.#recent.header;
   }
 }
 
-async function callInTime(source: () => unknown): Promise<unknown> {
+/** Validates the token, because the error for an invalid header would contain it. */
+function headerOf(given: unknown): string {
+  const token = typeof given === "string" ? parseToken(given) : undefined;
+  if (token !== undefined) return `Bearer ${token}`;
+  throw new TokenError("the token function did not return a Holdfast token");
+}
+
+function withinLimit(result: unknown): Promise<unknown> {
   let timer: NodeJS.Timeout | undefined;
-  try {
-    return await new Promise((resolve, reject) => {
-      timer = setTimeout(reject, tokenWaitMsMax, `no result after ${tokenWaitMsMax} ms`).unref();
-      Promise.resolve(source()).then(resolve, reject);
-    });
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new TokenError(`the token function failed: ${reason}`);
-  } finally {
-    clearTimeout(timer);
-  }
+  const timeout = new Promise((_resolve, reject) => {
+    timer = setTimeout(reject, tokenWaitMsMax, `no result after ${tokenWaitMsMax} ms`).unref();
+  });
+  return Promise.race([result, timeout]).finally(() => clearTimeout(timer));
 }

@@ -25,7 +25,7 @@ export function subscribe(
 
 export function nearConnections(pool: Pick<ChannelPool, "channel">): NearConnect {
   let hasWarned = false;
-  /** The nodes whose last subscription was denied. After a token rotation, the next one succeeds. */
+  /** The nodes whose last subscription was denied. After a token rotation, the next works. */
   const denied = new Set<string>();
   return (address, { message, ended }) => {
     const onMessage = (response: StreamResponse): void => {
