@@ -2,9 +2,8 @@
 // types, so it depends on neither framework.
 
 import { isIPv6 } from "node:net";
-import { limits as bounds } from "../model/limits.js";
 import { CacheError, type Key, type LimitOptions, type LimitResult } from "../sdk/index.js";
-import { durationOf } from "../sdk/item-fields.js";
+import { clampedDuration } from "../sdk/item-fields.js";
 import type { OptionNames } from "../sdk/option-names.js";
 import { checkOptions } from "../sdk/unknown-options.js";
 
@@ -78,7 +77,7 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   checkOptions("rateLimit", options, optionNames);
   const { max, per, timeoutMs = defaultTimeoutMs, strict = false } = options;
   const keyOf = options.key ?? (({ ip }: Request) => networkOf(ip || "unknown"));
-  durationOf("per", per, 1, bounds.ttlMsMax);
+  clampedDuration("per", per, 1);
   const prefix = `${options.name ?? claimDefaultName(limits, `${max}/${per}`)}:`;
   /** Returns undefined if the request is exempt, or passes because the cache is unavailable. */
   const count = async (request: Request): Promise<LimitResult | undefined> => {
