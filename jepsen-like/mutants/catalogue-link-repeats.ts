@@ -100,6 +100,12 @@ const rows: Readonly<Record<string, Row>> = {
     "link-cdc-retired",
     "a region whose CDC job is forgotten gets a gap",
   ],
+  "link-trusts-older-report": [
+    "link-ignores-older-report",
+    valued("true"),
+    "test/workers/link/cdc-targets.test.ts",
+    "a worker's outdated list of CDC jobs causes no gap",
+  ],
   "link-confirms-one-way": [
     "one-way-link-is-missing",
     valued("[]"),

@@ -15565,8 +15565,8 @@ export namespace cache {
              */
             missed: string[];
 
-            /** The namespaces with a registered CDC job, which need no CDC invalidations from the source. */
-            followed: string[];
+            /** These need no CDC invalidations from the source. */
+            followed?: (cache.v1.FollowedNamespaces|null)|undefined;
 
             /**
              * Creates a new LinkHeartbeatResponse instance using the specified properties.
@@ -15609,8 +15609,8 @@ export namespace cache {
                  */
                 missed?: (string[]|null)|undefined;
 
-                /** The namespaces with a registered CDC job, which need no CDC invalidations from the source. */
-                followed?: (string[]|null)|undefined;
+                /** These need no CDC invalidations from the source. */
+                followed?: (cache.v1.FollowedNamespaces.$Properties|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -17282,7 +17282,7 @@ export namespace cache {
             unfollowed: string[];
 
             /** From the target's last LinkHeartbeatResponse. Unset = there was none yet. */
-            followed?: (cache.v1.NamespaceNames|null)|undefined;
+            followed?: (cache.v1.FollowedNamespaces|null)|undefined;
 
             /**
              * Creates a new LinkReport instance using the specified properties.
@@ -17347,7 +17347,7 @@ export namespace cache {
                 unfollowed?: (string[]|null)|undefined;
 
                 /** From the target's last LinkHeartbeatResponse. Unset = there was none yet. */
-                followed?: (cache.v1.NamespaceNames.$Properties|null)|undefined;
+                followed?: (cache.v1.FollowedNamespaces.$Properties|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -17355,6 +17355,83 @@ export namespace cache {
 
             /** Shape of a LinkReport. */
             type $Shape = cache.v1.LinkReport.$Properties;
+        }
+
+        /**
+         * Properties of a FollowedNamespaces.
+         * @deprecated Use cache.v1.FollowedNamespaces.$Properties instead.
+         */
+        interface IFollowedNamespaces extends cache.v1.FollowedNamespaces.$Properties {
+        }
+
+        /** The namespaces with a registered CDC job in a cluster, as of an index of its Raft log. */
+        class FollowedNamespaces {
+
+            /**
+             * Constructs a new FollowedNamespaces.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.FollowedNamespaces.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** FollowedNamespaces clusterId. */
+            clusterId: string;
+
+            /** FollowedNamespaces index. */
+            index: number;
+
+            /** FollowedNamespaces names. */
+            names: string[];
+
+            /**
+             * Creates a new FollowedNamespaces instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns FollowedNamespaces instance
+             */
+            static create(properties: cache.v1.FollowedNamespaces.$Shape): cache.v1.FollowedNamespaces & cache.v1.FollowedNamespaces.$Shape;
+            static create(properties?: cache.v1.FollowedNamespaces.$Properties): cache.v1.FollowedNamespaces;
+
+            /**
+             * Encodes the specified FollowedNamespaces message. Does not implicitly {@link cache.v1.FollowedNamespaces.verify|verify} messages.
+             * @param message FollowedNamespaces message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.FollowedNamespaces.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a FollowedNamespaces message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.FollowedNamespaces & cache.v1.FollowedNamespaces.$Shape} FollowedNamespaces
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.FollowedNamespaces & cache.v1.FollowedNamespaces.$Shape;
+        }
+
+        namespace FollowedNamespaces {
+
+            /** Properties of a FollowedNamespaces. */
+            interface $Properties {
+
+                /** FollowedNamespaces clusterId */
+                clusterId?: (string|null)|undefined;
+
+                /** FollowedNamespaces index */
+                index?: (number|null)|undefined;
+
+                /** FollowedNamespaces names */
+                names?: (string[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a FollowedNamespaces. */
+            type $Shape = cache.v1.FollowedNamespaces.$Properties;
         }
 
         /**

@@ -22880,7 +22880,6 @@ export const cache = $root.cache = (() => {
             const LinkHeartbeatResponse = function (properties) {
                 this.clocks = {};
                 this.missed = [];
-                this.followed = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -22889,7 +22888,7 @@ export const cache = $root.cache = (() => {
 
             LinkHeartbeatResponse.prototype.clocks = $util.emptyObject;
             LinkHeartbeatResponse.prototype.missed = $util.emptyArray;
-            LinkHeartbeatResponse.prototype.followed = $util.emptyArray;
+            LinkHeartbeatResponse.prototype.followed = null;
 
             LinkHeartbeatResponse.create = function(properties) {
                 return new LinkHeartbeatResponse(properties);
@@ -22908,9 +22907,8 @@ export const cache = $root.cache = (() => {
                 if (message.missed != null && message.missed.length)
                     for (let i = 0; i < message.missed.length; ++i)
                         writer.uint32(18).string(message.missed[i]);
-                if (message.followed != null && message.followed.length)
-                    for (let i = 0; i < message.followed.length; ++i)
-                        writer.uint32(26).string(message.followed[i]);
+                if (message.followed != null && $Object.hasOwnProperty.call(message, "followed"))
+                    $root.cache.v1.FollowedNamespaces.encode(message.followed, writer.uint32(26).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22991,9 +22989,7 @@ export const cache = $root.cache = (() => {
                     case 3: {
                             if (wireType !== 2)
                                 break;
-                            if (!(message.followed && message.followed.length))
-                                message.followed = [];
-                            message.followed.push(reader.stringVerify());
+                            message.followed = $root.cache.v1.FollowedNamespaces.decode(reader, reader.size(), $undefined, _depth + 1, message.followed);
                             continue;
                         }
                     }
@@ -25365,7 +25361,7 @@ export const cache = $root.cache = (() => {
                     for (let i = 0; i < message.unfollowed.length; ++i)
                         writer.uint32(66).string(message.unfollowed[i]);
                 if (message.followed != null && $Object.hasOwnProperty.call(message, "followed"))
-                    $root.cache.v1.NamespaceNames.encode(message.followed, writer.uint32(74).fork(), _depth + 1).ldelim();
+                    $root.cache.v1.FollowedNamespaces.encode(message.followed, writer.uint32(74).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -25498,7 +25494,7 @@ export const cache = $root.cache = (() => {
                     case 9: {
                             if (wireType !== 2)
                                 break;
-                            message.followed = $root.cache.v1.NamespaceNames.decode(reader, reader.size(), $undefined, _depth + 1, message.followed);
+                            message.followed = $root.cache.v1.FollowedNamespaces.decode(reader, reader.size(), $undefined, _depth + 1, message.followed);
                             continue;
                         }
                     }
@@ -25519,6 +25515,117 @@ export const cache = $root.cache = (() => {
             };
 
             return LinkReport;
+        })();
+
+        v1.FollowedNamespaces = (function() {
+
+            const FollowedNamespaces = function (properties) {
+                this.names = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            FollowedNamespaces.prototype.clusterId = "";
+            FollowedNamespaces.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            FollowedNamespaces.prototype.names = $util.emptyArray;
+
+            FollowedNamespaces.create = function(properties) {
+                return new FollowedNamespaces(properties);
+            };
+
+            FollowedNamespaces.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+                    writer.uint32(10).string(message.clusterId);
+                if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
+                    writer.uint32(16).uint64(message.index);
+                if (message.names != null && message.names.length)
+                    for (let i = 0; i < message.names.length; ++i)
+                        writer.uint32(26).string(message.names[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            FollowedNamespaces.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.FollowedNamespaces();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.clusterId = value;
+                            else
+                                delete message.clusterId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.index = value;
+                            else
+                                delete message.index;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.names && message.names.length))
+                                message.names = [];
+                            message.names.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return FollowedNamespaces;
         })();
 
         v1.NamespaceNames = (function() {

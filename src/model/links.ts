@@ -67,14 +67,32 @@ export type Heartbeat = {
   readonly caughtUpAfterMs: number;
   readonly rejected: readonly string[];
   readonly flushed: boolean;
-  readonly forwarded: readonly string[] | undefined;
+  readonly forwarded?: readonly string[] | undefined;
 };
 
 export type HeartbeatReply = {
   readonly clocks: Clocks;
   readonly missed: readonly string[];
-  readonly followed: readonly string[];
+  /** Undefined if the target runs 1.0.0-rc.3. */
+  readonly followed: Followed | undefined;
 };
+
+/** The namespaces with a registered CDC job in a cluster, as of an index of its Raft log. */
+export type Followed = {
+  readonly clusterId: string;
+  readonly index: number;
+  readonly names: readonly string[];
+};
+
+export function followedOf(message: Partial<Followed> | null | undefined): Followed | undefined {
+  if (!message) return undefined;
+  const { clusterId = "", index = 0, names = [] } = message;
+  return { clusterId, index, names };
+}
+
+export function followedMessage(followed: Followed | undefined) {
+  return followed ? { ...followed, names: [...followed.names] } : null;
+}
 
 /** How far a link's target has confirmed a shard's link log. */
 export const linkPosition = struct({

@@ -41,7 +41,14 @@ export type DataNode = {
   readonly bootId: string;
   readonly state: Pick<
     ControlState,
-    "clusterId" | "clusterVersion" | "history" | "namespaces" | "nodes" | "settings" | "users"
+    | "appliedIndex"
+    | "clusterId"
+    | "clusterVersion"
+    | "history"
+    | "namespaces"
+    | "nodes"
+    | "settings"
+    | "users"
   >;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;

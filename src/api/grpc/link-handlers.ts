@@ -8,7 +8,7 @@ import { assertValid, countProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { linkNamePattern } from "../../model/cluster-settings.js";
 import { limits } from "../../model/limits.js";
-import type { Heartbeat } from "../../model/links.js";
+import { followedMessage, type Heartbeat } from "../../model/links.js";
 import type { IncomingLinks } from "../../service/link/incoming-links.js";
 import type { LinkProgress } from "../../service/link/link-progress.js";
 import { namespaceName, requestError } from "./request-fields.js";
@@ -57,7 +57,7 @@ export function linkHandlers(
             reply.ok({
               clocks: result.clocks,
               missed: [...result.missed],
-              followed: [...result.followed],
+              followed: followedMessage(result.followed),
             });
         });
       },

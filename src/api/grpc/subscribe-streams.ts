@@ -9,6 +9,7 @@ import { invalidationServiceDefinition } from "../../gen/services.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import { epoch, sequence, shardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { followedOf } from "../../model/links.js";
 import { registeredJobsMax } from "../../model/worker-jobs.js";
 import type {
   EventRun,
@@ -197,7 +198,7 @@ function applyRequest(subscription: SubscriptionHandle, request: cache.v1.Subscr
     subscription.report({
       sparingGaps,
       skippedFlushes: message.skippedFlushes,
-      followed: message.followed ? (message.followed.names ?? []) : undefined,
+      followed: followedOf(message.followed),
       lagMs,
       pending,
       error: error.slice(0, errorLengthMax),

@@ -8,7 +8,7 @@ import {
   originServiceDefinition as origins,
 } from "../../gen/services.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
-import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
+import { followedOf, type Heartbeat, type HeartbeatReply } from "../../model/links.js";
 import { callUnary, checkRoundTrip } from "../call/unary-call.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import { type ClusterSettingsView, clusterSettingsOf } from "../map/cluster-view.js";
@@ -508,10 +508,16 @@ export class AdminClient {
    * Sends a link worker's heartbeat to its target.
    * @internal
    */
-  linkHeartbeat(heartbeat: Heartbeat, options: AdminOptions): Promise<HeartbeatReply> {
+  async linkHeartbeat(heartbeat: Heartbeat, options: AdminOptions): Promise<HeartbeatReply> {
     const forwarded = heartbeat.forwarded ? { names: [...heartbeat.forwarded] } : null;
     const request = { ...heartbeat, forwarded, rejected: [...heartbeat.rejected] };
-    return this.#calls.callWithRetry(invalidationServiceDefinition.linkHeartbeat, request, options);
+    const { linkHeartbeat } = invalidationServiceDefinition;
+    const { clocks, missed, followed } = await this.#calls.callWithRetry(
+      linkHeartbeat,
+      request,
+      options,
+    );
+    return { clocks, missed, followed: followedOf(followed) };
   }
 
   /** Lists the connected origin workers, sorted by name. */

@@ -91,8 +91,9 @@ export class IncomingLinks {
   ): void {
     const { writable, by, deadline } = sender;
     const respond = (reply: Progressed | CacheError): void => {
-      const all = cdcNamespaces(this.#node.state.settings);
-      const followed = all.filter((name) => writable?.has(name) ?? true);
+      const { clusterId = "", appliedIndex: index, settings } = this.#node.state;
+      const names = cdcNamespaces(settings).filter((name) => writable?.has(name) ?? true);
+      const followed = { clusterId, index, names };
       done(reply instanceof CacheError ? reply : { followed, ...reply });
     };
     const namespaces = this.#linkedNamespaces().filter((name) => writable?.has(name) ?? true);

@@ -9,6 +9,7 @@ import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
 import {
   advancePosition,
+  type Followed,
   linkCoverageVersion,
   positionIn,
   type StoredPosition,
@@ -30,7 +31,7 @@ export type LinkReport = {
   /** By namespace, how many of the worker's flushes the target has skipped. */
   readonly skippedFlushes: Readonly<Record<string, number>>;
   /** The namespaces with a registered CDC job in the target; undefined means unknown. */
-  readonly followed: readonly string[] | undefined;
+  readonly followed: Followed | undefined;
   /** The age of the oldest invalidation that the target has not confirmed. */
   readonly lagMs: number;
   readonly pending: number;
@@ -121,15 +122,13 @@ export class LinkProgress {
   }
 
   /** A target whose CDC job was forgotten has missed the changes since its worker stopped. */
-  #recordFollowed(link: string, reported: readonly string[], now: Instant): void {
+  #recordFollowed(link: string, reported: Followed, now: Instant): void {
     const node = this.#node;
     const { namespaces, settings, clusterVersion } = node.state;
-    if (clusterVersion < linkCoverageVersion) return;
-    const names = new Set(reported);
-    const linked = [...linkedNamespaces(namespaces).values()];
-    const followed = new Set(linked.flatMap(({ name }) => (names.has(name) ? name : [])));
-    const dropped = node.cdcTargets.droppedBy(link, followed);
-    const missed = linked.filter(
+    if (clusterVersion < linkCoverageVersion || !node.cdcTargets.isNews(link, reported)) return;
+    const names = reported.names.filter((name) => namespaces.has(name));
+    const dropped = node.cdcTargets.droppedBy(link, names);
+    const missed = [...linkedNamespaces(namespaces).values()].filter(
       ({ name }) => dropped.includes(name) && cdcNamespaces(settings).includes(name),
     );
     if (missed.length > 0) {
@@ -140,7 +139,7 @@ export class LinkProgress {
       // ⚑ link-retired-cdc-is-gap
       for (const { id } of missed) driver.logCdcGap(id, now);
     }
-    node.cdcTargets.record(link, followed);
+    node.cdcTargets.record(link, { ...reported, names });
   }
 
   /** Removes a worker whose stream has ended. */

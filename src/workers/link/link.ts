@@ -10,7 +10,7 @@ import type { Batch, Names } from "../../core/changes/link/name-set.js";
 import type { LogPosition } from "../../core/changes/log-position.js";
 import { CacheError, type ErrorCode } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
-import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
+import { followedMessage, type Heartbeat, type HeartbeatReply } from "../../model/links.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { NearShard } from "../../protocol/near/near-shard.js";
 import type { NearUpdate } from "../../protocol/near/near-table.js";
@@ -97,7 +97,7 @@ export class Link {
   #heartbeats: Heartbeats | undefined;
   #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
   /** See {@link HeartbeatReply}; undefined until the target has responded. */
-  #followed: readonly string[] | undefined;
+  #followed: HeartbeatReply["followed"];
   #sparingGaps = 0;
   readonly #skippedFlushes = new Map<string, number>();
   #isClosed = false;
@@ -351,7 +351,7 @@ export class Link {
     const [error = ""] = this.#errors.values();
     const rejected = this.#rejected.namespaces;
     const state = { error, rejected, sparingGaps: this.#sparingGaps, ...this.#backlog() };
-    const followed = this.#followed ? { names: [...this.#followed] } : null;
+    const followed = followedMessage(this.#followed);
     const skippedFlushes = Object.fromEntries(this.#skippedFlushes);
     this.#feed.send((isSubscribed) => {
       const delivered = shards
