@@ -57,8 +57,12 @@ export function keysToHold(
   };
   for (const { namespace, command, args } of queued) {
     if (isClientCommand(command) && isIndependent(command)) continue;
-    for (const key of keysOf(command, args)) add(namespace, key);
-    for (const key of destinationsOf(command, args)) add(namespace, key);
+    const keys = keysOf(command, args);
+    for (const key of keys) add(namespace, key);
+    // An argument in another slot only follows a key or member that is named "store".
+    const slotOf = slots.slotsOf(namespace);
+    for (const key of destinationsOf(command, args))
+      if (slotOf(key) === slotOf(keys[0] ?? key)) add(namespace, key);
   }
   for (const { namespace, key } of watched) add(namespace, key);
   if (!spansSlots || byName.size > limits.transactionHoldsMax) return undefined;

@@ -202,6 +202,21 @@ it.each<[ErrorCode, PlainReply]>([
   expect(await exec(other, transfer)).toEqual([8, 11]);
 });
 
+it.each<[Request[], number]>([
+  [[["SORT", "list", "STORE", "{list}sorted"], ...transfer], 4],
+  [
+    [
+      ["SORT", "store", "DESC"],
+      ["LLEN", "store"],
+    ],
+    0,
+  ],
+])("runs %j with %i holds", async (commands, holds) => {
+  const takes = vi.spyOn(KeyHolds.prototype, "take");
+  expect(await exec(client, commands)).toHaveLength(commands.length);
+  expect(takes.mock.calls.length).toBe(holds);
+});
+
 it.each([
   [limits.transactionHoldsMax, limits.transactionHoldsMax],
   [limits.transactionHoldsMax + 1, 0],
