@@ -43,7 +43,7 @@ const longFiles = {
     "test/api/connected-clients.test.ts",
     "test/protocol/stream/read-buffer.test.ts",
     "test/platform/peer/tcp-peer-transport.test.ts",
-    "test/api/{accepted-writes,internal-errors,large-requests}.test.ts",
+    "test/api/{accepted-writes,internal-errors,large-requests,unread-replies}.test.ts",
     "test/security/{grpc-access,listeners,permissions,url-passwords}.test.ts",
     "test/security/{certificate-lifetime,near-roles}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",

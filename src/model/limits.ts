@@ -106,8 +106,8 @@ export const limits = {
    * limit: its requests are not read while replies wait.
    */
   respUnreadBytesMax: 32 * mib,
-  /** The total request and reply bytes that a node buffers for all such clients. */
-  respClientsBytesMax: 256 * mib,
+  /** The total request and reply bytes that a node buffers for the clients of all listeners. */
+  clientBuffersBytesMax: 256 * mib,
   /** Redis clients per node. Each needs a socket, so a low open file limit reduces this. */
   respClientsMax: 50_000,
   /** Keys that a client may request in one Scan. */

@@ -2,6 +2,7 @@
 // this needs its private HTTP/2 servers.
 
 import type { Http2Server, Http2Session, IncomingHttpHeaders } from "node:http2";
+import type { Socket } from "node:net";
 import type { Server } from "@grpc/grpc-js";
 
 /** Just below 2³¹ milliseconds. */
@@ -14,10 +15,24 @@ function http2ServersOf(server: Server): Iterable<Http2Server> {
   return http2Servers?.keys() ?? [];
 }
 
+const sockets = new WeakMap<Http2Session, Socket>();
+
+/**
+ * The real socket of a tracked session. Destroying the session instead would wait for the client to
+ * read what was already written.
+ */
+export function socketOf(session: Http2Session): Socket | undefined {
+  return sockets.get(session);
+}
+
 /** The server's connections, kept up to date. Call this once its connection injector exists. */
 export function trackSessions(server: Server): ReadonlySet<Http2Session> {
   const sessions = new Set<Http2Session>();
   for (const http2Server of http2ServersOf(server)) {
+    // Node.js creates the session in its own listener for the connection.
+    http2Server.prependListener("connection", (socket: Socket) => {
+      http2Server.once("session", (session) => sockets.set(session, socket));
+    });
     http2Server.on("session", (session) => {
       sessions.add(session);
       session.once("close", () => sessions.delete(session));

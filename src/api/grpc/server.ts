@@ -11,12 +11,18 @@ import {
   peerServiceDefinition,
 } from "../../gen/services.js";
 import { limits } from "../../model/limits.js";
+import { sessionOf } from "../../platform/grpc-session.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import type { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
 import type { TlsListener } from "../../platform/tls-listener.js";
 import type { FrameStream } from "../../protocol/stream/frame-stream.js";
 import { acceptCall, withFrames } from "../../protocol/stream/grpc-stream.js";
 import type { NodeServices } from "../../service/node-services.js";
+import {
+  type BufferAccounting,
+  ClientBuffers,
+  type ClientMemory,
+} from "../admission/client-memory.js";
 import type { ConnectedClients } from "../admission/connected-clients.js";
 import type { Caller } from "../admission/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
@@ -25,7 +31,12 @@ import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
 import { clientOf, withClients } from "./call-clients.js";
 import { withCountedMessages } from "./counted-messages.js";
 import { callerOf, certifiedNodeOf, guardHandlers } from "./guarded.js";
-import { closeGracefully, guardHttp2Streams, trackSessions } from "./http2-workarounds.js";
+import {
+  closeGracefully,
+  guardHttp2Streams,
+  socketOf,
+  trackSessions,
+} from "./http2-workarounds.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
@@ -40,10 +51,12 @@ import { invalidationServiceWithFrames, SubscribeStreams } from "./subscribe-str
 import { type TopologyBackend, topologyHandlers } from "./topology-handlers.js";
 import { topologyServiceWithFrames } from "./topology-updates.js";
 import { type CallContext, withLenientDecoding } from "./unary.js";
+import { UnreadReplies } from "./unread-replies.js";
 
 export type GrpcServerOptions = {
   readonly context: CallContext;
   readonly clients: ConnectedClients;
+  readonly memory: ClientMemory;
   readonly cache: Pick<CacheBackend, "keys" | "region" | "map">;
   readonly services: Pick<
     NodeServices,
@@ -125,6 +138,7 @@ export class GrpcServer {
   readonly health: HealthService;
   /** The services that are also served over plain HTTP. */
   readonly httpServices: readonly ApiService[];
+  readonly #accounting: BufferAccounting;
   readonly #server: Server;
   readonly #requestStreams: RequestStreams;
   readonly #subscribers: SubscribeStreams;
@@ -137,7 +151,9 @@ export class GrpcServer {
   readonly #sessions: ReadonlySet<Http2Session>;
 
   constructor(options: GrpcServerOptions) {
-    const { context, transport, services } = options;
+    const { transport, services } = options;
+    this.#accounting = { memory: options.memory, logger: options.context.logger };
+    const context = { ...options.context, replies: new UnreadReplies(this.#accounting) };
     const invalidations = services.invalidationsFor("grpc");
     this.#requestStreams = new RequestStreams(context, {
       ...options.cache,
@@ -164,8 +180,7 @@ export class GrpcServer {
       transport.accept(stream, certifiedNodeOf(caller));
     server.addService(withLenientDecoding({ ...cacheServiceDefinition, session: sessionMethod }), {
       ...cacheHandlers(context, { ...unaryBackend, waitsForFailover: true }),
-      session: (call: StreamCall) =>
-        this.#requestStreams.accept(acceptCall(call), callerOf(call), clientOf(call)),
+      session: (call: StreamCall) => this.#acceptSession(call),
     });
     server.addService(
       withLenientDecoding(topologyServiceWithFrames),
@@ -205,11 +220,19 @@ export class GrpcServer {
     this.#sessions = trackSessions(this.#server);
   }
 
+  #acceptSession(call: StreamCall): void {
+    const session = sessionOf(call);
+    const socket = session && socketOf(session);
+    const buffers = socket && new ClientBuffers(this.#accounting, socket);
+    this.#requestStreams.accept(acceptCall(call), callerOf(call), clientOf(call), buffers);
+  }
+
   #rawSessionHandler(clients: ConnectedClients): StreamHandler {
     return (stream, caller, socket, agent) => {
       const client = clients.of(socket, () => ({ protocol: "sdk", socket, agent }));
       client.caller = caller;
-      this.#requestStreams.accept(stream, caller, client);
+      const buffers = new ClientBuffers(this.#accounting, socket);
+      this.#requestStreams.accept(stream, caller, client, buffers);
     };
   }
 

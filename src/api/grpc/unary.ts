@@ -26,6 +26,7 @@ import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { errorForRequest, type OriginLimits } from "./limited-loads.js";
 import { MalformedRequest } from "./malformed-request.js";
+import type { UnreadReplies } from "./unread-replies.js";
 
 export type CallContext = OriginLimits & {
   readonly clock: Clock;
@@ -36,6 +37,8 @@ export type CallContext = OriginLimits & {
   readonly limiters?: RateLimiters | undefined;
   /** Default: unary calls never queue. */
   readonly queue?: RequestQueue;
+  /** Default: replies are not counted. */
+  readonly replies?: UnreadReplies;
 };
 
 /** The longest deadline in milliseconds that a node accepts. */
@@ -101,7 +104,8 @@ export function unary<Request, Response>(
   work: UnaryWork<Request, Response>,
 ): (call: ServerUnaryCall<Request, Response>, send: sendUnaryData<Response>) => void {
   const { queue, clock } = context;
-  const serve = directHandler(context, work);
+  const direct = directHandler(context, work);
+  const serve = context.replies?.wrap(direct, (call) => estimateBytes(call.request)) ?? direct;
   return (call, send) => {
     const path = call.getPath();
     if (queue === undefined || !path.startsWith(dataPath) || queue.isFree) return serve(call, send);

@@ -111,7 +111,8 @@ export class CommandResponse extends EventEmitter implements Wire {
     if (this.destroyed || this.#text.length + this.#rawLength <= chunkLength) return;
     const { response } = this.#options;
     if (!response.headersSent) this.#writeHead(200, this.#sendsRaw ? rawType : noHeaders);
-    response.write(this.#sendsRaw ? Buffer.concat(this.#raw) : this.#text);
+    // A string that waits to be sent is held twice: on the heap, and encoded.
+    response.write(this.#sendsRaw ? Buffer.concat(this.#raw) : Buffer.from(this.#text));
     [this.#text, this.#raw, this.#rawLength] = ["", [], 0];
   }
 
@@ -134,7 +135,12 @@ export class CommandResponse extends EventEmitter implements Wire {
   destroy(): void {
     if (this.destroyed) return;
     clearInterval(this.#keepaliveTimer);
-    if (!this.#options.response.writableEnded) this.#options.response.destroy();
+    const { response } = this.#options;
+    if (!response.writableEnded) {
+      response.destroy();
+      // A pipelined response would keep its buffers until the client has read the earlier ones.
+      response.req.socket.destroy();
+    }
     this.#close();
   }
 
@@ -195,7 +201,7 @@ export class CommandResponse extends EventEmitter implements Wire {
     if (!response.headersSent) {
       this.#writeHead(status, { "content-length": `${Buffer.byteLength(body)}`, ...headers });
     }
-    response.end(body);
+    response.end(typeof body === "string" && body.length > chunkLength ? Buffer.from(body) : body);
     this.#close();
   }
 

@@ -9,9 +9,11 @@ import type { CacheError } from "../../model/cache-error.js";
 import { sparingDescriptors } from "../../platform/descriptor-watch.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
 import { authenticateRequest } from "../admission/caller.js";
+import type { BufferAccounting } from "../admission/client-memory.js";
 import { type AccessGuard, openGuard } from "../admission/guard.js";
 import { type Console, consoleRoutes } from "../console/console.js";
 import { asCacheError } from "../grpc/error-status.js";
+import { CountedResponse, withResponseWindows } from "./response-window.js";
 import type { RestApi } from "./rest-api.js";
 
 // An import reads every export, and so would compile Node.js's whole fetch client at startup.
@@ -33,6 +35,8 @@ export type HttpSources = {
   readonly guard?: AccessGuard;
   /** Default: none. */
   readonly console?: Pick<Console, "handle">;
+  /** Default: unread responses are not counted. */
+  readonly buffers?: BufferAccounting;
   /** Default: no commands. */
   readonly commands?: Pick<RestApi, "matches" | "handle" | "close">;
 };
@@ -99,7 +103,7 @@ const idleMsMax = 620_000;
 const checksPerTimeout = 5;
 
 export class HttpServer {
-  readonly #server: Server;
+  readonly #server: Server<typeof IncomingMessage, typeof CountedResponse>;
   readonly #sources: HttpSources;
 
   /** @param requestMs milliseconds that a client may take to send its request */
@@ -111,7 +115,8 @@ export class HttpServer {
       keepAliveTimeout: idleMsMax,
       connectionsCheckingInterval: requestMs / checksPerTimeout,
     };
-    this.#server = createServer(timing, (request, response) => {
+    const serve = withResponseWindows((response) => {
+      const request = response.req;
       respond(request, response, sources).catch((error: unknown) => {
         // A client that disconnects while sending its body is no error of the node.
         if (error === request.errored) return;
@@ -120,7 +125,9 @@ export class HttpServer {
         if (response.headersSent) response.destroy();
         else sendResponse(response, 500, `${String(reported)}\n`);
       });
-    });
+    }, sources.buffers);
+    const options = { ServerResponse: CountedResponse, ...timing };
+    this.#server = createServer(options, (_request, response) => serve(response));
     this.#server.on("clientError", (_error, socket) => socket.destroy());
   }
 

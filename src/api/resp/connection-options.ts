@@ -4,11 +4,11 @@ import type { ErrorReporter } from "../../driver/internal-errors.js";
 import type { Logger } from "../../ports/logger.js";
 import type { ReplyWriter } from "../../protocol/resp/reply-writer.js";
 import type { CommandIndex } from "../../redis/commands/command-index.js";
+import type { ClientMemory } from "../admission/client-memory.js";
 import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnBudget } from "../admission/turn-budget.js";
 import type { Command, Services } from "./client.js";
-import type { ClientMemory } from "./client-memory.js";
 import type { PipelineDeps } from "./command-pipeline.js";
 import type { TunneledClient } from "./transport.js";
 

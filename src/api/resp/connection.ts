@@ -11,6 +11,7 @@ import { ProtocolError, RequestParser } from "../../protocol/resp/request-parser
 import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import { saturatedBytesMax } from "../../service/forward-pacer.js";
+import type { BufferOwner } from "../admission/client-memory.js";
 import { admissionError, failureReply, rateLimitError } from "./admission.js";
 import { BlockingState } from "./blocking.js";
 import {
@@ -21,7 +22,6 @@ import {
   type Services,
 } from "./client.js";
 import { ClientAccess } from "./client-access.js";
-import type { BufferOwner } from "./client-memory.js";
 import { isVisible } from "./client-visibility.js";
 import { CommandPipeline } from "./command-pipeline.js";
 import { type Call, callName } from "./command-stats.js";

@@ -27,6 +27,7 @@ import type { ImportGate } from "../../service/import/import-gate.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import type { KeyScan } from "../../service/key-scan.js";
 import type { OneSlots } from "../../service/single-slot-namespaces.js";
+import { ClientMemory } from "../admission/client-memory.js";
 import { ConnectedClients } from "../admission/connected-clients.js";
 import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
@@ -38,7 +39,6 @@ import { DeferredReplies } from "./batch/deferred-replies.js";
 import { JoinedWrites } from "./batch/joined-writes.js";
 import type { Client, Services } from "./client.js";
 import { clientLines } from "./client-list.js";
-import { ClientMemory } from "./client-memory.js";
 import { ClusterView } from "./cluster-view.js";
 import { Data } from "./command-dispatch.js";
 import { CommandStats } from "./command-stats.js";
@@ -133,7 +133,7 @@ export class RedisListener {
       index: new CommandIndex(allCommands),
       traffic: { bytesIn: 0, bytesOut: 0 },
       share: new TurnBudget(),
-      memory: new ClientMemory(),
+      memory: new ClientMemory(options.clock),
     };
     const files = openFilesMax() ?? Number.POSITIVE_INFINITY;
     const usable = Math.max(Math.floor(files / 2), files - reservedFiles);
@@ -199,7 +199,7 @@ export class RedisListener {
     return this.#shared.share;
   }
 
-  /** Memory used by all clients, including input that other listeners read for them. */
+  /** The buffers of all clients, including those of the other listeners. */
   get memory(): ClientMemory {
     return this.#shared.memory;
   }

@@ -2,6 +2,7 @@
 // front of the services.
 
 import { randomBytes } from "node:crypto";
+import type { BufferAccounting } from "../../api/admission/client-memory.js";
 import type { AccessGuard } from "../../api/admission/guard.js";
 import { RateLimiters } from "../../api/admission/rate-limiter.js";
 import { RequestQueue } from "../../api/admission/request-queue.js";
@@ -202,6 +203,7 @@ async function compose(
     },
     transport,
     clients: redis.services.otherClients,
+    memory: redis.memory,
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
     topology: topologyOf(node),
@@ -216,7 +218,8 @@ async function compose(
   const links = services.linkHealth;
   const sources = { cache, flushes: origins.flushes, links, admin: backend.admin, ...meters };
   const commands = restApiOf(node, grpc, backend.admin, { redis, guard, limiters });
-  const http = httpServer(node, { ...sources, guard, console: webUi, commands, startUp });
+  const buffers = { memory: redis.memory, logger };
+  const http = httpServer(node, { ...sources, buffers, guard, console: webUi, commands, startUp });
   await grpc.listen(config.listen, tls?.tlsListener);
   if (config.http !== "")
     await http.listen(config.http, tls && ((listener) => tls.tlsListener.wrap(listener)));
@@ -348,6 +351,7 @@ function httpServer(
     syncs,
     console,
     commands,
+    buffers,
     byNamespace,
     transport,
     startUp,
@@ -357,6 +361,7 @@ function httpServer(
     readonly startUp: StartUp;
     readonly transport: Pick<TcpPeerTransport, "measure">;
     readonly commands: RestApi;
+    readonly buffers: BufferAccounting;
     readonly byNamespace: boolean;
     readonly flushes: Flushes;
     readonly links: () => readonly LinkHealth[];
@@ -381,6 +386,7 @@ function httpServer(
     guard,
     console,
     commands,
+    buffers,
     notReady: () => notReadyReason(node, startUp),
     unhealthy: (isLate) => unhealthyReason(node, isLate),
     metricsType: metrics.contentType,

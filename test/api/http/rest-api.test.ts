@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { Ratelimit } from "@upstash/ratelimit";
 import { Redis } from "@upstash/redis";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { ClientMemory } from "../../../src/api/resp/client-memory.js";
+import { ClientMemory } from "../../../src/api/admission/client-memory.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
 let node: RedisNode;

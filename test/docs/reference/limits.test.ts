@@ -73,7 +73,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
       size(limits.unevictableResultBytesMax - limits.stepResultBytesMax),
     ],
     ["Unread output per client, before it is disconnected", size(limits.respUnreadBytesMax)],
-    ["Buffers of all clients, per node", size(limits.respClientsBytesMax)],
+    ["Buffers of all clients, per node", size(limits.clientBuffersBytesMax)],
   ],
   "Loads, origins and locks": [
     ["Load lease", time(limits.loadLeaseMsMax)],

@@ -4,6 +4,7 @@
 import { limits } from "../../../model/limits.js";
 import type { FrameStream } from "../../../protocol/stream/frame-stream.js";
 import { FrameWriter } from "../../../protocol/wire/frame-writer.js";
+import type { ClientBuffers } from "../../admission/client-memory.js";
 
 /** The fields of a frame besides its responses. */
 export type FrameDeps = { readonly node: string; readonly mapVersion: () => number };
@@ -13,6 +14,7 @@ export class OutgoingFrames {
   readonly #envelope: FrameDeps;
   readonly #defer: (work: () => void) => void;
   readonly #onSent: () => void;
+  readonly #buffers: ClientBuffers | undefined;
   /** The frame that responses are written to. */
   results = new FrameWriter();
   #sending = new FrameWriter();
@@ -26,7 +28,9 @@ export class OutgoingFrames {
     envelope: FrameDeps,
     defer: (work: () => void) => void,
     onSent: () => void,
+    buffers?: ClientBuffers,
   ) {
+    this.#buffers = buffers;
     this.#defer = defer;
     this.#stream = stream;
     this.#envelope = envelope;
@@ -44,6 +48,7 @@ export class OutgoingFrames {
 
   /** Sends the queued responses now, or after the frame that is being sent. */
   send(): void {
+    this.#count();
     if (this.#busy || this.results.length === 0) return;
     const frame = this.results;
     frame.uint(0x10, this.#envelope.mapVersion());
@@ -60,12 +65,17 @@ export class OutgoingFrames {
 
   /** Sends at the end of this turn, so that its responses share a frame. */
   sendSoon(): void {
+    this.#count();
     if (this.#busy || this.#scheduled) return;
     this.#scheduled = true;
     this.#defer(() => {
       this.#scheduled = false;
       this.send();
     });
+  }
+
+  #count(): void {
+    this.#buffers?.set(this.results.length + this.#sending.length);
   }
 
   readonly #afterWrite = (): void => {

@@ -2,6 +2,7 @@
 // budget and can be drained at shutdown.
 
 import type { FrameStream } from "../../../protocol/stream/frame-stream.js";
+import type { ClientBuffers } from "../../admission/client-memory.js";
 import type { ConnectedClient } from "../../admission/connected-clients.js";
 import type { Caller } from "../../admission/guard.js";
 import { TurnBudget } from "../../admission/turn-budget.js";
@@ -19,14 +20,23 @@ export class RequestStreams {
     this.#backend = backend;
   }
 
-  accept(stream: FrameStream, caller: Caller, client: ConnectedClient | undefined): void {
+  accept(
+    stream: FrameStream,
+    caller: Caller,
+    client: ConnectedClient | undefined,
+    buffers?: ClientBuffers,
+  ): void {
     const requests: RequestStream = new RequestStream(stream, caller, {
       client,
+      buffers,
       context: this.#context,
       backend: this.#backend,
       defer: (work) => void setImmediate(work),
       share: this.#share,
-      onClosed: () => this.#streams.delete(requests),
+      onClosed: () => {
+        buffers?.close();
+        this.#streams.delete(requests);
+      },
     });
     this.#streams.add(requests);
   }
