@@ -3,7 +3,14 @@
 // can resend is notified of it first.
 
 import { Reader, Writer } from "../base/binary.js";
-import { after, type Duration, type Instant } from "../base/time.js";
+import {
+  after,
+  type Duration,
+  distantFuture,
+  distantPast,
+  earlier,
+  type Instant,
+} from "../base/time.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
@@ -173,6 +180,8 @@ export class PeerCalls {
   readonly #counts = new Map<NodeId, number>();
   readonly #lossListeners: ((peer: NodeId) => void)[] = [];
   #lastId: number;
+  /** No pending call needs a tick before this. Blocked clients may have thousands of calls. */
+  #dueAt: Instant = distantFuture;
 
   constructor(options: {
     readonly transport: Pick<PeerTransport, "send" | "onLoss" | "peerInfo">;
@@ -264,6 +273,7 @@ export class PeerCalls {
     const pending: Pending = { call: call as OpenCall };
     this.#pending.set(id, pending);
     this.#counts.set(to, count + 1);
+    this.#dueAt = earlier(this.#dueAt, dueAtOf(request));
     if (this.#send(to, "call", id, encodeCall(id, method, remaining, payload))) return;
     this.#close(id, pending);
     done({ kind: "unsent" });
@@ -322,15 +332,25 @@ export class PeerCalls {
     return false;
   }
 
-  /** Ends calls whose deadline has passed. They are in the order of ids, not of deadlines. */
   tick(now: Instant): void {
     this.#large.tick(now);
     this.#notices.flush();
+    if (now >= this.#dueAt) this.#expire(now);
+    for (const [id, { until }] of this.#lateResponses) {
+      if (until > now) break;
+      this.#lateResponses.delete(id);
+    }
+  }
+
+  /** Ends calls whose deadline has passed. They are in the order of ids, not of deadlines. */
+  #expire(now: Instant): void {
+    this.#dueAt = distantFuture;
     for (const [id, pending] of this.#pending) {
       const { call } = pending;
       if (call === undefined) continue;
       const { to, deadline, late, decode, isOverdue } = call.request;
       if (deadline > now) {
+        this.#dueAt = earlier(this.#dueAt, dueAtOf(call.request));
         if (call.resend === undefined && isOverdue?.(now) === true) requestResend(call, "overdue");
         continue;
       }
@@ -340,10 +360,6 @@ export class PeerCalls {
         this.#lateResponses.set(id, { to, until: after(now, lateWindowMs), deliver });
       }
       call.done({ kind: "timed-out" });
-    }
-    for (const [id, { until }] of this.#lateResponses) {
-      if (until > now) break;
-      this.#lateResponses.delete(id);
     }
   }
 
@@ -365,6 +381,13 @@ function encodeCall(
   const writer = new Writer(payload.length + 24);
   writer.varint(id).u8(methods.indexOf(method)).varint(Math.ceil(remaining));
   return writer.raw(payload).finishPooled();
+}
+
+function dueAtOf({
+  deadline,
+  isOverdue,
+}: Pick<PeerCall<unknown>, "deadline" | "isOverdue">): Instant {
+  return isOverdue === undefined ? deadline : distantPast;
 }
 
 function requestResend(call: OpenCall | undefined, reason: ResendReason): void {

@@ -318,6 +318,10 @@ export class CacheService {
       respond,
       isAwaited,
     };
+    if (options.caller !== undefined && request.kind === "step") {
+      const { identity } = request;
+      options.caller.onDisconnect = () => identity && isPending() && driver?.endWait(identity);
+    }
     const accepted = driver?.execute(withRemainingWait(request, context.startedAt, now), call);
     if (accepted !== true) this.#park(context, shard.id);
   }

@@ -181,3 +181,27 @@ it("promotes at most 400 bytes per finished call, even after a cold burst", () =
   const printed = execFileSync(process.execPath, args, { cwd: repoRoot, encoding: "utf8" });
   expect(Number.parseInt(printed, 10)).toBeLessThanOrEqual(400);
 });
+
+it("does not visit pending calls before one of them is due", () => {
+  const { calls, call, advanceTo, outcomes } = createProcess(idOf("a"));
+  let visits = 0;
+  const blocked = {
+    to: n2,
+    method: "data" as const,
+    payload: utf8("blocked"),
+    decode: fromUtf8,
+    get deadline() {
+      visits++;
+      return instant(1000);
+    },
+  };
+  calls.call(blocked, (outcome) => outcomes.push(outcome));
+  call("short");
+  advanceTo(100);
+  expect(outcomes).toEqual([{ kind: "timed-out" }]);
+  visits = 0;
+  for (let now = 125; now < 1000; now += 25) advanceTo(now);
+  expect(visits).toBe(0);
+  advanceTo(1000);
+  expect(outcomes).toHaveLength(2);
+});

@@ -2,7 +2,8 @@
 // changes, they run again from the start in arrival order. After a primary change the callers'
 // nodes resend them with the time already waited, which preserves that order.
 
-import { after, distantPast, type Instant } from "../../base/time.js";
+import { appendTo } from "../../base/maps.js";
+import { after, distantFuture, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { StepWait } from "../../model/atomic-operation.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity, StepRequest } from "../../model/data-request.js";
@@ -18,6 +19,12 @@ import type { ShardCall } from "./shard-call.js";
  * between.
  */
 const slice = { ms: 25, steps: 16 };
+
+/**
+ * The waiters whose callers are checked at each tick, in rotation. This only frees memory early,
+ * since every waiter is checked before it runs.
+ */
+const checksPerTick = 16;
 
 export type ShardWaitsOptions = {
   readonly store: Pick<ShardStore, "hashOf" | "resolve">;
@@ -50,6 +57,10 @@ export class ShardWaits {
   /** Waiters by key hash, in arrival order. */
   readonly #queues = new Map<number, BlockedStep[]>();
   readonly #all = new Set<BlockedStep>();
+  readonly #byIdentity = new Map<string, BlockedStep[]>();
+  /** No waiter times out before this. */
+  #dueAt: Instant = distantFuture;
+  #unchecked: Iterator<BlockedStep, undefined> | undefined;
   /** Hashes of keys that have changed. */
   readonly #woken = new Set<number>();
   /** The blocked steps of each changed key that did not fit in its time slice, by hash. */
@@ -81,12 +92,14 @@ export class ShardWaits {
     }
     const hashes = [...new Set(keys.map((key) => store.hashOf({ namespace, key })))];
     // ⚑ resent-waiter-replaces-original
-    const original = this.#retrying ?? this.#takeOriginal(request, hashes);
+    const original = this.#retrying ?? this.#takeOriginal(request);
     const since = original?.since ?? after(call.now, -(request.waitedMs ?? 0));
     const until = after(call.now, Math.min(request.waitMs ?? 0, msMax ?? Number.POSITIVE_INFINITY));
     const waiter = { request, call, line, nextLine, hashes, since, until };
     this.#latest = waiter;
     this.#all.add(waiter);
+    this.#dueAt = earlier(this.#dueAt, until);
+    if (request.identity !== undefined) appendTo(this.#byIdentity, keyOf(request.identity), waiter);
     for (const hash of hashes) {
       const queue = this.#queues.get(hash) ?? [];
       let at = queue.length;
@@ -98,14 +111,9 @@ export class ShardWaits {
   }
 
   /** Ends the wait of a resent step's earlier attempt, whose reply its node no longer expects. */
-  #takeOriginal(
-    { identity, waitedMs }: StepRequest,
-    hashes: readonly number[],
-  ): BlockedStep | undefined {
+  #takeOriginal({ identity, waitedMs }: StepRequest): BlockedStep | undefined {
     if (identity === undefined || waitedMs === undefined) return undefined;
-    const original = this.#queues
-      .get(hashes[0] ?? 0)
-      ?.find((waiter) => hasIdentity(waiter, identity));
+    const original = this.#byIdentity.get(keyOf(identity))?.[0];
     if (original === undefined) return undefined;
     this.#remove(original);
     original.call.respond({ ok: false, error: new ReplacedAttemptError() });
@@ -159,31 +167,47 @@ export class ShardWaits {
 
   /** Ends the wait of a caller that has disconnected. */
   end(identity: StepIdentity): void {
-    for (const waiter of this.#all) {
-      if (!hasIdentity(waiter, identity)) continue;
-      this.#remove(waiter);
-      waiter.call.respond({ ok: false, error: primaryChangedError() });
-    }
+    for (const waiter of this.#byIdentity.get(keyOf(identity)) ?? []) this.#cancel(waiter);
   }
 
-  /** Responds to waiters that have timed out. */
+  #cancel(waiter: BlockedStep): void {
+    this.#remove(waiter);
+    waiter.call.respond({ ok: false, error: primaryChangedError() });
+  }
+
+  /** Responds to waiters that have timed out. Otherwise its cost does not grow with their number. */
   tick(now: Instant): void {
     this.#now = now;
     if (this.#unserved.size > 0) this.#serveSlice(true);
+    this.#checkCallers();
+    if (now < this.#dueAt) return;
+    this.#dueAt = distantFuture;
     for (const waiter of this.#all) {
-      const isGone = isDisconnected(waiter);
-      if (waiter.until > now && !isGone) continue;
-      // A waiter that was woken before its timeout still runs in its slice.
-      if (
-        !isGone &&
-        now < waiter.call.deadline &&
-        waiter.hashes.some((hash) => this.#unserved.has(hash))
-      )
-        continue;
-      this.#remove(waiter);
-      if (isGone) waiter.call.respond({ ok: false, error: primaryChangedError() });
-      else this.#retry(waiter, 0);
+      if (waiter.until > now || this.#awaitsSlice(waiter, now)) {
+        this.#dueAt = earlier(this.#dueAt, waiter.until);
+      } else if (isDisconnected(waiter)) this.#cancel(waiter);
+      else {
+        this.#remove(waiter);
+        this.#retry(waiter, 0);
+      }
     }
+  }
+
+  /** A waiter that was woken before its timeout still runs in its slice. */
+  #awaitsSlice({ call, hashes }: BlockedStep, now: Instant): boolean {
+    return now < call.deadline && hashes.some((hash) => this.#unserved.has(hash));
+  }
+
+  #checkCallers(): void {
+    for (let left = Math.min(checksPerTick, this.#all.size); left > 0; left--) {
+      let waiter = this.#unchecked?.next().value;
+      if (waiter === undefined) {
+        this.#unchecked = this.#all.values();
+        waiter = this.#unchecked.next().value;
+      }
+      if (waiter !== undefined && isDisconnected(waiter)) this.#cancel(waiter);
+    }
+    if (this.#all.size === 0) this.#unchecked = undefined;
   }
 
   /** Ends all waits, because the shard has moved. */
@@ -247,6 +271,12 @@ export class ShardWaits {
   #remove(waiter: BlockedStep): void {
     if (!this.#all.delete(waiter)) return;
     this.#options.waiters.release();
+    if (waiter.request.identity !== undefined) {
+      const key = keyOf(waiter.request.identity);
+      const others = this.#byIdentity.get(key)?.filter((other) => other !== waiter) ?? [];
+      if (others.length === 0) this.#byIdentity.delete(key);
+      else this.#byIdentity.set(key, others);
+    }
     for (const hash of waiter.hashes) {
       const queue = this.#queues.get(hash) ?? [];
       const at = queue.indexOf(waiter);
@@ -256,8 +286,8 @@ export class ShardWaits {
   }
 }
 
-function hasIdentity({ request }: BlockedStep, { clientId, requestSeq }: StepIdentity): boolean {
-  return request.identity?.requestSeq === requestSeq && request.identity.clientId === clientId;
+function keyOf({ clientId, requestSeq }: StepIdentity): string {
+  return `${requestSeq} ${clientId}`;
 }
 
 function isDisconnected({ call }: BlockedStep): boolean {

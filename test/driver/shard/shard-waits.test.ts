@@ -18,6 +18,7 @@ function shard(stepMs = 0) {
   const responses: string[] = [];
   const disconnected = new Set<string>();
   const tries = { count: 0 };
+  const checks = { count: 0 };
   const run = (request: StepRequest, call: ShardCall): boolean => {
     tries.count++;
     if (list.length === 0 && (request.waitMs ?? 0) > 0) waits.add(request, call, wait);
@@ -46,7 +47,10 @@ function shard(stepMs = 0) {
     const call = {
       now: instant(10),
       deadline: instant(500),
-      isAwaited: () => !disconnected.has(name),
+      isAwaited: () => {
+        checks.count++;
+        return !disconnected.has(name);
+      },
     };
     run({ kind: "step", namespace: "n", key, identity, ...rest }, { ...call, respond });
   };
@@ -55,7 +59,7 @@ function shard(stepMs = 0) {
     waits.onRecords([written], instant(20));
     waits.serve();
   };
-  return { waits, pop, push, responses, disconnected, tries };
+  return { waits, pop, push, responses, disconnected, tries, checks };
 }
 
 it("serves the longest waiters first, counting time waited on other nodes", () => {
@@ -106,4 +110,16 @@ it("wakes many waiters in batches, in FIFO order", () => {
   expect(responses).toHaveLength(50);
   for (let tick = 0; tick < 18; tick++) waits.tick(instant(200));
   expect(responses).toEqual(names.map((name) => `${name} takes`));
+});
+
+it.each([100, 5000])("checks equally few of %i idle waiters per tick, and all in turn", (count) => {
+  const { waits, pop, responses, disconnected, checks } = shard();
+  for (let at = 0; at < count; at++) pop(`c${at}`);
+  waits.tick(instant(50));
+  expect(checks.count).toBe(16);
+  disconnected.add("c0").add(`c${count - 1}`);
+  for (let checked = 0; checked < count; checked += 16) waits.tick(instant(50));
+  expect(responses).toEqual([`c${count - 1} STALE_EPOCH`, "c0 STALE_EPOCH"]);
+  waits.tick(instant(110));
+  expect(responses).toHaveLength(count);
 });
