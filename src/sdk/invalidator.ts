@@ -179,13 +179,15 @@ export class Invalidator {
     options: InvalidateOptions,
   ): Promise<Receipt> {
     const { now, sleep, settings } = this.#parts;
-    const deadline = now() + (timeoutOf(options) ?? settings.timeoutMs);
+    const timeoutMs = timeoutOf(options) ?? settings.timeoutMs;
     const receipts: Receipt[] = [];
     const errors: unknown[] = [];
     const keys = new Set<Uint8Array>();
     const send = async (subset: InvalidateTargets): Promise<void> => {
       try {
         for (const part of splitTargets(subset)) {
+          // As in `setMany`, each part has the full timeout, since a list may have any length.
+          const deadline = now() + timeoutMs;
           receipts.push(await this.#sendPart({ namespace, ...part }, options, deadline, sleep));
           for (const key of part.keys) keys.add(key);
         }
