@@ -36,7 +36,7 @@ const longFiles = {
     "test/server/processes/processes.test.ts",
     "test/redis/parity/parity.test.ts",
     "test/redis/{forwarded-runs,large-steps,long-steps}.test.ts",
-    "test/api/resp/{forwarded-pipelines,rejected-requests,request-paths,two-nodes}.test.ts",
+    "test/api/resp/{forwarded-pipelines,rejected-requests,request-paths,step-limits,two-nodes}.test.ts",
     "test/api/resp/batch/command-batch.test.ts",
     "test/api/grpc/session/request-stream.test.ts",
     "test/api/grpc/statuses.test.ts",

@@ -67,6 +67,8 @@ export const limits = {
   nodesMax: 1024,
   /** Items that one step may change. They form one record. */
   longStepChangesMax: 65_536,
+  /** The limit for a client's commands, as opposed to scripts. More could cause an election. */
+  commandChangesMax: 16_384,
   /** The additional pages of large collections that one step may change. */
   longStepPagesMax: 65_536,
   /** Bytes of keys and values that a step may write on the main thread. */

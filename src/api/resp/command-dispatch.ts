@@ -52,6 +52,7 @@ import type { NamespaceMeta, NamespaceMetaCache } from "./namespace-meta.js";
 import { needsWholeRow, readsThrough, readThrough } from "./origin-reads.js";
 import { filtersOwnWrites, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
+import { checkChangedKeys } from "./step-limits.js";
 
 /** The client state that data commands need. */
 export type DataClient = Writer & {
@@ -345,6 +346,10 @@ export class Data {
       ? undefined
       : this.checkRedirect(client, key, options.isForReplicas);
     if (moved !== undefined) return moved;
+    // An import must repeat whatever its source has accepted.
+    const isLimited = !isRead && "commands" in work && client.copiesKeys !== true;
+    const tooMany = isLimited ? checkChangedKeys(work.commands) : undefined;
+    if (tooMany !== undefined) return errorOf(tooMany);
     const { tracking } = this.options;
     const slot = meta.slotOf(key);
     const starting = tracker && isCached ? tracking.prepareRead(slot) : undefined;

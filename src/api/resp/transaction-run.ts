@@ -5,7 +5,6 @@
 import { createHash } from "node:crypto";
 import { CacheError, errorTable } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
-import { limits } from "../../model/limits.js";
 import { TimeSlicer } from "../../platform/time-slicer.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
 import { keysOf } from "../../redis/commands/command.js";
@@ -29,12 +28,13 @@ import {
   type StepResponse,
 } from "./command-dispatch.js";
 import { runPushes } from "./commands/pubsub.js";
-import { isScript, type ScriptCall } from "./commands/scripting.js";
+import type { ScriptCall } from "./commands/scripting.js";
 import type { Database } from "./databases.js";
 import { andThen, inSequence, type MaybeAsync, withCleanup } from "./maybe-async.js";
 import { checkPermission } from "./permissions.js";
 import { hasKnownSteps } from "./script-pipeline.js";
 import { runInRounds } from "./slot-rounds.js";
+import { checkChangedKeys } from "./step-limits.js";
 import { keysToHold, whileHolding } from "./transaction-holds.js";
 import {
   isBarrier,
@@ -437,10 +437,7 @@ class TransactionRun {
       return code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
     }
     if (code !== "ITEM_TOO_LARGE" || singleItemError.test(text)) return false;
-    const keysMax = limits.longStepChangesMax;
-    const hasTooManyKeys = ({ command, args }: Piece): boolean =>
-      command.writes === true && !isScript(command) && keysOf(command, args).length > keysMax;
-    return !pieces.some(hasTooManyKeys);
+    return pieces.every(({ args }) => checkChangedKeys([args]) === undefined);
   }
 
   #send(

@@ -7,7 +7,7 @@ import { type Case, filled, httpOffset, many, proxyOffset, repeated } from "./ca
 /** The most arguments after a command's name and a few options, and the most pairs among them. */
 const argsMax = limits.respArgsMax - 4;
 const pairsMax = argsMax / 2;
-const atomicKeysMax = Math.min(pairsMax, limits.longStepChangesMax);
+const atomicKeysMax = Math.min(pairsMax, limits.commandChangesMax);
 const largeCount = 1_000_000;
 
 const spreadKeys = (count: number): string[] => many(count, (at) => `key:${at}`);

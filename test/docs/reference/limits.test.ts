@@ -53,6 +53,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Unacknowledged results, per client and shard", count(limits.dedupeRowsPerClientMax)],
     ["Memory for them, in all primaries of a node", size(limits.dedupeBytesMax)],
     ["Clients with retry deduplication, per shard", count(limits.dedupeClientsMax)],
+    ["Buffers of all clients, per node", size(limits.clientBuffersBytesMax)],
   ],
   "Redis protocol": [
     ["Connections per node; fewer with a low open-file limit", count(limits.respClientsMax)],
@@ -63,7 +64,8 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Commands queued by `MULTI`", count(limits.respQueuedCommandsMax)],
     ["Keys of a transaction that is isolated across slots", count(limits.transactionHoldsMax)],
     ["Keys that all such transactions may hold, per node", count(limits.keyHoldsMax)],
-    ["Keys changed per atomic operation", count(limits.longStepChangesMax)],
+    ["Keys of one slot changed by a command or transaction", count(limits.commandChangesMax)],
+    ["The same for a script", count(limits.longStepChangesMax)],
     ["Keys and values written per atomic operation", size(limits.longStepBytesMax)],
     ["Reply size of an atomic operation", size(limits.respLongReplyBytesMax)],
     ["Reply size of an `MGET` of several slots", size(limits.respSpreadReplyBytesMax)],
@@ -73,7 +75,6 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
       size(limits.unevictableResultBytesMax - limits.stepResultBytesMax),
     ],
     ["Unread output per client, before it is disconnected", size(limits.respUnreadBytesMax)],
-    ["Buffers of all clients, per node", size(limits.clientBuffersBytesMax)],
   ],
   "Loads, origins and locks": [
     ["Load lease", time(limits.loadLeaseMsMax)],
