@@ -22,6 +22,8 @@ export type AttemptOwner = {
   isRouteStale(attempt: Attempt): boolean;
   /** Whether no response can be expected, although the attempt has not timed out yet. */
   isUnreachable?(attempt: Attempt): boolean;
+  /** Moves the deadline later, if the caller would rather wait than fail. Returns whether it did. */
+  postpone?(ms: number): boolean;
   /** The deadline passed while the attempt was at this node, or queued for it. */
   onDeadline(address: string): void;
 };
@@ -86,6 +88,11 @@ export class Attempt {
   /** The epoch that it was routed by. 0 means none. */
   get epoch(): number {
     return this.route.epoch;
+  }
+
+  /** Does not count the wait so far against the caller's deadline, if its owner permits that. */
+  postpone(now: number): void {
+    if (this.owner.postpone?.(now - this.startedAt) === true) this.restartTimer(now);
   }
 
   /** Restarts its timeout, so that the wait before sending does not count. */

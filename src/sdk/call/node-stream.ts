@@ -13,6 +13,7 @@ import { FrameWriter } from "../../protocol/wire/frame-writer.js";
 import { ResultFrame, resultField } from "../../protocol/wire/reply-frames.js";
 import type { AttemptFields } from "../../protocol/wire/request-frames.js";
 import type { Attempt } from "./attempt.js";
+import { BacklogTrend } from "./backlog-trend.js";
 import {
   disconnectError,
   errorOfCloseStatus,
@@ -127,6 +128,7 @@ export class NodeStream {
   #inFlightBytes = 0;
   /** Operations that exceed the node's current window. */
   readonly #backlog = new RingBuffer<Attempt>();
+  readonly #trend = new BacklogTrend();
   #window = initialWindow;
   #inFlightLimit = initialLimit;
   /** Limits the attempts that the node has not read yet. Blocked requests do not count. */
@@ -195,6 +197,7 @@ export class NodeStream {
     if (isNext || isFirst) this.#write(attempt);
     else if (this.#backlog.length < backlogMax) {
       this.#backlog.push(attempt);
+      this.#trend.growth++;
       this.#probeIfBlocked();
     } else {
       this.#errors.full ??= backlogFullError();
@@ -280,6 +283,7 @@ export class NodeStream {
   /** Fails a queued attempt that has waited too long. Returns whether it did. */
   #dropIfStale(attempt: Attempt, now: number, isSilent: boolean): boolean {
     const { owner } = attempt;
+    if (this.#trend.isDraining(now)) attempt.postpone(now);
     if (now >= owner.deadline) {
       if (this.#isProgressing(now)) this.#shedder.recordMiss(attempt.timeoutMs, now);
       this.#errors.late ??= sendTimeoutError(this.#address);
@@ -549,6 +553,7 @@ export class NodeStream {
       // In a busy process, the last sweep may be long ago.
       if (next.owner.isDone || this.#dropIfStale(next, now, false)) continue;
       next.restartTimer(now);
+      this.#trend.growth--;
       this.#write(next);
     }
     if (this.#backlog.length > 0) this.#probeIfBlocked();

@@ -22,8 +22,10 @@ export class OperationRun<Result> implements AttemptOwner, GatedRun {
   declare readonly parts: RunParts;
   declare readonly operation: Operation<Result>;
   declare readonly options: CallOptions;
-  declare readonly startedAt: number;
-  declare readonly deadline: number;
+  declare startedAt: number;
+  declare deadline: number;
+  /** How far both have moved behind a burst of this client. Undefined if they may not move. */
+  declare postponedMs: number | undefined;
   declare readonly span: CallSpan | undefined;
   declare namespace: string;
   declare isDone: boolean;
@@ -52,6 +54,7 @@ export class OperationRun<Result> implements AttemptOwner, GatedRun {
     this.options = options;
     this.startedAt = now;
     this.deadline = now + timeoutMs + (operation.waitMs ?? 0);
+    this.postponedMs = undefined;
     this.span = parts.telemetry?.current;
     this.namespace = "";
     this.key = undefined;
@@ -131,6 +134,15 @@ export class OperationRun<Result> implements AttemptOwner, GatedRun {
 
   onFailure(attempt: Attempt, failure: CacheError): void {
     this.ensureRetries().onFailure(attempt, failure);
+  }
+
+  postpone(ms: number): boolean {
+    if (this.postponedMs === undefined || this.retries !== undefined) return false;
+    if (this.postponedMs + ms > timeoutMsMax) return false;
+    this.postponedMs += ms;
+    this.startedAt += ms;
+    this.deadline += ms;
+    return true;
   }
 
   onDeadline(address: string): void {

@@ -292,7 +292,7 @@ export class Claims<Value> {
     startedAt: number,
   ): Promise<Claim<Value> | undefined> {
     const { key, settings, outer } = request;
-    const deadline = startedAt + settings.hardMs;
+    const deadline = (): number => startedAt + request.postponedMs + settings.hardMs;
     let claim = first;
     let isOriginLimited =
       this.#host.parts.fallback.limiterOf(this.#host.name).perSecond !== undefined;
@@ -300,7 +300,7 @@ export class Claims<Value> {
       if (outer !== undefined) checkNoDeadlock(this.#calls.idOf(key), outer);
       isOriginLimited ||= claim.originBusy === true;
       const requestedAt = performance.now();
-      const waitMs = Math.ceil(deadline - requestedAt);
+      const waitMs = Math.ceil(deadline() - requestedAt);
       if (waitMs <= 0 && claim.originBusy) throw busyError(settings.hardMs);
       if (waitMs <= 0) {
         // The lease may have reached nobody, so the timeout says nothing about the origin.
@@ -310,7 +310,7 @@ export class Claims<Value> {
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }
       claim = await this.request(request, waitMs);
-      const remainingMs = deadline - performance.now();
+      const remainingMs = deadline() - performance.now();
       // An early response means that the node's wait queue is full.
       if (claim?.status === "LOADING" && remainingMs > waitMs / 2) {
         await delay(Math.min(remainingMs, backoffDelay(retries++, queueFullBackoff)));

@@ -79,6 +79,8 @@ export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & {
   readonly outer: RunningLoader | undefined;
   /** Set when the caller gets its result. */
   status: LoadStatus;
+  /** How long its requests have queued behind a burst of this client, which no timeout counts. */
+  postponedMs: number;
 };
 
 /**
@@ -99,7 +101,8 @@ export function loadQueryOf<Value>(
   outer?: RunningLoader,
 ): LoadQuery<Value> {
   const item = itemBytes(key);
-  return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item, outer, status: "HIT" };
+  const hash = hashOf(key, item.slot);
+  return { key: copyKey(key), hash, settings, item, outer, status: "HIT", postponedMs: 0 };
 }
 
 /** The dependencies of a namespace's loads. They store and drop only reloadable values. */
@@ -198,6 +201,7 @@ export class LoadCalls<Value> {
     return new Promise((resolve, reject) => {
       const onClaim = (claim: Claim<Value>): void => {
         parts.fallback.recordSuccess();
+        query.postponedMs += run.postponedMs ?? 0;
         resolve(
           claim.status === "UNREADABLE" ? this.#removeUnreadable(key, claim, options) : claim,
         );
@@ -210,7 +214,10 @@ export class LoadCalls<Value> {
           resolve(this.#readWithoutLease(query, error));
         }
       };
-      new OperationRun(parts, operation, options, onClaim, failed).on(this.#host.name, key).begin();
+      const run = new OperationRun(parts, operation, options, onClaim, failed);
+      // A timeout would send the rest of a burst to the origin, in every client that has the burst.
+      if (options === noOptions) run.postponedMs = 0;
+      run.on(this.#host.name, key).begin();
     });
   }
 

@@ -20,6 +20,8 @@ class SlowNode {
   /** Call counts by kind and outcome. */
   ends: Record<string, number> = {};
   sawShedding = false;
+  /** Whether calls behave like the requests of `getOrLoad`. */
+  postpones = false;
   readonly #queue: { readonly tag: number }[] = [];
   readonly #endOfTurn: (() => void)[] = [];
   #listener: FrameListener | undefined;
@@ -58,7 +60,7 @@ class SlowNode {
         owner.isDone = true;
         this.ends[`${kind} ${outcome}`] = (this.ends[`${kind} ${outcome}`] ?? 0) + 1;
       };
-      const owner: AttemptOwner & { isDone: boolean } = {
+      const owner: AttemptOwner & { isDone: boolean; deadline: number } = {
         deadline: this.now + timeoutMs,
         isDone: false,
         onResponse: () => end("ok"),
@@ -66,6 +68,10 @@ class SlowNode {
         onDeadline: () => end("late"),
         onOverdue: () => undefined,
         isRouteStale: () => false,
+        postpone: (ms) => {
+          if (this.postpones) owner.deadline += ms;
+          return this.postpones;
+        },
       };
       const route = { address: "a:1", epoch: 1, settled: true };
       this.#stream.submit(new Attempt(owner, operation, route, this.now, this.now + 600));
@@ -126,6 +132,28 @@ it("sheds nothing of a burst that just meets its deadline", () => {
   node.call("set", 990, 5000);
   node.run(5000);
   expect(node.ends).toEqual({ "set ok": 990 });
+});
+
+it.each([0, 6000])("completes a long burst of loads that took %i ms to start", (blockedMs) => {
+  const node = new SlowNode();
+  node.postpones = true;
+  node.call("set", 512, 60_000);
+  node.call("get", 3000, 5000);
+  node.now += blockedMs;
+  node.run(20_000);
+  expect(node.ends).toEqual({ "set ok": 512, "get ok": 3000 });
+});
+
+it("sheds loads as early as other reads while they keep arriving too fast", () => {
+  const ends = [false, true].map((postpones) => {
+    const node = Object.assign(new SlowNode(), { postpones });
+    node.run(8000, 2);
+    node.ends = {};
+    node.run(4000, 2);
+    return node.ends["get OVERLOADED"] ?? 0;
+  });
+  expect(ends[0]).toBeGreaterThan(700);
+  expect(ends[1]).toBeGreaterThan(700);
 });
 
 it("does not let operations that the node holds fill a narrow window", () => {
