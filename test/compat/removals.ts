@@ -38,6 +38,7 @@ export const removals: readonly Removal[] = [
   },
   { step: "failover --force", lines: { "cachectl.txt": ["cachectl shard failover --force"] } },
   { step: "A gRPC `Invalidate` without keys, tags or `scope`" },
+  { step: "may change at most 16,384 keys" },
   { step: "A typed duration needs a unit" },
   {
     step: "error.results",
