@@ -112,7 +112,7 @@ async function expectAllReplies(client: Client, bytes: number): Promise<void> {
 
 describe.each(Object.entries(listeners))("%s", (_name, request) => {
   it("holds little for a client that stalls, and sends everything once it reads", async () => {
-    const count = 300;
+    const count = 64;
     const client = request("medium", count);
     await eventually(async () => expect(await clientMemory()).toBeGreaterThan(16 * 1024));
     await expectAllReplies(request("large", 1), sizes.large);

@@ -1,6 +1,6 @@
-// Adds gRPC messages to the count of bytes by which a node schedules garbage collection
-// (base/buffer-traffic.ts). They are copied several times inside grpc-js and Node.js, where the
-// node cannot see them.
+// Sizes gRPC messages, and adds them to the count of bytes by which a node schedules garbage
+// collection (base/buffer-traffic.ts). They are copied several times inside grpc-js and Node.js,
+// where the node cannot see them.
 
 import type { ServiceDefinition } from "@grpc/grpc-js";
 import { countTraffic } from "../../base/buffer-traffic.js";
@@ -19,4 +19,11 @@ export function withCountedMessages(definition: ServiceDefinition): ServiceDefin
     return [name, { ...method, requestDeserialize, responseSerialize }];
   });
   return Object.fromEntries(methods);
+}
+
+/** The approximate memory of a decoded message. */
+export function estimateBytes(message: unknown): number {
+  if (message instanceof Uint8Array || typeof message === "string") return message.length;
+  if (typeof message !== "object" || message === null) return 0;
+  return Object.values(message).reduce((sum: number, field) => sum + estimateBytes(field), 100);
 }

@@ -22,6 +22,7 @@ import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { RequestQueue } from "../admission/request-queue.js";
 import { clientOf } from "./call-clients.js";
+import { estimateBytes } from "./counted-messages.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { errorForRequest, type OriginLimits } from "./limited-loads.js";
@@ -85,13 +86,6 @@ function requestCount(request: unknown): number {
  */
 const largeBytes = 4096;
 
-/** The approximate memory of a decoded message. */
-function estimateBytes(message: unknown): number {
-  if (message instanceof Uint8Array || typeof message === "string") return message.length;
-  if (typeof message !== "object" || message === null) return 0;
-  return Object.values(message).reduce((sum: number, field) => sum + estimateBytes(field), 100);
-}
-
 /** Deletes may be invalidations, and other callers wait for fills and locks. */
 function isSheddable(path: string, request: unknown): boolean {
   const { items } = request as { readonly items?: readonly { get?: unknown; set?: unknown }[] };
@@ -105,7 +99,7 @@ export function unary<Request, Response>(
 ): (call: ServerUnaryCall<Request, Response>, send: sendUnaryData<Response>) => void {
   const { queue, clock } = context;
   const direct = directHandler(context, work);
-  const serve = context.replies?.wrap(direct, (call) => estimateBytes(call.request)) ?? direct;
+  const serve = context.replies?.wrap(direct) ?? direct;
   return (call, send) => {
     const path = call.getPath();
     if (queue === undefined || !path.startsWith(dataPath) || queue.isFree) return serve(call, send);

@@ -7,16 +7,22 @@ import type { sendUnaryData } from "@grpc/grpc-js";
 import { RingBuffer } from "../../base/ring-buffer.js";
 import { streamOf } from "../../platform/grpc-session.js";
 import { type BufferAccounting, ClientBuffers } from "../admission/client-memory.js";
+import { estimateBytes } from "./counted-messages.js";
 import { socketOf } from "./http2-workarounds.js";
 
 /** No call of a connection starts while more than this is unread. */
 const unreadBytesMax = 2 * 1024 * 1024;
+/**
+ * Forwarded reads all start before the first reply shows their size. Beyond this, such a reply is
+ * dropped, and the read is repeated once the client has caught up.
+ */
+const repeatAboveBytes = 32 * 1024 * 1024;
 /** The approximate memory of an open call besides its messages. */
 const callBytes = 8 * 1024;
 /** The waiting calls of one connection that may start in one event loop iteration. */
 const startsPerTurn = 128;
 
-type Call = { readonly cancelled: boolean };
+type Call = { readonly cancelled: boolean; readonly request: unknown; getPath(): string };
 type WaitingCall = { readonly call: Call; readonly bytes: number; readonly start: () => void };
 
 class Connection {
@@ -33,15 +39,18 @@ class Connection {
     return this.#unreadBytes <= unreadBytesMax && this.#waiting.length === 0;
   }
 
+  get isFarBehind(): boolean {
+    return this.#unreadBytes > repeatAboveBytes;
+  }
+
   wait(waiting: WaitingCall): void {
     this.#waiting.push(waiting);
     this.#buffers.add(callBytes + waiting.bytes);
   }
 
-  /** Counts what was written to a stream until that closes. */
-  count(stream: Http2Stream): void {
+  /** Counts a call's reply until its stream closes. */
+  count(stream: Http2Stream, bytes: number): void {
     if (stream.destroyed) return;
-    const bytes = stream.writableLength;
     this.#unreadBytes += bytes;
     this.#buffers.add(callBytes + bytes);
     stream.on("close", () => {
@@ -78,24 +87,28 @@ export class UnreadReplies {
     this.#accounting = accounting;
   }
 
-  /**
-   * Wraps a unary handler. Calls over plain HTTP pass through, since that listener counts them.
-   * @param bytesOf the memory of a call's request
-   */
+  /** Wraps a unary handler. Calls over plain HTTP pass through, since that listener counts them. */
   wrap<Unary extends Call, Response>(
     serve: (call: Unary, send: sendUnaryData<Response>) => void,
-    bytesOf: (call: Unary) => number,
   ): typeof serve {
     return (call, send) => {
       const stream = streamOf(call);
       const connection = stream?.session && this.#connectionOf(stream.session);
       if (stream === undefined || connection === undefined) return serve(call, send);
-      const counted: typeof send = (error, response) => {
-        send(error, response);
-        connection.count(stream);
+      const wait = (start: () => void): void =>
+        connection.wait({ call, bytes: estimateBytes(call.request), start });
+      const respond: typeof send = (error, response) => {
+        if (error !== null || !connection.isFarBehind || !isRepeatable(call)) {
+          send(error, response);
+          connection.count(stream, stream.writableLength);
+        } else wait(repeat(estimateBytes(response)));
       };
-      if (connection.hasRoom) serve(call, counted);
-      else connection.wait({ call, bytes: bytesOf(call), start: () => serve(call, counted) });
+      const repeat = (replyBytes: number) => (): void => {
+        connection.count(stream, replyBytes);
+        serve(call, send);
+      };
+      if (connection.hasRoom) serve(call, respond);
+      else wait(() => serve(call, respond));
     };
   }
 
@@ -110,4 +123,10 @@ export class UnreadReplies {
     this.#connections.set(session, connection);
     return connection;
   }
+}
+
+/** A read without a lease has no effect, and waits for no other call. */
+function isRepeatable(call: Call): boolean {
+  const { lease } = call.request as { readonly lease?: number };
+  return call.getPath() === "/cache.v1.CacheService/Get" && !lease;
 }
