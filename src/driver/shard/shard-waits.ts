@@ -175,7 +175,7 @@ export class ShardWaits {
     waiter.call.respond({ ok: false, error: primaryChangedError() });
   }
 
-  /** Responds to waiters that have timed out. Otherwise its cost does not grow with their number. */
+  /** Responds to waiters that have timed out. Until then, their number costs nothing. */
   tick(now: Instant): void {
     this.#now = now;
     if (this.#unserved.size > 0) this.#serveSlice(true);

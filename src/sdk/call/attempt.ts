@@ -22,7 +22,7 @@ export type AttemptOwner = {
   isRouteStale(attempt: Attempt): boolean;
   /** Whether no response can be expected, although the attempt has not timed out yet. */
   isUnreachable?(attempt: Attempt): boolean;
-  /** Moves the deadline later, if the caller would rather wait than fail. Returns whether it did. */
+  /** Moves the deadline, if the caller would rather wait than fail. Returns whether it did. */
   postpone?(ms: number): boolean;
   /** The deadline passed while the attempt was at this node, or queued for it. */
   onDeadline(address: string): void;
