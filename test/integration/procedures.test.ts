@@ -211,6 +211,6 @@ it("sets a checkpoint aside after a cold start, but not after an ordinary restar
     return /export rdb .*checkpoint-\d+/.exec(await cluster.run("status")) ?? expect.unreachable();
   }, 500);
   expect(await cluster.run(command[0])).toMatch(/sessions +200\n.*carts: includes 200 unflushed/s);
-  await cluster.run("import saved.rdb --include-origins --replace");
+  await cluster.run(`import ${command[0].split(" ")[2]} --include-origins --replace`);
   await expectAllData();
 });

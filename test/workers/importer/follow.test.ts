@@ -25,7 +25,10 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   const follow = (url: string) => Importer.start({ url }, { ...cluster(), isExplicit: true });
   /** On a busy machine a phase change may be refused, since requests cannot wait for it. */
   const runPhase = (...args: string[]) =>
-    eventually(async () => expect(await run(...args)).toMatchObject({ code: 0 }));
+    eventually(async () => {
+      const { code, err } = await run(...args);
+      expect(code, err).toBe(0);
+    });
   const status = async () => (await listImports(cache, "default"))[0]?.status;
   const untilCopied = () =>
     eventually(async () => expect(await status()).toMatchObject({ isComplete: true, pending: 0 }));
@@ -242,8 +245,11 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await using _importer = await follow(source.url);
     await eventually(() => holdfast.set("k", 0));
     expect(await eventually(() => node.client({ db: 1 }).setnx("lock", "moved"))).toBe(1);
-    expect(await source.client({ db: 1 }).setnx("lock", "direct")).toBe(0);
-    await source.client({ db: 2 }).set("k", 2);
+    const [first, second] = [source.client({ db: 1 }), source.client({ db: 2 })];
+    expect(await first.setnx("lock", "direct")).toBe(0);
+    await second.set("k", 2);
+    // Clients that stay on the source may stop the copy to it.
+    for (const client of [first, second]) client.disconnect();
     await runPhase("switch", "--force");
     expect(await node.client({ db: 2 }).get("k")).toBe("2");
     await node.client({ db: 3 }).set("k", 3);
