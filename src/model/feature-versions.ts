@@ -79,4 +79,8 @@ export const introducedIn = {
   durableDefaults: 11,
   /** A recovered cluster keeps its unevictable namespaces closed until they are imported. */
   awaitedImports: 11,
+  /** A node with out-of-sync replicas is the last choice for keeping a standby's notes. */
+  responsiveKeepers: 11,
+  /** Memory that no other node can match with a replica does not count towards the budget. */
+  unevenMemory: 11,
 } as const;

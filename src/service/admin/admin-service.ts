@@ -6,7 +6,9 @@ import { applyCommand } from "../../core/control/commands/apply.js";
 import {
   automaticBytesMin,
   budgetSites,
+  hasUnevenMemory,
   largestFittingSize,
+  unevenMemoryText,
 } from "../../core/control/commands/budget.js";
 import type {
   Command,
@@ -525,8 +527,10 @@ export class AdminService {
     this.#waiters.wait(isFinished, deadline, (inTime) => {
       const last = phase();
       if (inTime && (last === "done" || last === undefined)) respond(changed);
-      else if (inTime) respond(refusedChange("CONFLICT", `the handover was ${last}`));
-      else {
+      else if (inTime) {
+        const cause = this.#node.state.operations.get(changed.result.value)?.outcome;
+        respond(refusedChange("CONFLICT", `the handover was ${last}${cause ? `: ${cause}` : ""}`));
+      } else {
         const message = "timed out waiting for the handover; see `cachectl status`";
         respond({ ok: false, error: new CacheError("INDETERMINATE", message) });
       }
@@ -601,7 +605,8 @@ function withHint(
   if (!isBudget || message.startsWith("one_slot"))
     return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
   const { name, config } = command;
-  const replicas = `the replication factor is ${totalReplicas(budgetSites(state))}`;
+  const uneven = hasUnevenMemory(state) ? `, and ${unevenMemoryText}` : "";
+  const replicas = `the replication factor is ${totalReplicas(budgetSites(state))}${uneven}`;
   const availableBytes = largestFittingSize(name, state);
   const max =
     availableBytes === 0

@@ -36,14 +36,36 @@ type BudgetBalance = {
   readonly site: Site;
   readonly needed: number;
   readonly available: number;
+  /** Further memory of large nodes, which the others are too small to match with replicas. */
+  readonly unmatched: number;
 };
 
-/** Σ max_bytes · copies · (1 + 12 %), against Σ memory of the ACTIVE nodes, for each site. */
+/** Σ max_bytes · copies · (1 + 12 %), against the usable memory of the ACTIVE nodes, by site. */
 function budgetBalances(basis: BudgetState, total = totalBytes(basis)): readonly BudgetBalance[] {
   return budgetSites(basis).map((site) => {
     const needed = withReserve(total, site.replicaCount);
-    return { site, needed, available: siteMemory(site, basis.nodes) };
+    const sizes = siteMemories(site, basis.nodes);
+    const memory = sizes.reduce((sum, size) => sum + size, 0);
+    const isByNode = basis.clusterVersion >= introducedIn.unevenMemory;
+    const available = isByNode ? replicableMemory(sizes, memory, site.replicaCount) : memory;
+    return { site, needed, available, unmatched: memory - available };
   });
+}
+
+/**
+ * The memory that complete sets of replicas can fill. A node holds at most one replica of an item,
+ * so without the k largest nodes, the others must still hold all but k replicas of everything.
+ * With fewer nodes than replicas, each node holds one.
+ */
+function replicableMemory(sizes: readonly number[], total: number, replicaCount: number): number {
+  const largestFirst = sizes.filter((size) => size > 0).sort((a, b) => b - a);
+  const replicas = Math.min(replicaCount, largestFirst.length);
+  let [usable, others] = [total, total];
+  for (let k = 1; k < replicas; k++) {
+    others -= largestFirst[k - 1] ?? 0;
+    usable = Math.min(usable, Math.floor((others * replicas) / (replicas - k)));
+  }
+  return usable;
 }
 
 /** The sites of the replicas. Nothing is reserved for replicas that cannot be placed. */
@@ -63,8 +85,17 @@ function findShortfall(balances: readonly BudgetBalance[]): BudgetBalance | unde
   return balances.find(({ needed, available }) => needed > available);
 }
 
-function describeSite({ region }: Site): string {
-  return region === undefined ? "the active nodes" : `the active nodes in ${region}`;
+function describeSupply({ site: { region }, available, unmatched }: BudgetBalance): string {
+  const nodes = region === undefined ? "the active nodes" : `the active nodes in ${region}`;
+  const limit = unmatched > 0 ? ` that they can use, since ${unevenMemoryText}` : "";
+  return `${nodes} have ${available}${limit}`;
+}
+
+export const unevenMemoryText = "the smaller nodes must hold the other replicas";
+
+/** Whether the memory of the smaller nodes limits the budget. */
+export function hasUnevenMemory(basis: BudgetState): boolean {
+  return budgetBalances(basis).some(({ unmatched }) => unmatched > 0);
 }
 
 // Above 2^53 the product is rounded identically on every node, and exceeds any memory.
@@ -115,12 +146,10 @@ function reservedBy({ maxBytes, maxBytesPct }: NamespaceConfig): number {
   return maxBytesPct > 0 ? Math.min(maxBytes, automaticBytesMin) : maxBytes;
 }
 
-function siteMemory(site: Site, nodes: ReadonlyMap<NodeId, NodeRecord>): number {
-  let sum = 0;
-  for (const node of nodes.values()) {
-    if (node.state === "ACTIVE" && isAtSite(site, node)) sum += node.memoryBytes;
-  }
-  return sum;
+function siteMemories(site: Site, nodes: ReadonlyMap<NodeId, NodeRecord>): number[] {
+  return [...nodes.values()]
+    .filter((node) => node.state === "ACTIVE" && isAtSite(site, node))
+    .map(({ memoryBytes }) => memoryBytes);
 }
 
 /**
@@ -170,11 +199,12 @@ export function growthRefusal(
   return shortfall && shortfallRefusal("with this policy", shortfall);
 }
 
-function shortfallRefusal(what: string, { site, needed, available }: BudgetBalance): Refusal {
+function shortfallRefusal(what: string, shortfall: BudgetBalance): Refusal {
+  const { site, needed } = shortfall;
   const message =
     `${what} the namespaces' budgets need ${needed} bytes ` +
     `(max_bytes × ${site.replicaCount} copies + ${fragmentationPct} %), ` +
-    `${describeSite(site)} have ${available}`;
+    describeSupply(shortfall);
   return { code: "BUDGET_EXCEEDED", message };
 }
 
@@ -189,10 +219,9 @@ export function settingsRefusal(
   const { nodes, namespaces, clusterVersion } = basis;
   const shortfall = findShortfall(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
   if (shortfall === undefined) return undefined;
-  const { site, needed, available } = shortfall;
   const message =
-    `with ${what} the namespaces' budgets need ${needed} bytes, ` +
-    `${describeSite(site)} have ${available}`;
+    `with ${what} the namespaces' budgets need ${shortfall.needed} bytes, ` +
+    describeSupply(shortfall);
   return { code: "BUDGET_EXCEEDED", message };
 }
 
