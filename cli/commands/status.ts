@@ -110,6 +110,7 @@ function statusRecord(status: ClusterStatus) {
     ...(disks.length > 0 && { disks }),
     ...(linkProblems.length > 0 && { linkProblems }),
     ...(shardWaits && { shardWaits }),
+    ...(status.standbyNotices && { standbyNotices: status.standbyNotices }),
     ...(status.awaitedNodes && { awaitedNodes: status.awaitedNodes }),
     ...(status.warnings && { warnings: status.warnings }),
   };
@@ -153,6 +154,10 @@ function homeText(status: ClusterStatus): [string, string][] {
   const survived =
     leftOut.length > 0 ? `node only, since region ${leftOut.join(", ")} is out of sync` : survive;
   return [["home", `${home}; writes survive the loss of a ${survived}`]];
+}
+
+function standbyText({ standbyNotices = [] }: ClusterStatus): [string, string][] {
+  return standbyNotices.map((notice, at) => [at === 0 ? "standbys" : "", notice]);
 }
 
 function awaitedText({ awaitedNodes = [] }: ClusterStatus): [string, string][] {
@@ -220,6 +225,7 @@ function statusText(
     ["cluster", status.clusterId],
     ["leader", status.leader === null ? red("none") : `${status.leader} (term ${status.term})`],
     ["shards", `${serving === total ? green(servingText) : red(servingText)}, ${copies}`],
+    ...standbyText(status),
     ...awaitedText(status),
     ...homeText(status),
     ...memoryText(status),

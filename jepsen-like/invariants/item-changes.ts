@@ -2,6 +2,7 @@
 // a standby, which it is used to check.
 
 import { byteText } from "../../src/base/bytes.js";
+import { appendTo } from "../../src/base/maps.js";
 import type { ItemView } from "../../src/core/cache/store-view.js";
 import { isLockInUse } from "../../src/model/coordination/coordinate.js";
 import type { DataRecord } from "../../src/model/data-record.js";
@@ -25,6 +26,10 @@ type BulkChange = ItemChange & {
 export class ItemChanges {
   readonly #byKey = new Map<string, ItemChange[]>();
   readonly #bulk: BulkChange[] = [];
+  /** The changes of single keys, by namespace and slot. */
+  readonly #bySlot = new Map<string, ItemChange[]>();
+  /** The records that only cast doubt on a namespace's items. */
+  readonly #doubts: BulkChange[] = [];
 
   /** Call this once for each record. */
   add(slots: SlotRange, sequence: number, record: DataRecord): void {
@@ -39,7 +44,20 @@ export class ItemChanges {
       this.#bulk.push({ slots, namespace: record.namespace, tag: "", ...change });
     } else if (kind === "link-gap") {
       this.#bulk.push({ slots, namespace: record.namespace, tag: "", ...change, isCertain: false });
+    } else if (kind.startsWith("distrust") && "namespaces" in record) {
+      for (const namespace of record.namespaces) {
+        this.#doubts.push({ slots, namespace, tag: "", ...change, isCertain: false });
+      }
     }
+  }
+
+  /** The records of any epoch that name a key in an item's slot and namespace, or name no key. */
+  inSlotOf({ namespace, key }: ItemView): ItemChange[] {
+    const slot = slotOf(key);
+    const keyless = [...this.#bulk, ...this.#doubts].filter(
+      (one) => one.namespace === namespace && one.slots.lo <= slot && slot <= one.slots.hi,
+    );
+    return [...(this.#bySlot.get(`${namespace}/${slot}`) ?? []), ...keyless];
   }
 
   /** The records of any epoch that name an item, by its key, a tag or its namespace. */
@@ -58,9 +76,7 @@ export class ItemChanges {
   }
 
   #addKey(namespace: number, key: Uint8Array, change: ItemChange): void {
-    const name = `${namespace}/${byteText(key)}`;
-    const changes = this.#byKey.get(name);
-    if (changes === undefined) this.#byKey.set(name, [change]);
-    else changes.push(change);
+    appendTo(this.#byKey, `${namespace}/${byteText(key)}`, change);
+    appendTo(this.#bySlot, `${namespace}/${slotOf(key)}`, change);
   }
 }

@@ -3,6 +3,7 @@
 
 import type { ControlState } from "../../src/core/control/state/control-state.js";
 import { hasItemsIn } from "../../src/core/control/state/durable-namespaces.js";
+import { handOverOf } from "../../src/core/control/state/operation.js";
 import { isEligible } from "../../src/core/control/state/registry.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";
 import { hasMember, type Member, type Shard, sameMember } from "../../src/model/shard-map.js";
@@ -16,7 +17,7 @@ type LastBackup = {
   readonly since: number;
   readonly primary: Member;
   readonly backup: Member;
-  /** The keeper if one was named, and otherwise every node that could have been one. */
+  /** The keeper if it was a sound choice, and otherwise every node that could have been one. */
   keepers: readonly Member[];
 };
 
@@ -34,6 +35,7 @@ export class LastBackups {
       const last = this.#shards.get(shard.id);
       const isEmptied = shard.coldEpoch > before.appliedIndex && shard.beginning === "cold";
       if (last !== undefined && isEmptied) this.#check(shard.id, last, before);
+      if (earlier?.standby !== undefined) checkNoSplitBegins(shard, earlier, state);
       if (last !== undefined && !remains(last, shard, state, before)) this.#shards.delete(shard.id);
       if (earlier !== undefined && earlier !== shard) this.#follow(shard, earlier, state);
     }
@@ -57,7 +59,11 @@ export class LastBackups {
     const others = [...state.nodes.values()]
       .filter(({ id }) => id !== primary.node && id !== backup.node)
       .map(({ id, incarnation }) => ({ node: id, incarnation }));
-    const keepers = standby === undefined ? others : [standby.keeper];
+    // Any other backup of the shard has stalled too, so it is a poor keeper.
+    const isListed = (one: Member): boolean => hasMember(shard.backups, one);
+    const better =
+      standby && isListed(standby.keeper) ? others.filter((one) => !isListed(one)) : [];
+    const keepers = standby === undefined ? others : [standby.keeper, ...better];
     const last = { epoch: shard.epoch, since: this.#cluster.now, primary, backup, keepers };
     if (remains(last, shard, state, state)) this.#shards.set(shard.id, last);
   }
@@ -95,6 +101,18 @@ export class LastBackups {
     const driver = node?.running?.driver;
     return sameMember(driver?.member, member) && driver?.leaving === false ? node : undefined;
   }
+}
+
+/** A split ends the standby. That is excused only if the shard was already pausing for it. */
+function checkNoSplitBegins(shard: Shard, earlier: Shard, { operations }: ControlState): void {
+  if (shard.pendingOp === earlier.pendingOp || shard.standby?.since !== earlier.standby?.since)
+    return;
+  const isSplitting = sameMember(handOverOf(operations, shard)?.to, shard.primary);
+  demand(
+    !isSplitting,
+    "I60",
+    () => `shard ${shard.id} pauses for a split although it has a standby`,
+  );
 }
 
 /** Whether the backup must still be able to take over. Forgets the keepers that were fenced. */

@@ -28,6 +28,8 @@ type Promotion = {
   readonly generations: ReadonlyMap<number, number>;
   /** Undefined until the step of the promotion has ended. */
   after: readonly ItemView[] | undefined;
+  /** The live, unevictable items among them that have a hash tag, and so may be part of a queue. */
+  queued: readonly ItemView[];
 };
 
 export class PromotedItems {
@@ -73,7 +75,8 @@ export class PromotedItems {
     if (lost === undefined || replica.replica.position().epoch >= epoch) return;
     const generations = new Map(replica.store.namespaces().map((one) => [one.id, one.generation]));
     const before = itemsOf(replica);
-    this.#promotions.set(shard.id, { replica, shard, lost, before, generations, after: undefined });
+    const promotion = { replica, shard, lost, before, generations, after: undefined, queued: [] };
+    this.#promotions.set(shard.id, promotion);
   }
 
   stepEnded({ driver, process, clock }: RunningNode): void {
@@ -87,7 +90,9 @@ export class PromotedItems {
         const isSame = sameMember(promotion.lost.standby?.member, driver.member);
         if (isSame && !this.#mayOverflow) this.#checkDropped(promotion, driver.state);
         const time = process.observe(() => replica.replica.shardTime(clock.now()));
-        if (isSame) checkQueues(promotion, driver.state, time);
+        const unevictable = isSame ? liveUnevictable(promotion, driver.state, time) : [];
+        checkLocks(unevictable, shard);
+        promotion.queued = unevictable.filter(hasHashTag);
       }
       if (replica.replica.position().epoch === shard.epoch) {
         this.#begun.set(standbyName(shard), shard.epoch);
@@ -121,6 +126,17 @@ export class PromotedItems {
         return `${nameOf(item)} survives the promotion of shard ${id} despite the ${cause}`;
       });
     }
+    for (const item of promotion.queued) {
+      const differs = this.#changes.inSlotOf(item).find(({ sequence, isCertain }) => {
+        if (!isCertain || sequence >= firstSequence(shard.ordinal)) return false;
+        if (standbyHad(sequence)) return !primaryHad(sequence);
+        return primaryHad(sequence) && sequence <= acked;
+      });
+      demand(differs === undefined, "I59", () => {
+        const cause = `${differs?.kind} at ${differs?.sequence} in its slot`;
+        return `${nameOf(item)} survives the promotion of shard ${id} despite the ${cause}`;
+      });
+    }
   }
 
   /** A standby outlasts a renewal of the epoch, which a dead primary never begins. */
@@ -140,10 +156,15 @@ export class PromotedItems {
         if (sequence >= firstSequence(shard.ordinal)) return kind === "evict";
         return primaryHad(sequence) !== standbyHad(sequence);
       });
+      const isInChangedSlot = this.#changes.inSlotOf(item).some(({ sequence }) => {
+        if (sequence >= firstSequence(shard.ordinal)) return false;
+        return primaryHad(sequence) !== standbyHad(sequence);
+      });
+      const isUnsafe = isLockInUse(item.fields.value) || (hasHashTag(item) && isInChangedSlot);
       const isExplained =
         isChanged ||
         generation !== generations.get(item.namespace) ||
-        (isPartOfQueue(item) && isProtected(item, lost, state) !== false);
+        (isUnsafe && isProtected(item, lost, state) !== false);
       demand(isExplained, "I60", () => {
         return `${nameOf(item)} is lost in the promotion of shard ${shard.id}, but never changed`;
       });
@@ -155,20 +176,26 @@ function standbyName({ id, standby }: Shard): string {
   return `${id}@${standby?.since}`;
 }
 
-function checkQueues(
-  { shard, lost, after = [] }: Promotion,
+function liveUnevictable(
+  { lost, after = [] }: Promotion,
   state: ControlState,
   time: number,
-): void {
-  for (const item of after) {
+): ItemView[] {
+  return after.filter((item) => {
     const isLive = !item.isStale && (item.fields.expiresAt === 0 || item.fields.expiresAt > time);
-    const isTorn = isLive && isPartOfQueue(item) && isProtected(item, lost, state) === true;
-    demand(!isTorn, "I59", () => `${nameOf(item)} survives the promotion of shard ${shard.id}`);
+    return isLive && isProtected(item, lost, state) === true;
+  });
+}
+
+function checkLocks(items: readonly ItemView[], { id }: Shard): void {
+  for (const item of items) {
+    const isLock = isLockInUse(item.fields.value);
+    demand(!isLock, "I59", () => `the lock ${nameOf(item)} survives the promotion of shard ${id}`);
   }
 }
 
-function isPartOfQueue({ key, fields }: ItemView): boolean {
-  return /^[^{]*\{[^}]+\}/.test(byteText(key)) || isLockInUse(fields.value);
+function hasHashTag({ key }: ItemView): boolean {
+  return /^[^{]*\{[^}]+\}/.test(byteText(key));
 }
 
 /** Whether the item's namespace is unevictable; undefined if it changed since the standby began. */

@@ -115,13 +115,48 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
       "the wait for unevictable items stays",
     ],
     ["standby-keeps-locks", "promotion-drops-locks", dropped, "a promotion drops locks"],
-    ["standby-keeps-queues", "promotion-drops-queues", dropped, "a promotion drops queues"],
     [
       "standby-grants-lost-locks",
       "promotion-awaits-lost-locks",
       replaced("withLockWait(draft, promoted)", "promoted"),
       "a promoted standby waits for lost locks to expire",
     ],
+  ],
+  "standby-keeps-unchanged-queues": [
+    ["standby-keeps-queues", "promotion-drops-queues", dropped, "a promotion drops changed queues"],
+    [
+      "standby-drops-every-queue",
+      "promotion-keeps-untouched-slots",
+      alwaysTrue,
+      "a promotion keeps the queues of unchanged slots",
+    ],
+  ],
+  "standby-drops-queues-after-a-tag": [
+    [
+      "tags-touch-no-slot",
+      "keyless-note-touches-all-slots",
+      dropped,
+      "a note without a key touches every slot",
+    ],
+  ],
+  "standby-keeps-queues-whole": [
+    [
+      "returning-primary-tears-queues",
+      "returning-primary-tears-no-queue",
+      alwaysTrue,
+      "a returning primary invalidates no part of a queue",
+    ],
+  ],
+  "standby-of-two-backups": [
+    [
+      "stalled-backup-keeps-notes",
+      "lagging-node-keeps-no-notes",
+      dropped,
+      "an out-of-sync backup is the last choice of keeper",
+    ],
+  ],
+  "standby-delays-a-split": [
+    ["split-ends-standby", "split-awaits-the-standby", dropped, "a split waits for the standby"],
   ],
   "standby-follows-an-outage": [
     [
@@ -168,12 +203,12 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
     [
       "fenced-keeper-is-awaited",
       "fenced-keeper-ends-standby",
-      valued("standby"),
+      valued("undefined"),
       "the keeper's fence ends the standby",
     ],
   ],
   "standby-ends-with-its-epoch": [
-    ["standby-outlives-epoch", "new-epoch-ends-standby", dropped, "a split ends the standby"],
+    ["standby-outlives-epoch", "new-epoch-ends-standby", dropped, "a begun split ends the standby"],
   ],
   "standby-outlasts-an-aborted-handover": [
     [

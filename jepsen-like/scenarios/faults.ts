@@ -164,6 +164,7 @@ export const faults = {
   "crash-after-cut": (context) => crashAfter(context, stalls.cut),
   "crash-after-one-way-cut": (context) => crashAfter(context, stalls.oneWayCut),
   "crash-after-packet-loss": (context) => crashAfter(context, stalls.packetLoss),
+  "crash-after-rack-pause": (context) => crashAfter(context, stalls.rackPause),
   "power-off": (context) => cutPower(context, [anyNode(context)]),
   "power-off-all": (context) => cutPower(context, [...context.cluster.nodes.values()]),
   "full-journal": (context) => breakJournal(somePrimary(context), "full"),

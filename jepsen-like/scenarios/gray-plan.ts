@@ -12,27 +12,37 @@ const otherFaults: readonly FaultName[] = [
   ...(["flip-policies", "memory-pressure", "kill", "pause", "terminate", "cut-pair"] as const),
 ];
 
+/** Only shards with two backups need this fault to get a standby. */
+const rackFault: FaultName = "crash-after-rack-pause";
+const singleStalls = grayFaultNames.filter((name) => name !== rackFault);
+
 /** Adds gray failures to the swarm's seeds that are likely to have standbys, and to some others. */
 export function withGrayFaults(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x62a7);
   const { settings } = plan.knobs;
   const isLikely = settings.copies === 2 && !plan.durable;
   if (!isLikely && !random.chance(0.15)) return plan;
-  const faults = [...plan.faults, ...drawGrayFaults(random, plan, 8000)];
+  const faults = [...plan.faults, ...drawGrayFaults(random, plan, 8000, singleStalls)];
   return { ...plan, faults: faults.sort((a, b) => a.at - b.at) };
 }
 
-/** Two replicas of every shard, data of every kind, and little else than gray failures. */
+/** Two or three replicas of every shard, data of every kind, and little else than gray failures. */
 export function standbyPlan(seed: number): Plan {
   const random = new Random(seed ^ 0x57a1);
   const faultsMs = 18_000;
   const drawn = planOf(seed, { only: otherFaults, faultsMs });
-  const { knobs } = drawn;
-  const settings = { ...knobs.settings, copies: 2, coldAfterMs: 2000 };
+  const hasTwoBackups = seed % 4 === 0;
+  const knobs = { ...drawn.knobs, ...(hasTwoBackups && { nodes: 5, voters: 5 }) };
+  const settings = { ...knobs.settings, copies: hasTwoBackups ? 3 : 2, coldAfterMs: 2000 };
   const shards = random.pick([2, 4, 6]);
   const base = withData({ ...drawn, knobs: { ...knobs, settings, shards } });
   const faults = [
-    ...drawGrayFaults(random, base, 3000 + 4 * settings.leaseMs),
+    ...drawGrayFaults(
+      random,
+      base,
+      3000 + 4 * settings.leaseMs,
+      hasTwoBackups ? [rackFault] : singleStalls,
+    ),
     ...drawn.faults.filter(() => random.chance(0.2)),
   ];
   // Without unevictable data, a standby is promoted at once.
@@ -54,11 +64,16 @@ export function standbyPlan(seed: number): Plan {
   };
 }
 
-function drawGrayFaults(random: Random, { faultsMs, knobs }: Plan, gapMs: number): PlannedFault[] {
+function drawGrayFaults(
+  random: Random,
+  { faultsMs, knobs }: Plan,
+  gapMs: number,
+  names: readonly FaultName[],
+): PlannedFault[] {
   const faults: PlannedFault[] = [];
   for (let at = 200 + random.float() * 500; at < faultsMs - 3000; at += gapMs) {
     const duration = 600 + (0.3 + 1.5 * random.float()) * knobs.settings.leaseMs;
-    faults.push({ name: random.pick(grayFaultNames), at, duration, seed: random.u32() });
+    faults.push({ name: random.pick(names), at, duration, seed: random.u32() });
   }
   return faults;
 }

@@ -28,6 +28,7 @@ import type { ClusterUpgrade } from "./raft/cluster-upgrade.js";
 import type { ControlMachine } from "./raft/control-machine.js";
 import type { RaftDriver } from "./raft/raft-driver.js";
 import type { VoterChanges } from "./raft/voter-changes.js";
+import { logStandbys } from "./standby-log.js";
 
 export type LeaderDriverOptions = {
   readonly self: NodeId;
@@ -133,7 +134,10 @@ export class LeaderDriver {
 
   /** Handles a newly applied state. */
   onApplied(state: ControlState, before: ControlState, now: Instant): void {
-    if (this.#isCoordinating()) logDecisions(state, before, this.#options.logger);
+    if (this.#isCoordinating()) {
+      logDecisions(state, before, this.#options.logger);
+      logStandbys(state, before, this.#options.logger);
+    }
     this.#coordinator.onApplied(state, now);
     // The coordinator's timeouts begin only now, since no node could register earlier.
     if (this.#term !== undefined && awaitsMigration(before) && !awaitsMigration(state)) {

@@ -345,6 +345,12 @@ export namespace cache {
             awaitedNodes: cache.v1.AwaitedNode[];
 
             /**
+             * Which namespaces prevent standbys, and which splits wait for a standby to end. Empty for a
+             * caller that may see only some namespaces.
+             */
+            standbyNotices: string[];
+
+            /**
              * Creates a new GetStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
              * @returns GetStatusResponse instance
@@ -462,6 +468,12 @@ export namespace cache {
 
                 /** GetStatusResponse awaitedNodes */
                 awaitedNodes?: (cache.v1.AwaitedNode.$Properties[]|null)|undefined;
+
+                /**
+                 * Which namespaces prevent standbys, and which splits wait for a standby to end. Empty for a
+                 * caller that may see only some namespaces.
+                 */
+                standbyNotices?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

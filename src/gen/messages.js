@@ -348,6 +348,7 @@ export const cache = $root.cache = (() => {
                 this.shardWaits = [];
                 this.warnings = [];
                 this.awaitedNodes = [];
+                this.standbyNotices = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -382,6 +383,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.warnings = $util.emptyArray;
             GetStatusResponse.prototype.identityProblem = "";
             GetStatusResponse.prototype.awaitedNodes = $util.emptyArray;
+            GetStatusResponse.prototype.standbyNotices = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -476,6 +478,9 @@ export const cache = $root.cache = (() => {
                 if (message.awaitedNodes != null && message.awaitedNodes.length)
                     for (let i = 0; i < message.awaitedNodes.length; ++i)
                         $root.cache.v1.AwaitedNode.encode(message.awaitedNodes[i], writer.uint32(418).fork(), _depth + 1).ldelim();
+                if (message.standbyNotices != null && message.standbyNotices.length)
+                    for (let i = 0; i < message.standbyNotices.length; ++i)
+                        writer.uint32(426).string(message.standbyNotices[i]);
                 if (message.delays != null && message.delays.length)
                     for (let i = 0; i < message.delays.length; ++i)
                         $root.cache.v1.NodeDelays.encode(message.delays[i], writer.uint32(482).fork(), _depth + 1).ldelim();
@@ -742,6 +747,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.awaitedNodes && message.awaitedNodes.length))
                                 message.awaitedNodes = [];
                             message.awaitedNodes.push($root.cache.v1.AwaitedNode.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 53: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.standbyNotices && message.standbyNotices.length))
+                                message.standbyNotices = [];
+                            message.standbyNotices.push(reader.stringVerify());
                             continue;
                         }
                     }

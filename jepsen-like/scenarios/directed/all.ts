@@ -4,6 +4,7 @@
 import { ageScenarios } from "./cluster/age.js";
 import { configScenarios } from "./cluster/config-scenarios.js";
 import { duplicateIdScenarios } from "./cluster/duplicate-node-id.js";
+import { firstPlacementScenarios } from "./cluster/first-placement.js";
 import { lastingFaultScenarios } from "./cluster/lasting-faults.js";
 import { limitScenarios } from "./cluster/limits.js";
 import { migrationScenarios } from "./cluster/migrations.js";
@@ -15,6 +16,7 @@ import type { Directed } from "./directed.js";
 import { cutLinkScenarios } from "./failover/cut-links.js";
 import { failoverScenarios } from "./failover/failover-takeover.js";
 import { handOverScenarios } from "./failover/hand-over-release.js";
+import { handOverTargetScenarios } from "./failover/hand-over-targets.js";
 import { outageScenarios } from "./failover/outages.js";
 import { standbyNoteScenarios } from "./failover/standby-notes.js";
 import { standbyRoleScenarios } from "./failover/standby-roles.js";
@@ -91,6 +93,7 @@ export const directedScenarios: readonly Directed[] = [
   ...replicaScenarios,
   ...failoverScenarios,
   ...handOverScenarios,
+  ...handOverTargetScenarios,
   ...moveScenarios,
   ...primaryBalanceScenarios,
   ...newcomerScenarios,
@@ -116,6 +119,7 @@ export const directedScenarios: readonly Directed[] = [
   ...movedNodeScenarios,
   ...duplicateIdScenarios,
   ...bootstrapScenarios,
+  ...firstPlacementScenarios,
   ...automaticVoterScenarios,
   ...tagScenarios,
   ...tagSkipScenarios,

@@ -20,7 +20,25 @@ export const stalls = {
     const links = linksBetween([primary], [backup]);
     return degradeLinks(context, links, `${primary.id} ${backup.id}`, { delayMs: 5, dropChance });
   },
+  rackPause: (context, primary, backup) => {
+    const paused = backupsBeside(context, primary, backup).flatMap(
+      (one) => pause(context, one) ?? [],
+    );
+    if (paused.length === 0) return undefined;
+    const undo = (): void => {
+      for (const fault of paused) fault.undo();
+    };
+    return { whom: paused.map(({ whom }) => whom).join(), undo };
+  },
 } as const satisfies Record<string, Stall>;
+
+/** All backups of a shard that has this primary and this backup. */
+function backupsBeside({ cluster }: FaultContext, primary: SimNode, backup: SimNode): SimNode[] {
+  const shard = cluster.control.newest.shards.find(
+    (one) => one.primary?.node === primary.id && one.inSync.some(({ node }) => node === backup.id),
+  );
+  return (shard?.backups ?? []).flatMap(({ node }) => cluster.nodes.get(node) ?? []);
+}
 
 /** The stall lasts for the fault's duration, and ends at about the time of the crash. */
 export function crashAfter(context: FaultContext, stall: Stall): Injected {

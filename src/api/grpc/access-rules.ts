@@ -153,8 +153,11 @@ const policy: AccessRule = {
 };
 
 const admin: Readonly<Record<string, AccessRule>> = {
-  // Warnings name namespaces and tokens.
-  GetStatus: { ...cluster("see"), filter: (status: object) => ({ ...status, warnings: [] }) },
+  // Warnings and notices name namespaces and tokens.
+  GetStatus: {
+    ...cluster("see"),
+    filter: (status: object) => ({ ...status, warnings: [], standbyNotices: [] }),
+  },
   ListNodes: cluster("see"),
   ListShards: cluster("see"),
   ListRegions: cluster("see"),

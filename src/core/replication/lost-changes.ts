@@ -5,8 +5,10 @@
 import { toHex } from "../../base/bytes.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
+import { isUnevictable } from "../../model/namespace-config.js";
 import { noSequence } from "../../model/sequence.js";
 import { type Shard, standbyPromotionOf } from "../../model/shard-map.js";
+import { hasHashTag } from "../../model/slot.js";
 import { type LineagePoint, lastCommon } from "./lineage.js";
 import type { LostChanges } from "./message.js";
 import type { ReplicaData } from "./replica-data.js";
@@ -69,14 +71,23 @@ export function neededInvalidations(
   data: ReplicaData,
   message: LostChanges,
 ): readonly DataRecord[] {
-  // Beyond a standby's notes, only asynchronous sets were acknowledged. A long list of them names
-  // whole namespaces, which would discard what the standby has saved.
-  // ⚑ returning-primary-flushes-nothing
-  const isKeysOnly = standbyPromotionOf(shard) !== undefined;
+  const isAfterStandby = standbyPromotionOf(shard) !== undefined;
   return message.records.filter(
     (record) =>
-      (!isKeysOnly || record.kind === "delete") && needsInvalidation(record, message, data),
+      (!isAfterStandby || appliesToStandby(record, data)) &&
+      needsInvalidation(record, message, data),
   );
+}
+
+/** Beyond a standby's notes, only asynchronous sets were acknowledged, and those may be lost. */
+function appliesToStandby(record: DataRecord, { store }: ReplicaData): boolean {
+  // A long list of changes names whole namespaces, which would discard what the standby has saved.
+  // ⚑ returning-primary-flushes-nothing
+  if (record.kind !== "delete") return false;
+  const config = store.configOf(record.namespace)?.config;
+  // A queue that the standby kept is consistent, and has been in use since.
+  // ⚑ returning-primary-tears-no-queue
+  return !(config !== undefined && isUnevictable(config) && hasHashTag(record.key));
 }
 
 /**

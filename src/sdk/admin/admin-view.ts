@@ -109,6 +109,8 @@ export type ClusterStatus = VersionView & {
   readonly linkProblems?: readonly string[];
   /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
   readonly shardWaits?: readonly string[];
+  /** Which namespaces prevent standbys, and which splits wait for one to end; absent if none. */
+  readonly standbyNotices?: readonly string[];
   /** The absent nodes that are awaited, the rest of `return_wait`, and what waits for each. */
   readonly awaitedNodes?: readonly {
     readonly node: string;
@@ -338,6 +340,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     })),
     linkProblems: reply.linkProblems,
     ...(reply.shardWaits.length > 0 && { shardWaits: reply.shardWaits }),
+    ...(reply.standbyNotices?.length ? { standbyNotices: reply.standbyNotices } : {}),
     ...(reply.awaitedNodes.length > 0 && {
       awaitedNodes: reply.awaitedNodes.map(({ node, inMs, waits, hasNewStore }) => ({
         node: node ?? "",

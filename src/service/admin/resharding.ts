@@ -236,8 +236,9 @@ export class Resharding {
 /** The current step of an operation, in a few words. */
 export function stepOf(operation: OperationRecord, state: ControlState): string {
   if (operation.kind === "split" && operation.phase === "queued") {
-    const isPausing = splitSlotOf(state.inProgress, state.shards[operation.shard]) !== undefined;
-    return isPausing ? "releasing" : "waiting";
+    const shard = state.shards[operation.shard];
+    if (splitSlotOf(state.inProgress, shard) !== undefined) return "releasing";
+    return shard?.standby === undefined ? "waiting" : "waiting for a backup to catch up";
   }
   if (operation.kind === "merge" && operation.phase === "queued") {
     return mergeBlocker(state, operation) ?? "releasing";

@@ -17,6 +17,7 @@ import {
   setRequest,
   statusText,
 } from "../fixture/parts.js";
+import type { Stage } from "../fixture/stage.js";
 import { nearClient, warm } from "../invalidation/near-caches.js";
 import { StandbyStage, standbyKnobs } from "./standby-stage.js";
 
@@ -242,7 +243,7 @@ function inSyncValue(
 
 const sessions: Directed = {
   name: "standby-keeps-sessions",
-  rule: "§6.10 after the wait for unevictable items, a standby keeps all but locks and queues",
+  rule: "§6.10 after the wait for unevictable items, a standby keeps all but locks and changes",
   knobs: standbyKnobs(),
   script(stage) {
     const on = new StandbyStage(stage);
@@ -252,7 +253,6 @@ const sessions: Directed = {
     on.createNamespace(namespace, { eviction: "none", write_concern: "insync" });
     on.createNamespace("locks", { eviction: "none", write_concern: "insync", min_in_sync: "2" });
     for (const name of ["session", "ended"]) on.set(name, "old", { namespace });
-    on.run(setRequest(`{${on.key("queue")}}job`, "old", { namespace }));
     const lock = { kind: "lock", owner: "a", want: "take", ttlMs: 60_000, placeMs: 0 } as const;
     on.run(coordinationStep({ namespace: "locks", key: utf8(on.key("lock")) }, lock));
     on.stall();
@@ -269,6 +269,71 @@ const sessions: Directed = {
     const loss = stage.cluster.control.newest.losses.findLast(({ shard }) => shard === on.shard);
     stage.demand(loss?.standby?.items?.kept === 1, "I59", "more than the session is left");
     stage.demand(on.record.lockWait !== undefined, "I32", "the lost lock may be granted again");
+  },
+};
+
+/** The queues `busy` and `idle`, each of a job and its list, in two unevictable namespaces. */
+function withQueues(stage: Stage): StandbyStage {
+  const on = new StandbyStage(stage);
+  stage.changeSettings({ recoveryTimeoutMs: 1000 });
+  for (const namespace of ["jobs", "mail"]) {
+    on.createNamespace(namespace, { eviction: "none" });
+    for (const name of ["{busy}job", "{busy}list", "{idle}job", "{idle}list", "session"]) {
+      on.set(name, "old", { namespace });
+    }
+  }
+  return on;
+}
+
+const queues: Directed = {
+  name: "standby-keeps-unchanged-queues",
+  rule: "§6.10 keys with a hash tag are dropped only where their slot and namespace have changed",
+  knobs: standbyKnobs(),
+  script(stage) {
+    const on = withQueues(stage);
+    on.stall();
+    on.set("{busy}list", "new", { namespace: "jobs" });
+    on.delete("{idle}list");
+    on.crash();
+    for (const name of ["{busy}job", "{busy}list"]) on.requireDropped(name, "jobs");
+    for (const name of ["{idle}job", "{idle}list", "session"]) on.requireKept(name, "jobs");
+    for (const name of ["{busy}job", "{busy}list", "{idle}job"]) on.requireKept(name, "mail");
+  },
+};
+
+const taggedQueue: Directed = {
+  name: "standby-drops-queues-after-a-tag",
+  rule: "§6.10 a note without a key touches every slot of its namespace",
+  knobs: standbyKnobs(),
+  script(stage) {
+    const on = withQueues(stage);
+    on.set("{busy}list", "old", { namespace: "jobs", tags: ["red"] });
+    on.stall();
+    const { slots } = on.record;
+    on.run({ kind: "invalidate", namespace: "jobs", slots, tags: ["red"], wait: "IN_SYNC" });
+    on.crash();
+    for (const name of ["{busy}job", "{busy}list"]) on.requireDropped(name, "jobs");
+    on.requireKept("session", "jobs");
+    on.requireKept("{busy}job", "mail");
+  },
+};
+
+const queueAfterReturn: Directed = {
+  name: "standby-keeps-queues-whole",
+  rule: "§6.10 the writes that a returning primary names tear no queue",
+  knobs: standbyKnobs(),
+  script(stage) {
+    const on = withQueues(stage);
+    const others = stage.others(on.primary);
+    on.stall();
+    on.delete("any");
+    stage.cut([on.primary], others);
+    for (const name of ["{busy}list", "session"]) on.set(name, "lost", { namespace: "jobs" });
+    on.awaitSuccessor();
+    stage.reconnect([on.primary], others);
+    stage.eventually("a caught-up replica", () => isInSync(stage, on.shard, on.primary));
+    for (const name of ["{busy}job", "{busy}list"]) on.requireKept(name, "jobs");
+    on.requireDropped("session", "jobs");
   },
 };
 
@@ -369,6 +434,9 @@ export const standbyNoteScenarios: readonly Directed[] = [
     on.run(redisRequest("strict", [`EXPIRE ${on.key("value")} 900`]));
   }),
   sessions,
+  queues,
+  taggedQueue,
+  queueAfterReturn,
   longWait,
   subscribers,
   primaryReturns,

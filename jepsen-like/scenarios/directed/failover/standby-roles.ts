@@ -1,13 +1,16 @@
 // Scenarios for when a standby begins, ends and is promoted, and for failures of its keeper
 // (PROTOCOL §6.10).
 
+import { utf8 } from "../../../../src/base/bytes.js";
 import { namespaceSlotOf } from "../../../../src/model/one-slot.js";
 import { counterThresholds } from "../../../../src/model/sequence.js";
 import { congestedTimeoutMs } from "../../../../src/model/settings.js";
+import { standbyNotices } from "../../../../src/service/admin/standby-notices.js";
 import { drawAge } from "../../age-workload.js";
 import type { Directed } from "../directed.js";
 import {
   aboutShard,
+  awaitSuccessor,
   identityOf,
   isInSync,
   rolesOfShard,
@@ -15,7 +18,7 @@ import {
   setRequest,
   statusText,
 } from "../fixture/parts.js";
-import { StandbyStage, standbyKnobs } from "./standby-stage.js";
+import { StandbyStage, standbyKnobs, standbySettings } from "./standby-stage.js";
 
 const lateKeeper: Directed = {
   name: "standby-keeper-is-late",
@@ -53,19 +56,84 @@ const deadKeeper: Directed = {
 
 const split: Directed = {
   name: "standby-ends-with-its-epoch",
-  rule: "§6.10 a split ends the standby",
+  rule: "§6.10 a split whose handover has begun ends the standby",
   knobs: standbyKnobs(),
   script(stage) {
     const on = new StandbyStage(stage);
-    on.stall();
     const { epoch } = on.record;
+    const requests = stage.hold({
+      to: on.primary,
+      lease: ({ kind }) => kind === "release-request",
+    });
     stage.split(on.shard);
+    stage.until("the handover", () => on.record.pendingOp !== undefined);
+    on.stall();
+    stage.assume(on.record.standby !== undefined, "the shard has a standby");
+    requests.release();
     stage.until("the split", () => on.record.epoch > epoch);
     const halves = stage.cluster.control.newest.shards.filter(
       (one) => one.epoch === on.record.epoch,
     );
+    stage.assume(halves.length === 2, "the shard is split");
     const hasEnded = halves.every(({ standby }) => standby === undefined);
     stage.demand(hasEnded, "I59", "the keeper has no notes for the new shard");
+  },
+};
+
+const splitWaits: Directed = {
+  name: "standby-delays-a-split",
+  rule: "§6.10 a split waits while its shard has a standby",
+  knobs: standbyKnobs(),
+  script(stage) {
+    const on = new StandbyStage(stage);
+    const { control } = stage.cluster;
+    const count = control.newest.shards.length;
+    for (const name of ["same", "deleted"]) on.set(name);
+    on.stall();
+    stage.split(on.shard);
+    stage.runFor(1000);
+    on.delete("deleted");
+    const isShown = standbyNotices(control.newest).join().includes(`shard ${on.shard} waits`);
+    stage.demand(isShown, "I60", "status does not show that the split waits");
+    on.crash();
+    on.requireKept("same");
+    on.requireDropped("deleted");
+    stage.eventually("the split", () => control.newest.shards.length > count);
+  },
+};
+
+const twoBackups: Directed = {
+  name: "standby-of-two-backups",
+  rule: "§6.10 the other stalled backup does not keep the notes",
+  knobs: { ...standbyKnobs(), shards: 30, settings: { ...standbySettings, copies: 3 } },
+  script(stage) {
+    const leader = stage.leader();
+    const { primary, backups } = rolesOfShard(
+      stage,
+      stage.shardWhere(({ inSync }) => inSync.every(({ node }) => node !== leader.id)).id,
+    );
+    const values = stage.cluster.control.newest.shards
+      .filter((shard) => shard.primary?.node === primary.id)
+      .map(({ id }) => ({ id, value: stage.set(stage.keyIn(id)) }));
+    stage.runFor(200);
+    stage.cut([primary], backups);
+    const deletions = values.map(({ id }) => {
+      const request = {
+        kind: "delete",
+        namespace: "strict",
+        key: utf8(stage.keyIn(id, "any")),
+      } as const;
+      return send(stage, primary, { kind: "data", request, epoch: 0 }, 10_000);
+    });
+    stage.until("the deletes", () => deletions.every(({ response }) => response !== undefined));
+    stage.kill(primary);
+    for (const { id, value } of values) {
+      awaitSuccessor(stage, id, primary);
+      const { beginning } = stage.shard(id);
+      stage.demand(beginning === "kept", "I60", `shard ${id} restarts empty`);
+      const actual = stage.get(stage.keyIn(id), { at: [leader] });
+      stage.demand(actual === value, "I60", `shard ${id} has ${actual}, not ${value}`);
+    }
   },
 };
 
@@ -295,6 +363,8 @@ export const standbyRoleScenarios: readonly Directed[] = [
   lateKeeper,
   deadKeeper,
   split,
+  splitWaits,
+  twoBackups,
   abortedHandOver,
   epochNeverBegins,
   journaled,

@@ -24,10 +24,11 @@ import type { Stage } from "../fixture/stage.js";
 import type { Rule } from "../fixture/wire.js";
 
 /** No replica is rebuilt during a script, since that would end the standby. */
+export const standbySettings = { ...settingsForLease(1000), copies: 2, restoreAfterMs: 60_000 };
+
 export function standbyKnobs(replication?: ReplicationTuning): Partial<ClusterKnobs> {
-  const settings = { ...settingsForLease(1000), copies: 2, restoreAfterMs: 60_000 };
   const tuning = replication && { tuning: { ...fixedTuning, replication } };
-  return { nodes: 5, voters: 5, shards: 10, settings, ...tuning };
+  return { nodes: 5, voters: 5, shards: 10, settings: standbySettings, ...tuning };
 }
 
 export class StandbyStage {
@@ -43,7 +44,7 @@ export class StandbyStage {
     this.leader = stage.leader();
     const nodesOf = (shard: Shard): SimNode[] => {
       const backup = shard.backups[0] as Member;
-      const keeper = chooseKeeper(stage.cluster.control.newest.nodes, shard, backup);
+      const keeper = chooseKeeper(stage.cluster.control.newest.nodes, shard, backup, new Set());
       return [shard.primary, backup, keeper].map((one) => stage.node(Number(one?.node.slice(1))));
     };
     const shard = stage.shardWhere((one) => matches(one) && !nodesOf(one).includes(this.leader));
@@ -56,7 +57,10 @@ export class StandbyStage {
     return this.#stage.shard(this.shard);
   }
 
+  /** A key in the shard. Names such as `{queue}job` that have the same hash tag share a slot. */
   key(name: string): string {
+    const [, tag, rest] = /^\{(.+)\}(.*)$/.exec(name) ?? [];
+    if (tag !== undefined) return `{${this.key(tag)}}${rest}`;
     return this.#stage.keyIn(this.shard, name);
   }
 

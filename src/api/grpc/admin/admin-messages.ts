@@ -29,6 +29,7 @@ import type { VersionStatus } from "../../../service/admin/cluster-admin.js";
 import type { StateAge } from "../../../service/admin/control-reader.js";
 import { healthFacts } from "../../../service/admin/health-facts.js";
 import { isColdStart, removalWarnings } from "../../../service/admin/removal-loss.js";
+import { standbyNotices } from "../../../service/admin/standby-notices.js";
 import { timedLosses } from "../../../service/health/recorded-losses.js";
 import { nodeStateNumber, shardRecordMessage } from "../topology-messages.js";
 
@@ -89,6 +90,7 @@ export function statusMessage(
     disks: disks.map((disk) => ({ ...disk, setAside: [...disk.setAside] })),
     linkProblems: [...linkProblems],
     shardWaits: [...shardWaits],
+    standbyNotices: standbyNotices(state),
     awaitedNodes: awaitedNodes(state, status.voters, leader && status.reports.get(leader)),
     warnings: [...warnings],
     recovering: recoveringNamespaces(state),

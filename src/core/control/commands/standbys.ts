@@ -2,7 +2,7 @@
 // fallen out of sync but can still take over (PROTOCOL §6.10). See replication/standby/notes.ts for
 // the idea.
 
-import type { Epoch } from "../../../model/ids.js";
+import type { Epoch, NodeId } from "../../../model/ids.js";
 import {
   hasMember,
   type Member,
@@ -15,7 +15,12 @@ import type { ControlState } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { isStopped } from "../state/planned-stops.js";
 import { currentRecord, isEligible } from "../state/registry.js";
-import { canKeepNotes, chooseKeeper, mayHaveStandby } from "../state/standby-rules.js";
+import {
+  canKeepNotes,
+  chooseKeeper,
+  laggingNodes,
+  mayHaveStandby,
+} from "../state/standby-rules.js";
 import type { CommandResult, EndStandby, PromoteStandby, ReportPromotion } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, done, type Refusal, refused } from "./outcome.js";
@@ -23,15 +28,28 @@ import { backupsAfter, hasEpochsLeft, withNewEpoch } from "./shard-change.js";
 
 /** Names and ends standbys after any command, so that no command needs to know of them. */
 export function updateStandbys(draft: Draft, before: ControlState): void {
+  let lagging: ReadonlySet<NodeId> | undefined;
   for (const shard of draft.shards) {
     const earlier = before.shards[shard.id];
     if (earlier === shard && shard.standby === undefined) continue;
-    const standby = remainingStandby(draft, shard, before) ?? newStandby(draft, shard, earlier);
+    if (shard.standby && standbyEndCause(draft, shard, shard.standby, before) === undefined)
+      continue;
+    const member = newStandbyMember(draft, shard, earlier);
+    let standby: Standby | undefined;
+    if (member !== undefined) {
+      lagging ??= laggingNodes(draft);
+      const keeper = chooseKeeper(draft.nodes, shard, member, lagging);
+      standby = keeper && { member, keeper, since: draft.index };
+    }
     if (standby !== shard.standby) draft.putShard({ ...shard, standby });
   }
 }
 
-function newStandby(draft: Draft, shard: Shard, earlier: Shard | undefined): Standby | undefined {
+function newStandbyMember(
+  draft: Draft,
+  shard: Shard,
+  earlier: Shard | undefined,
+): Member | undefined {
   if (shard.inSync.length !== 1 || earlier === undefined || earlier.inSync.length < 2) {
     return undefined;
   }
@@ -41,25 +59,31 @@ function newStandby(draft: Draft, shard: Shard, earlier: Shard | undefined): Sta
   const member = left.find((one) => isEligible(draft.nodes, one)) ?? left[0];
   // ⚑ last-backup-stands-by
   if (member === undefined || !mayHaveStandby(draft, shard)) return undefined;
-  const keeper = chooseKeeper(draft.nodes, shard, member);
-  return keeper && { member, keeper, since: draft.index };
+  return member;
 }
 
-function remainingStandby(draft: Draft, shard: Shard, before: ControlState): Standby | undefined {
-  const { standby, primary } = shard;
-  if (standby === undefined || shard.inSync.length > 1) return undefined;
+/** Why a change of the state ends a standby; undefined if it does not. Only logs show the text. */
+export function standbyEndCause(
+  state: Pick<ControlState, "clusterVersion" | "settings" | "namespaces" | "nodes">,
+  shard: Shard,
+  standby: Standby,
+  before: ControlState,
+): string | undefined {
+  const { primary } = shard;
+  if (shard.inSync.length > 1) return "a backup is in sync";
   // ⚑ new-epoch-ends-standby
-  if (!continuesLog(shard, before.shards[shard.id])) return undefined;
-  if (!canStandBy(draft, shard, standby.member) || !mayHaveStandby(draft, shard)) return undefined;
-  const keeper = currentRecord(draft.nodes, standby.keeper);
-  if (keeper === undefined || keeper.state === "GONE") return undefined;
+  if (!continuesLog(shard, before.shards[shard.id])) return "the shard has begun a new epoch";
+  if (!canStandBy(state, shard, standby.member)) return "its replica was stopped or dropped";
+  if (!mayHaveStandby(state, shard)) return "a namespace or a cluster setting prevents standbys";
+  const keeper = currentRecord(state.nodes, standby.keeper);
+  if (keeper === undefined || keeper.state === "GONE") return "the keeper restarted or was removed";
   // Without a primary, no write waits for the keeper, so even a fenced one may return in time.
-  if (primary === undefined || !isEligible(draft.nodes, primary)) return standby;
+  if (primary === undefined || !isEligible(state.nodes, primary)) return undefined;
   // The standby may have sealed the notes meanwhile.
   // ⚑ returned-primary-ends-standby
-  if (!isEligible(before.nodes, primary)) return undefined;
+  if (!isEligible(before.nodes, primary)) return "the primary has returned from its fence";
   // ⚑ fenced-keeper-ends-standby
-  return canKeepNotes(keeper) ? standby : undefined;
+  return canKeepNotes(keeper) ? undefined : "the keeper is fenced or stopping";
 }
 
 /**
@@ -75,8 +99,12 @@ function continuesLog(shard: Shard, earlier: Shard | undefined): boolean {
 }
 
 /** A process that is shutting down is about to lose its place in the shard anyway. */
-function canStandBy(draft: Draft, { backups }: Shard, member: Member): boolean {
-  const record = currentRecord(draft.nodes, member);
+function canStandBy(
+  { nodes }: Pick<ControlState, "nodes">,
+  { backups }: Shard,
+  member: Member,
+): boolean {
+  const record = currentRecord(nodes, member);
   return record !== undefined && !isStopped(record) && hasMember(backups, member);
 }
 

@@ -27,11 +27,10 @@ import {
 import type { LeaderView } from "./roster.js";
 import { type OutgoingTakeover, StandbyRequests } from "./standby-requests.js";
 
-/**
- * While no shard is served, how long to wait for more nodes after the latest registration. The
- * initial placement waits longer, since other nodes may still be starting.
- */
-const settleMs = { first: 5000 as Duration, restart: 1500 as Duration };
+/** While no shard is served, how long to wait for more nodes after the latest registration. */
+const settleMs: Duration = 1500;
+/** The first placement waits longer, since many nodes take longer to start than few. */
+const firstSettleMs = { perMissingNode: 5000 as Duration, max: 30_000 as Duration };
 
 /** How long to try promoting read replicas before falling back to a cold start. */
 const promotionMsMax: Duration = 5000;
@@ -149,13 +148,12 @@ export class ColdStarts {
   /** While no shard is being served, waits for expected nodes that may still be starting. */
   #isSettling({ state, roster, time }: LeaderView): boolean {
     const present = roster.live.filter(({ record }) => record.state === "ACTIVE").length;
-    if (present >= this.#expectedNodes) return false;
+    const missing = this.#expectedNodes - present;
+    if (missing <= 0) return false;
     const isFirst = state.shards.every((shard) => shard.epoch === 0);
-    if (
-      time.hasPassed(after(this.#lastRegisteredAt, isFirst ? settleMs.first : settleMs.restart))
-    ) {
-      return false;
-    }
+    // ⚑ first-placement-awaits-missing-nodes
+    const firstMs = Math.min(missing * firstSettleMs.perMissingNode, firstSettleMs.max);
+    if (time.hasPassed(after(this.#lastRegisteredAt, isFirst ? firstMs : settleMs))) return false;
     return !state.shards.some((shard) => roster.isServed(shard));
   }
 

@@ -68,7 +68,7 @@ export class Leadership {
   readonly #failovers: Failovers;
   readonly #coldStarts: ColdStarts;
   readonly #promotions: Promotions;
-  readonly #handOvers = new HandOvers();
+  readonly #handOvers: HandOvers;
   readonly #merging = new MergePlanner();
   readonly #probe: IndirectProbe;
   readonly #leaderChoice = new LeaderChoice();
@@ -101,6 +101,7 @@ export class Leadership {
     this.#serveTimes = new ServeTimes(state, electedAt);
     this.#failovers = new Failovers(term, this.grantor);
     this.#coldStarts = new ColdStarts(expectedNodes, electedAt);
+    this.#handOvers = new HandOvers(term);
     this.#promotions = new Promotions(term);
     this.#probe = new IndirectProbe(term);
     this.#followers = new FollowerPlan(term);
@@ -162,6 +163,7 @@ export class Leadership {
     const isAwaited =
       this.#failovers.onResponse(from, response) ||
       this.#promotions.onResponse(from, response) ||
+      this.#handOvers.targets.onResponse(from, response) ||
       this.#followers.onResponse(from, response);
     // ⚑ plan-follows-responses
     if (isAwaited) this.#replanning.invalidate();

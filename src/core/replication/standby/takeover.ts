@@ -3,15 +3,16 @@
 // unevictable namespaces. The replica is frozen meanwhile.
 
 import { emptyBytes } from "../../../base/bytes.js";
+import { getOrCreate } from "../../../base/maps.js";
 import type { Instant } from "../../../base/time.js";
 import { isLockInUse, mayBeCoordination } from "../../../model/coordination/coordinate.js";
 import type { DataRecord } from "../../../model/data-record.js";
-import type { NamespaceId, Sequence } from "../../../model/ids.js";
+import type { NamespaceId, Sequence, Slot } from "../../../model/ids.js";
 import { isUnevictable, type NamespaceConfig } from "../../../model/namespace-config.js";
 import { nextSequence, noSequence } from "../../../model/sequence.js";
 import type { PromotedItems } from "../../../model/shard-map.js";
 import { type KeyQuery, scanEnd } from "../../../model/shard-store.js";
-import { hasHashTag } from "../../../model/slot.js";
+import { hasHashTag, slotOf } from "../../../model/slot.js";
 import { recordOfCut } from "../../../model/stored-outcomes.js";
 import { lastCommon } from "../lineage.js";
 import type { ReplicaData } from "../replica-data.js";
@@ -30,7 +31,7 @@ export type TakeoverStage = "fetching" | "scanning" | "ready" | "impossible";
 
 export type NamespaceOfShard = { readonly id: NamespaceId; readonly config: NamespaceConfig };
 
-/** Beyond this many keys with a hash tag, their namespace is dropped whole, in one record. */
+/** Beyond this many keys to drop for their hash tag, one record drops their whole namespace. */
 const scannedKeysMax = 20_000;
 /** The counts of a larger shard are estimates, since the promotion must not stall its node. */
 const countedItemsMax = 4096;
@@ -57,6 +58,10 @@ export class Takeover {
   /** The namespaces that remain to be scanned, and the progress in the last one. */
   readonly #unscanned: NamespaceOfShard[];
   #scan: { cursor: number; records: DataRecord[] } = { cursor: 0, records: [] };
+  /** Where missed or diverged records have changed keys, by namespace. */
+  readonly #touchedSlots = new Map<NamespaceId, Set<Slot>>();
+  /** The namespaces with a note that names no key, and so may concern any slot. */
+  readonly #touchedWhole = new Set<NamespaceId>();
 
   /** @param isIntact false if a verification has found that the replica differs */
   constructor(
@@ -94,7 +99,8 @@ export class Takeover {
 
   /**
    * Examines a few items for locks and for keys with a hash tag, which includes all keys under
-   * `one_slot`. A queue spreads over several such keys, and half of it is worse than none.
+   * `one_slot`. A queue spreads over several such keys of one slot, and half of it is worse than
+   * none, so they are dropped together if anything in their slot has changed.
    */
   scan(now: Instant): void {
     const namespace = this.#unscanned.at(-1)?.id;
@@ -111,7 +117,11 @@ export class Takeover {
       if (value !== undefined && isLockInUse(value)) {
         // ⚑ promotion-drops-locks
         this.records.push({ kind: "delete", namespace, key });
-      } else if (hasHashTag(key) && records.length <= scannedKeysMax) {
+      } else if (
+        hasHashTag(key) &&
+        this.#isTouched(namespace, key) &&
+        records.length <= scannedKeysMax
+      ) {
         // ⚑ promotion-drops-queues
         records.push({ kind: "delete", namespace, key });
       }
@@ -163,7 +173,20 @@ export class Takeover {
     // The config of a namespace that the replica has missed rejects all earlier loads.
     if (this.#data.store.configOf(note.namespace) === undefined) return;
     this.isCostly ||= isOverflow(note);
-    this.records.push(recordOf(note));
+    const record = recordOf(note);
+    this.records.push(record);
+    if (record.kind === "delete") {
+      getOrCreate(this.#touchedSlots, note.namespace, () => new Set()).add(slotOf(record.key));
+    } else {
+      // ⚑ keyless-note-touches-all-slots
+      this.#touchedWhole.add(note.namespace);
+    }
+  }
+
+  #isTouched(namespace: NamespaceId, key: Uint8Array): boolean {
+    if (this.#touchedWhole.has(namespace)) return true;
+    // ⚑ promotion-keeps-untouched-slots
+    return this.#touchedSlots.get(namespace)?.has(slotOf(key)) === true;
   }
 }
 

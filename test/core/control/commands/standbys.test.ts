@@ -61,6 +61,18 @@ describe("a standby", () => {
     }
   });
 
+  it.each([
+    [introducedIn.responsiveKeepers - 1, "n3"],
+    [introducedIn.responsiveKeepers, "n4"],
+  ])("at version %i has %s as its keeper after n3 has fallen out of sync", (version, keeper) => {
+    const machine = served({ n3: {}, n4: {} }, version);
+    const items = [{ expect: machine.expectation(), join: [machine.member("n3")], drop: [] }];
+    machine.must({ kind: "change-copies", items });
+    machine.inSync(0, "n1", "n2", "n3");
+    machine.inSync(0, "n1", "n2");
+    expect(stalled(machine).shard().standby?.keeper.node).toBe(keeper);
+  });
+
   it.each(["n2", "n3"])("ends when %s restarts", (node) => {
     const machine = stalled();
     machine.register(node);

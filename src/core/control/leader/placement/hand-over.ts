@@ -1,10 +1,10 @@
 // Drives planned changes of primary (handovers) for moves and drains (PROTOCOL §7). The leader
-// repeats its request until the primary confirms that it has stopped serving (Release), then
-// proposes the new primary (Transfer). On a timeout it aborts.
+// waits for the target to respond, repeats its request until the primary confirms that it has
+// stopped serving (Release), then proposes the new primary (Transfer). On a timeout it aborts.
 
 import { appendTo } from "../../../../base/maps.js";
 import { after, type Duration, distantPast, type Instant } from "../../../../base/time.js";
-import type { NodeId, ShardId } from "../../../../model/ids.js";
+import type { NodeId, ShardId, Term } from "../../../../model/ids.js";
 import { limits } from "../../../../model/limits.js";
 import {
   expectationOf,
@@ -15,7 +15,7 @@ import {
   sameMember,
 } from "../../../../model/shard-map.js";
 import type { BeginHandOver, Split, Transfer } from "../../commands/command.js";
-import type { ReleasedShard, ReleaseRequest } from "../../lease/message.js";
+import type { PositionQuery, ReleasedShard, ReleaseRequest } from "../../lease/message.js";
 import type { NodeRecord } from "../../state/control-state.js";
 import {
   activeMerge,
@@ -31,6 +31,7 @@ import type { ProposalTracker } from "../proposals.js";
 import { Failback } from "../regions/failback.js";
 import type { LeaderView, RosterEntry } from "../roster.js";
 import { departureBatchSize } from "./departures.js";
+import { TargetChecks } from "./target-checks.js";
 
 /** A handover without a release after this time is aborted. */
 const handOverTimeoutMs: Duration = 3000;
@@ -68,6 +69,7 @@ type HandOverInput = {
  * without them. Safety rests on the Raft log and on the primary's release ({@link releaseOf}).
  */
 export class HandOvers {
+  readonly targets: TargetChecks;
   readonly #failback = new Failback();
   /**
    * When this leader first saw each handover, by operation ID. Invariant: it is never renewed. The
@@ -84,6 +86,10 @@ export class HandOvers {
   /** Nodes that are still handing shards over, as of the last planning pass. */
   #handingOver: ReadonlySet<NodeId> = new Set();
 
+  constructor(term: Term) {
+    this.targets = new TargetChecks(term);
+  }
+
   /**
    * Whether the node is still handing over shards. Its other shutdown work comes afterwards, since
    * only handovers make clients wait.
@@ -96,7 +102,7 @@ export class HandOvers {
   plan(
     cluster: LeaderView,
     proposals: ProposalTracker,
-  ): readonly { readonly to: NodeId; readonly message: ReleaseRequest }[] {
+  ): readonly { readonly to: NodeId; readonly message: ReleaseRequest | PositionQuery }[] {
     const actions: PlannedActions = {
       begin: new Map(),
       transfer: [],
@@ -135,10 +141,10 @@ export class HandOvers {
         .map(({ record }) => record.id),
     );
     propose(actions, proposals);
-    return [...actions.requests].map(([to, items]) => ({
-      to,
-      message: { kind: "release-request", items },
-    }));
+    const requests = Array.from(actions.requests, ([to, items]) => {
+      return { to, message: { kind: "release-request", items } as const };
+    });
+    return [...this.targets.takeQueries(), ...requests];
   }
 
   /** Returns whether the handover ends now, so that the next may begin in the same batch. */
@@ -162,7 +168,10 @@ export class HandOvers {
     const cannotSucceed = !inSync || time.hasPassed(after(since, timeoutMs));
     // Shards that pause for a merge continue together; see merging.ts.
     const isMerged = sameMember(to, shard.primary) && activeMerge(state.inProgress) !== undefined;
-    if (ready && released !== undefined && !isMerged) {
+    // The shard is served until its target has responded.
+    // ⚑ target-responds-first
+    const hasResponded = sameMember(to, shard.primary) || this.targets.confirm(operation, cluster);
+    if (ready && hasResponded && released !== undefined && !isMerged) {
       const { lastSequence } = released;
       // A primary releases a shard to itself in order to split it.
       if (sameMember(to, shard.primary)) actions.split.push({ expect, lastSequence });
@@ -174,6 +183,8 @@ export class HandOvers {
       this.#pausedUntil.set(shard.id, after(time.now, handOverPauseMs));
       return true;
     }
+    // ⚑ release-awaits-the-target
+    if (!hasResponded) return false;
     if (
       time.hasPassed(after(this.#requestedAt.get(id) ?? distantPast, state.settings.heartbeatMs))
     ) {
@@ -237,6 +248,7 @@ export class HandOvers {
       if (state.operations.get(id)?.phase === "releasing") continue;
       this.#firstSeen.delete(id);
       this.#requestedAt.delete(id);
+      this.targets.forget(id);
     }
     for (const [shard, until] of this.#pausedUntil) {
       if (time.now >= until) this.#pausedUntil.delete(shard);
@@ -250,6 +262,9 @@ function mayBeSplit(
   split: SplitOperation | undefined,
   move: MoveRecord | undefined,
 ): boolean {
+  // A split ends the standby, which is the shard's only other replica.
+  // ⚑ split-awaits-the-standby
+  if (shard.standby !== undefined) return false;
   return split !== undefined && move?.phase !== "moving" && shard.joining.length === 0;
 }
 
