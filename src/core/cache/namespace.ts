@@ -520,6 +520,7 @@ export class Namespace {
       return;
     }
     const { budget } = this;
+    budget.sampler?.recordEviction();
     const isLimited = this.config.maxItems > 0;
     const isOver = isLimited && budget.held.items > budget.itemsMax;
     const isShrunk = budget.weight < 100 && budget.held.bytes > budget.share.bytes;

@@ -87,6 +87,22 @@ describe("the hit ratio curve", () => {
     expect(node.curve()).toHaveLength(curveScales.length);
   });
 
+  it("is flat above a size that evicts nothing, even while it refills after a resize", () => {
+    const node = new PrimaryShards({ config: { eviction: "lru", maxBytes: 16_000 } });
+    const readAll = (): void => {
+      for (let at = 0; at < 3000; at++) {
+        node.getOrLoad(`k${at % 300}`, value);
+        node.wait(5);
+      }
+    };
+    readAll();
+    expect(node.curve().at(-1)).toBeGreaterThan(0.8);
+    node.configure({ maxBytes: 64_000 });
+    readAll();
+    expect(new Set(node.curve().slice(1)).size).toBe(1);
+    expect(node.curve()[1]).toBeLessThan(1);
+  });
+
   it("counts a repeated read once, and again after a resize", () => {
     const node = new PrimaryShards({ config: { maxBytes: 16_000 } });
     node.read("a");

@@ -8,7 +8,11 @@
 
 import type { ShardTime } from "../../../model/ids.js";
 import type { ResolvedNamespace } from "../../../model/shard-store.js";
-import { type CurveCounts, curveScales } from "../../../model/statistics/miss-curve.js";
+import {
+  type CurveCounts,
+  currentScaleIndex,
+  curveScales,
+} from "../../../model/statistics/miss-curve.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import type { ItemLayout } from "../item/item-layout.js";
@@ -60,6 +64,8 @@ class Period {
   /** The number of reads outside pauses, and how many of them were sampled. */
   observedReads = 0;
   sampledReads = 0;
+  /** Whether the real cache has evicted a live item. */
+  hasEvicted = false;
   readonly simulatedMisses = new Float64Array(curveScales.length);
 }
 
@@ -160,6 +166,11 @@ export class CurveSampler {
     for (const miniature of this.#miniatures) miniature.remove(hash);
   }
 
+  /** Records that the real cache has evicted a live item. */
+  recordEviction(): void {
+    this.#period.hasEvicted = true;
+  }
+
   /** Advances time by `ms`. */
   advance(ms: number): void {
     // Use hysteresis, so that a size near the threshold does not make the sampling rate oscillate.
@@ -182,6 +193,11 @@ export class CurveSampler {
         1,
         sum((one) => one.observedReads),
       );
+    // More memory cannot help a cache that evicts nothing. The larger miniatures may claim so,
+    // since they still have the keys that it evicted before it was enlarged.
+    const hasEvicted = this.#period.hasEvicted || this.#previousPeriod.hasEvicted;
+    const usefulScale = (scale: number) =>
+      hasEvicted ? scale : Math.min(scale, currentScaleIndex);
     return {
       maxBytes: this.#settings.config.maxBytes,
       observedMs: sum(({ ms }) => ms),
@@ -189,7 +205,7 @@ export class CurveSampler {
       misses: sum(({ misses }) => misses),
       sampledReads: sum(({ sampledReads }) => sampledReads),
       simulatedMisses: curveScales.map(
-        (_, scale) => readsPerWatched * sum((one) => one.simulatedMisses[scale]!),
+        (_, scale) => readsPerWatched * sum((one) => one.simulatedMisses[usefulScale(scale)]!),
       ),
     };
   }
