@@ -1,11 +1,13 @@
 // The `--key-file` option: reads keys from files or stdin, so that sensitive keys do not appear in
 // the process list or shell history.
 
+import { isUtf8 } from "node:buffer";
+import { decodeTextFile } from "../src/base/text-files.js";
 import { namedKey } from "../src/model/key-name.js";
 import type { Key } from "../src/sdk/index.js";
 import type { Context } from "./context.js";
 import { UsageError } from "./exit-code.js";
-import { readText } from "./saved-file.js";
+import { readDecoded } from "./saved-file.js";
 
 export type KeyFileFlag = { readonly keyFile?: boolean };
 
@@ -13,8 +15,8 @@ export type KeyFileFlag = { readonly keyFile?: boolean };
 export const keyFileHelp = "treat each <key> as a file containing the key; `-` reads stdin";
 
 /**
- * The keys that the arguments name, or with `--key-file` the contents of those files, without
- * trailing whitespace.
+ * The keys that the arguments name, or with `--key-file` the contents of those files: text without
+ * its trailing white space, and anything else byte for byte.
  */
 export async function readKeys(
   context: Context,
@@ -25,18 +27,35 @@ export async function readKeys(
   if (args.filter((arg) => arg === "-").length > 1) {
     throw new UsageError("only one key can be read from stdin (`-`)");
   }
-  return Promise.all(
-    args.map(async (path) => {
-      const key = withoutTrailingBlanks(await readText(context.terminal, path));
-      if (/[\r\n]/.test(key)) {
-        context.note(
-          `cachectl: ${path === "-" ? "stdin" : path} has several lines, which --key-file reads ` +
-            "as one key; for a list, use --keys-from of `invalidate` or `delete`",
-        );
-      }
-      return namedKey(key);
-    }),
+  return Promise.all(args.map((path) => readKey(context, path)));
+}
+
+async function readKey(context: Context, path: string): Promise<Key> {
+  const content = await readDecoded(context.terminal, path, (bytes) =>
+    isBinary(bytes) ? bytes : decodeTextFile(bytes),
   );
+  const source = path === "-" ? "stdin" : path;
+  if (typeof content !== "string") {
+    if (content.at(-1) === 0x0a) {
+      context.note(`cachectl: ${source} is binary, so its final line feed is part of the key`);
+    }
+    return content;
+  }
+  const key = withoutTrailingBlanks(content);
+  if (/[\r\n]/.test(key)) {
+    context.note(
+      `cachectl: ${source} has several lines, which --key-file reads ` +
+        "as one key; for a list, use --keys-from of `invalidate` or `delete`",
+    );
+  }
+  return namedKey(key);
+}
+
+/** UTF-16, as Windows PowerShell writes it, counts as text, so that it is refused. */
+function isBinary(bytes: Uint8Array): boolean {
+  const text = Buffer.from(bytes).toString("latin1");
+  if (/^\xff\xfe(?:..)+$|^(?:[ -~\r\n]\0){2,}$/s.test(text)) return false;
+  return !isUtf8(bytes) || /(?![\t\r\n])[^ -\xff]/.test(text);
 }
 
 /** Unlike `trimEnd`, this keeps U+00A0, which in a trace is the last byte of a letter like "à". */
