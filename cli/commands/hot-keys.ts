@@ -12,7 +12,6 @@ import type { RegisterVerb } from "../verb.js";
 
 /** The refresh interval of --watch. Nodes measure once a second. */
 const pollMs = 1000;
-const busiestRowsMax = 10;
 
 export function addHotKeys(program: Command, register: RegisterVerb): void {
   const hotKeys = program
@@ -68,7 +67,7 @@ function noHotKeysText(busiest: readonly HotKeyView[]): string {
     ...["BUSIEST KEYS", "NAMESPACE", "NODE"].map((head) => ({ head })),
     ...["NODE LOAD", "READS/S", "WRITES/S"].map((head) => ({ head, align: "right" }) as const),
   ];
-  const rows = busiest.slice(0, busiestRowsMax).map((one) => {
+  const rows = busiest.slice(0, limits.busiestKeysShown).map((one) => {
     const load = `${(100 * one.weight).toFixed(1)} %`;
     return [keyText(one.key), one.namespace, one.node, load, one.reads, one.writes];
   });

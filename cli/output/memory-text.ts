@@ -117,7 +117,7 @@ function largestText(namespaces: readonly NamespaceMemory[]): string {
       { head: "" },
     ],
     largest.map(({ namespace, item }) => [
-      keyText(item.key),
+      keyText(item.key, item.keyLength),
       namespace,
       sizeText(item.bytes),
       durationText(item.ageMs),

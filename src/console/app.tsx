@@ -3,18 +3,19 @@
 
 import { render } from "preact";
 import { useEffect, useReducer, useState } from "preact/hooks";
-import type { NamespaceView, Views } from "../api/console/view.js";
+import type { Views } from "../api/console/view.js";
 import { ActivityPage } from "./activity-page.js";
 import { ClientsPage } from "./clients-page.js";
 import { ClusterConnection, type ConnectionState } from "./cluster-connection.js";
 import { ClusterPage } from "./cluster-page.js";
-import { Confirm, type ConfirmPrompt, PolicyForm } from "./confirm.js";
-import { Banner, Health, Scope, SignIn } from "./health.js";
+import { Confirm, type ConfirmPrompt } from "./confirm.js";
+import { Banner, Health, Scope, SignIn, UnknownHealth } from "./health.js";
 import { HotKeysPage } from "./hot-keys-page.js";
 import { KeysPage } from "./keys-page.js";
 import { MemoryPage } from "./memory-page.js";
+import { PolicyForm } from "./policy-form.js";
 import { TrafficLog } from "./traffic-log.js";
-import { TrafficPage } from "./traffic-page.js";
+import { MissingTraffic, TrafficPage } from "./traffic-page.js";
 
 const pages = {
   cluster: "Cluster",
@@ -28,16 +29,22 @@ const pages = {
 type Page = keyof typeof pages;
 
 /** The state that the node has sent so far. */
-const views: { -readonly [Name in keyof Views]?: Views[Name] } = {};
-const traffic = new TrafficLog();
-let state: ConnectionState = { kind: "seeking", lost: "" };
+let views: { -readonly [Name in keyof Views]?: Views[Name] } = {};
+let traffic = new TrafficLog();
+let state: ConnectionState = { kind: "seeking", lost: "", hasTriedAll: false };
+/** Whether the cluster view is from the current connection. */
+let isCurrent = false;
+/** The release of the node that served this page. */
+let pageRelease: string | undefined;
 let draw = (): void => undefined;
 
 const connection = new ClusterConnection({
   onView: (name, view) => {
     views[name] = view as never;
+    pageRelease ??= views.welcome?.release;
     if (name === "traffic") traffic.take(view as Views["traffic"]);
     if (name === "cluster") {
+      isCurrent = true;
       const nodes = (view as Views["cluster"]).nodes.filter(({ url }) => url !== "");
       // Responsive nodes come first.
       nodes.sort((a, b) => Number(b.answers) - Number(a.answers));
@@ -47,6 +54,9 @@ const connection = new ClusterConnection({
   },
   onState: (next) => {
     state = next;
+    if (next.kind !== "live") isCurrent = false;
+    // The next user may have other roles.
+    if (next.kind === "sign-in") [views, traffic] = [{}, new TrafficLog()];
     draw();
   },
 });
@@ -62,7 +72,7 @@ function App() {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [page, setPage] = useState(currentPage);
   const [prompt, setPrompt] = useState<ConfirmPrompt>();
-  const [policy, setPolicy] = useState<NamespaceView>();
+  const [policy, setPolicy] = useState<string>();
   useEffect(() => {
     let isDue = false;
     // Views that arrive together are rendered together.
@@ -79,32 +89,20 @@ function App() {
     draw();
     return () => removeEventListener("hashchange", onHashChange);
   }, []);
-  const { welcome } = views;
+  const isDenied = state.kind === "sign-in" || state.kind === "refused";
+  useEffect(() => {
+    if (!isDenied) return;
+    setPrompt(undefined);
+    setPolicy(undefined);
+  }, [isDenied]);
+  const { welcome, cluster, namespaces } = views;
+  const edited = namespaces?.find(({ name, mayChange }) => name === policy && mayChange);
   const act = connection.act.bind(connection);
   return (
     <>
-      <header>
-        <a class="brand" href="#cluster">
-          <Logo /> Holdfast
-        </a>
-        <nav aria-label="Pages">
-          {(Object.keys(pages) as Page[]).map((one) => (
-            <a key={one} href={`#${one}`} aria-current={one === page ? "page" : undefined}>
-              {pages[one]}
-            </a>
-          ))}
-        </nav>
-        <span class="who">
-          {welcome && <span title={`release ${welcome.release}`}>{welcome.node}</span>}
-          {connection.hasToken && state.kind !== "sign-in" && (
-            <button type="button" onClick={() => connection.signOut()}>
-              {state.kind === "live" && welcome?.user ? `Sign ${welcome.user} out` : "Sign out"}
-            </button>
-          )}
-        </span>
-      </header>
-      <main>
-        <Banner state={state} />
+      <Header page={page} />
+      <main class={isCurrent ? "" : "stale"}>
+        <Banner state={state} nodes={cluster?.nodes ?? []} />
         {state.kind === "sign-in" ? (
           <SignIn
             why={connection.hasToken ? state.why : ""}
@@ -115,13 +113,39 @@ function App() {
         )}
       </main>
       {prompt && <Confirm {...{ prompt, act }} onClose={() => setPrompt(undefined)} />}
-      {policy && welcome && (
+      {edited && welcome && (
         <PolicyForm
-          {...{ namespace: policy, settings: welcome.settings, act }}
+          {...{ namespace: edited, settings: welcome.settings, act }}
           onClose={() => setPolicy(undefined)}
         />
       )}
     </>
+  );
+}
+
+function Header({ page }: { readonly page: Page }) {
+  const { welcome } = views;
+  return (
+    <header>
+      <a class="brand" href="#cluster">
+        <Logo /> Holdfast
+      </a>
+      <nav aria-label="Pages">
+        {(Object.keys(pages) as Page[]).map((one) => (
+          <a key={one} href={`#${one}`} aria-current={one === page ? "page" : undefined}>
+            {pages[one]}
+          </a>
+        ))}
+      </nav>
+      <span class="who">
+        {welcome && <span title={`release ${welcome.release}`}>{welcome.node}</span>}
+        {connection.hasToken && state.kind !== "sign-in" && (
+          <button type="button" onClick={() => connection.signOut()}>
+            {state.kind === "live" && welcome?.user ? `Sign ${welcome.user} out` : "Sign out"}
+          </button>
+        )}
+      </span>
+    </header>
   );
 }
 
@@ -132,18 +156,29 @@ function Content({
 }: {
   readonly page: Page;
   readonly onConfirm: (prompt: ConfirmPrompt) => void;
-  readonly onPolicy: (namespace: NamespaceView) => void;
+  readonly onPolicy: (namespace: string) => void;
 }) {
   const { welcome, cluster, shards = [], namespaces = [], operations = [] } = views;
   const { events = null, losses = [], hotKeys = [] } = views;
   if (cluster === undefined || welcome === undefined) {
     return state.kind === "refused" ? null : <p class="quiet">Loading…</p>;
   }
-  const { mayOperate, seesAll } = welcome;
+  const { mayOperate, seesAll, node, release } = welcome;
+  // During an upgrade, the page may fail over to a node whose queries have another format.
+  if (release !== pageRelease && ["keys", "memory", "clients"].includes(page)) {
+    const url = cluster.nodes.find(({ id }) => id === node)?.url;
+    return (
+      <p class="banner">
+        This page is from release {pageRelease}, but {node} runs {release}. Reload it, or{" "}
+        <a href={`${url}/#${page}`}>open the console of {node}</a>.
+      </p>
+    );
+  }
   return (
     <>
-      <Health cluster={cluster} shards={shards} />
+      {isCurrent ? <Health cluster={cluster} shards={shards} /> : <UnknownHealth />}
       {!seesAll && <Scope names={namespaces.map(({ name }) => name)} />}
+      {(page === "cluster" || page === "traffic") && <MissingTraffic traffic={traffic} />}
       {page === "cluster" && (
         <ClusterPage
           {...{ nodes: cluster.nodes, shards, operations, events, mayOperate, onConfirm }}
@@ -152,7 +187,9 @@ function Content({
         />
       )}
       {page === "traffic" && <TrafficPage {...{ namespaces, traffic, onPolicy }} />}
-      {page === "memory" && <MemoryPage {...{ query, onConfirm, mayOperate }} />}
+      {page === "memory" && (
+        <MemoryPage {...{ query, onConfirm, mayOperate, namespaces, traffic }} />
+      )}
       {page === "keys" && <KeysPage {...{ namespaces, shards, query, onConfirm }} />}
       {page === "clients" && <ClientsPage query={query} />}
       {page === "activity" && <ActivityPage {...{ operations, events, losses }} />}

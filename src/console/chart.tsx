@@ -9,6 +9,7 @@ const [width, height] = [300, 72];
 
 export type ChartProps = {
   readonly title: string;
+  readonly note?: string;
   readonly values: Values;
   /** A second line, drawn thinner. */
   readonly secondary?: { readonly name: string; readonly values: Values };
@@ -18,7 +19,7 @@ export type ChartProps = {
   readonly stepMs: number;
 };
 
-export function Chart({ title, values, secondary, text, max, stepMs }: ChartProps) {
+export function Chart({ title, note, values, secondary, text, max, stepMs }: ChartProps) {
   const [hovered, setHovered] = useState<number>();
   const present = [...values, ...(secondary?.values ?? [])].filter((one) => one !== null);
   const top = Math.max(max ?? 0, ...present) * 1.08 || 1;
@@ -59,6 +60,7 @@ export function Chart({ title, values, secondary, text, max, stepMs }: ChartProp
           {spanText(values, stepMs) === "hour" ? "an hour" : spanText(values, stepMs)} ago
         </span>
         {secondary && <span class="thin">thin line: {secondary.name}</span>}
+        {note && <span class="thin">{note}</span>}
         <span>{text(maximum)} max</span>
       </div>
     </figure>

@@ -4,7 +4,7 @@
 import type { Action, ActionResult, Views } from "../api/console/view.js";
 
 export type ConnectionState =
-  | { readonly kind: "seeking"; readonly lost: string }
+  | { readonly kind: "seeking"; readonly lost: string; readonly hasTriedAll: boolean }
   | { readonly kind: "live" }
   | { readonly kind: "sign-in"; readonly why: string }
   | { readonly kind: "refused"; readonly why: string };
@@ -35,7 +35,8 @@ export class ClusterConnection {
   /** The node's name, once reported. */
   #node = location.host;
   #fallbackUrls: readonly string[] = [];
-  #wake: () => void = () => undefined;
+  /** Aborted when the token changes, which ends the stream or the wait after a refusal. */
+  #session = new AbortController();
 
   constructor(listener: Listener) {
     this.#listener = listener;
@@ -48,12 +49,14 @@ export class ClusterConnection {
 
   signIn(token: string): void {
     sessionStorage.setItem(tokenKey, token.trim());
-    this.#wake();
+    this.#session.abort();
   }
 
+  /** Does not reload the page, since the node that served it may be down. */
   signOut(): void {
     sessionStorage.removeItem(tokenKey);
-    location.reload();
+    this.#session.abort();
+    this.#listener.onState({ kind: "sign-in", why: "" });
   }
 
   get hasToken(): boolean {
@@ -63,18 +66,25 @@ export class ClusterConnection {
   /** Streams from one node at a time, failing over for as long as the page is open. */
   async run(): Promise<void> {
     const tried = new Set<string>();
+    let hasTriedAll = false;
     for (;;) {
-      const refusal = await this.#readStream(() => tried.clear());
+      this.#session = new AbortController();
+      const { signal } = this.#session;
+      const onLive = (): void => {
+        tried.clear();
+        hasTriedAll = false;
+      };
+      const refusal = tokenRefusal() ?? (await this.#readStream(signal, onLive));
+      if (signal.aborted) continue;
       if (refusal !== undefined) {
         this.#listener.onState(refusal);
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
+        await new Promise((resolve) => signal.addEventListener("abort", resolve));
         continue;
       }
-      this.#listener.onState({ kind: "seeking", lost: this.#node });
       tried.add(this.#baseUrl);
       const next = ["", ...this.#fallbackUrls].find((base) => !tried.has(base));
+      hasTriedAll ||= next === undefined;
+      this.#listener.onState({ kind: "seeking", lost: this.#node, hasTriedAll });
       if (next === undefined) {
         tried.clear();
         await pause(retryMs);
@@ -135,8 +145,12 @@ export class ClusterConnection {
   }
 
   /** Reads a node's stream to its end. Returns the node's error, or undefined on a disconnect. */
-  async #readStream(onLive: () => void): Promise<ConnectionState | undefined> {
+  async #readStream(
+    session: AbortSignal,
+    onLive: () => void,
+  ): Promise<ConnectionState | undefined> {
     const abort = new AbortController();
+    session.addEventListener("abort", () => abort.abort());
     // Count ticks instead of reading the clock, so that a stalled page does not time out.
     let silentTicks = 0;
     const watchdog = setInterval(() => {
@@ -155,7 +169,7 @@ export class ClusterConnection {
       let text = "";
       for (;;) {
         const { done, value } = await reader.read();
-        if (done) return undefined;
+        if (done || session.aborted) return undefined;
         silentTicks = 0;
         const events = (text + value).split("\n\n");
         text = events.pop() ?? "";
@@ -181,6 +195,14 @@ export class ClusterConnection {
     }
     this.#listener.onView(name, view);
   }
+}
+
+/** `fetch` throws on such a header, which would look like a node that is down. */
+function tokenRefusal(): ConnectionState | undefined {
+  const [character] = /[^ -~]/u.exec(sessionStorage.getItem(tokenKey) ?? "") ?? [];
+  if (character === undefined) return undefined;
+  const why = `A token cannot contain the character ${character}. Paste it without quotes.`;
+  return { kind: "sign-in", why };
 }
 
 async function refusalOf(response: Response): Promise<ConnectionState | undefined> {

@@ -27,7 +27,8 @@ export function ClusterPage(props: ClusterPageProps) {
   const { nodes, shards, traffic, operations, events, mayOperate, onConfirm } = props;
   const [chosen, setChosen] = useState<NodeSelection>();
   const [hovered, setHovered] = useState<number>();
-  const [shard, setShard] = useState(0);
+  const [typed, setTyped] = useState("0");
+  const selected = /^\d+$/.test(typed) ? shards[Number(typed)] : undefined;
   const layout = nodes.map(({ id, region, zone }) => `${id} ${region} ${zone}`).join();
   // Node statistics change every second, but colours depend only on names and locations.
   // biome-ignore lint/correctness/useExhaustiveDependencies: `layout` is derived from the nodes
@@ -56,16 +57,14 @@ export function ClusterPage(props: ClusterPageProps) {
           <section class="card" aria-labelledby="shards">
             <h2 id="shards">Shards</h2>
             <Ring
-              {...{ shards, colourOf, chosen, shard: hovered }}
-              onShard={(one) => {
-                setHovered(one);
-                if (one !== undefined) setShard(one);
-              }}
+              {...{ shards, colourOf, chosen, hovered, selected }}
+              onHover={setHovered}
+              onSelect={(one) => setTyped(String(one))}
             />
             <p class="legend">Outer ring: primaries. Inner rings: backups.</p>
             <ShardDetail
-              {...{ shards, shard, silent, onShard: setShard }}
-              onFailOver={mayOperate ? (one) => onConfirm(failOver(one)) : undefined}
+              {...{ selected, typed, silent, count: shards.length, onInput: setTyped }}
+              onFailOver={mayOperate ? (one, to) => onConfirm(failOver(one, to)) : undefined}
             />
           </section>
           {isLarge && activity}
@@ -110,7 +109,8 @@ function Totals({ capacity, traffic }: Pick<ClusterPageProps, "capacity" | "traf
         {...{ stepMs }}
       />
       <Chart
-        title={`Memory used, of ${bytesText(capacity)}, excluding backups`}
+        title={`Memory used, of ${bytesText(capacity)}`}
+        note="without backups"
         values={bytes}
         text={(one) => bytesText(one ?? 0)}
         {...{ stepMs }}
@@ -119,8 +119,7 @@ function Totals({ capacity, traffic }: Pick<ClusterPageProps, "capacity" | "traf
   );
 }
 
-function failOver({ id, primary, copies }: ShardView): ConfirmPrompt {
-  const to = copies[0] ?? "";
+function failOver({ id, primary }: ShardView, to: string): ConfirmPrompt {
   return {
     title: `Fail over shard ${id}?`,
     text: `${to} replaces ${primary ?? "the missing node"} as primary. Requests pause briefly; no data is lost.`,

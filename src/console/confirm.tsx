@@ -1,15 +1,15 @@
-// The console's confirmation dialog and namespace settings form. Both submit an action and show any
-// error.
+// The console's confirmation dialog, which submits an action and shows any error.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Action, ActionResult, NamespaceView, SettingView } from "../api/console/view.js";
+import type { Action, ActionResult } from "../api/console/view.js";
+import { withCode } from "./texts.js";
 
 /** An action without its request id, which is generated for each confirmation. */
 type ActionRequest<T extends Action = Action> = T extends Action ? Omit<T, "requestId"> : never;
 
 export type ConfirmPrompt = {
-  readonly title: string;
+  readonly title: ComponentChildren;
   readonly text: string;
   readonly verb: string;
   readonly action: ActionRequest;
@@ -26,27 +26,38 @@ function withRequestId(request: ActionRequest): Action {
   return { ...request, requestId } as Action;
 }
 
-/** A modal dialog. */
-function Dialog({
+/** A modal dialog. It stays open while a request is in flight, which cannot be cancelled. */
+export function Dialog({
   title,
+  isBusy,
   onClose,
   children,
 }: {
-  readonly title: string;
+  readonly title: ComponentChildren;
+  readonly isBusy: boolean;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
+  const show = (): void => dialog.current?.showModal();
+  useEffect(show, []);
+  // Browsers ignore `preventDefault` when Escape is pressed twice.
   return (
-    <dialog ref={dialog} onClose={onClose} aria-labelledby="dialog-title">
-      <h2 id="dialog-title">{title}</h2>
+    <dialog
+      ref={dialog}
+      onCancel={(event) => isBusy && event.preventDefault()}
+      onClose={isBusy ? show : onClose}
+      aria-labelledby="dialog-title"
+    >
+      <h2 id="dialog-title">
+        <span>{title}</span>
+      </h2>
       {children}
     </dialog>
   );
 }
 
-function Buttons({
+export function Buttons({
   verb,
   isBusy,
   isIdle = false,
@@ -62,7 +73,7 @@ function Buttons({
 }) {
   return (
     <div class="buttons">
-      <button type="button" onClick={onClose}>
+      <button type="button" disabled={isBusy} onClick={onClose}>
         Cancel
       </button>
       <button type="button" class="go" disabled={isBusy || isIdle} onClick={onSubmit}>
@@ -73,8 +84,9 @@ function Buttons({
 }
 
 /** Runs one action at a time and exposes its error. */
-function useAction(act: SendAction) {
-  const [state, setState] = useState({ isBusy: false, error: "", isLoss: false });
+export function useAction(act: SendAction) {
+  const idle = { isBusy: false, error: "", isLoss: false };
+  const [state, setState] = useState(idle);
   const run = async (request: ActionRequest): Promise<boolean> => {
     setState({ isBusy: true, error: "", isLoss: false });
     const { error } = await act(withRequestId(request));
@@ -82,7 +94,7 @@ function useAction(act: SendAction) {
     setState({ isBusy: false, error: error?.message ?? "", isLoss });
     return error === undefined;
   };
-  return { ...state, run };
+  return { ...state, run, reset: () => setState(idle) };
 }
 
 export function Confirm({
@@ -101,109 +113,10 @@ export function Confirm({
     onDone?.();
   };
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} isBusy={isBusy} onClose={onClose}>
       <p>{text}</p>
-      {error !== "" && <p role="alert">{error}</p>}
+      {error !== "" && <p role="alert">{withCode(error)}</p>}
       <Buttons verb={verb} isBusy={isBusy} onClose={onClose} onSubmit={() => void submit()} />
     </Dialog>
-  );
-}
-
-/** Edits a namespace's settings in three stages: form, preview and submission. */
-export function PolicyForm({
-  namespace: { name, config, version },
-  settings,
-  act,
-  onClose,
-}: {
-  readonly namespace: NamespaceView;
-  readonly settings: readonly SettingView[];
-  readonly act: SendAction;
-  readonly onClose: () => void;
-}) {
-  // The initial values and version, so that a concurrent change is not silently overwritten.
-  const [base] = useState({ config, version });
-  const [edits, setEdits] = useState<Readonly<Record<string, string>>>({});
-  const [isValid, setIsValid] = useState(false);
-  const { isBusy, error, isLoss, run } = useAction(act);
-  // The review shows the loss, so that it is accepted for exactly these changes.
-  const isReviewing = isValid || isLoss;
-  const changes = Object.entries(edits).filter(([key, value]) => value !== base.config[key]);
-  const request = { kind: "set-policy", namespace: name, version: base.version } as const;
-  const verb = isReviewing ? "Apply" : "Review…";
-  const submit = async (): Promise<void> => {
-    if (isLoss) setIsValid(true);
-    const isDone = await run({
-      ...request,
-      acceptLoss: isLoss,
-      config: Object.fromEntries(changes),
-      isTrial: !isReviewing,
-    });
-    if (isDone && isReviewing) onClose();
-    else if (isDone) setIsValid(true);
-  };
-  return (
-    <Dialog
-      title={isReviewing ? `Apply these changes to ${name}?` : `Settings of ${name}`}
-      onClose={onClose}
-    >
-      {isReviewing ? (
-        <ul class="changes">
-          {changes.map(([key, value]) => (
-            <li key={key}>
-              <code>{key}</code>: {base.config[key]} → <b>{value}</b>
-            </li>
-          ))}
-        </ul>
-      ) : (
-        <div class="fields">
-          {settings.map((setting) => (
-            <SettingField
-              key={setting.name}
-              setting={setting}
-              value={edits[setting.name] ?? base.config[setting.name] ?? ""}
-              onInput={(value) => setEdits({ ...edits, [setting.name]: value })}
-            />
-          ))}
-        </div>
-      )}
-      {error !== "" && <p role="alert">{error}</p>}
-      <Buttons
-        verb={isLoss ? "Accept the loss" : verb}
-        isBusy={isBusy}
-        isIdle={changes.length === 0}
-        onClose={onClose}
-        onSubmit={() => void submit()}
-      />
-    </Dialog>
-  );
-}
-
-function SettingField({
-  setting: { name, help, words },
-  value,
-  onInput,
-}: {
-  readonly setting: SettingView;
-  readonly value: string;
-  readonly onInput: (value: string) => void;
-}) {
-  const id = `setting-${name}`;
-  return (
-    <div class="field">
-      <label for={id}>
-        <code>{name}</code>
-      </label>
-      {words.length > 0 ? (
-        <select id={id} value={value} onChange={(event) => onInput(event.currentTarget.value)}>
-          {words.map((word) => (
-            <option key={word}>{word}</option>
-          ))}
-        </select>
-      ) : (
-        <input id={id} value={value} onInput={(event) => onInput(event.currentTarget.value)} />
-      )}
-      <small>{help}</small>
-    </div>
   );
 }

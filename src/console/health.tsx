@@ -1,11 +1,13 @@
 // The components above every console page: cluster health, the connection banner and the sign-in
 // form.
 
-import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { ClusterView, ShardView } from "../api/console/view.js";
+import type { ClusterView, NodeView, ShardView } from "../api/console/view.js";
 import type { ConnectionState } from "./cluster-connection.js";
 import { plural } from "./format.js";
+import { withCode } from "./texts.js";
+
+const linksMax = 5;
 
 export function Health({
   cluster: { isWell, problems, copies, nodes },
@@ -30,9 +32,14 @@ export function Health({
   );
 }
 
-/** Renders text between backticks as code. */
-function withCode(text: string): ComponentChildren {
-  return text.split("`").map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>));
+/** Replaces {@link Health} while no node responds. */
+export function UnknownHealth() {
+  return (
+    <div class="health unknown" role="status">
+      <h1>State unknown</h1>
+      <p>This page has no current data from any node.</p>
+    </div>
+  );
 }
 
 /** Shows users with restricted access what the page omits. */
@@ -47,7 +54,13 @@ export function Scope({ names }: { readonly names: readonly string[] }) {
 }
 
 /** Shown only while the page has no connection. */
-export function Banner({ state }: { readonly state: ConnectionState }) {
+export function Banner({
+  state,
+  nodes,
+}: {
+  readonly state: ConnectionState;
+  readonly nodes: readonly NodeView[];
+}) {
   if (state.kind === "refused") {
     return (
       <div class="banner" role="alert">
@@ -56,9 +69,22 @@ export function Banner({ state }: { readonly state: ConnectionState }) {
     );
   }
   if (state.kind !== "seeking" || state.lost === "") return null;
+  // Scripts cannot tell a rejected certificate from a node that is down.
+  const others = nodes.filter(({ id, url }) => id !== state.lost && url.startsWith("https:"));
   return (
     <div class="banner" role="alert">
       <b>{state.lost} is not responding.</b> The data shown is stale. Trying other nodes…
+      {state.hasTriedAll && others.length > 0 && (
+        <p>
+          If they are running, this browser may not trust their certificates. Import{" "}
+          <code>ca.pem</code>, or open one of them:
+          {others.slice(0, linksMax).map(({ id, url }) => (
+            <a key={id} href={`${url}/${location.hash}`}>
+              {id}
+            </a>
+          ))}
+        </p>
+      )}
     </div>
   );
 }

@@ -12,6 +12,7 @@ import type { Query } from "./cluster-connection.js";
 import type { ConfirmPrompt } from "./confirm.js";
 import { bytesText, durationText, plural } from "./format.js";
 import { TextTable } from "./text-table.js";
+import { KeyName } from "./texts.js";
 
 type ItemDetailProps = {
   readonly namespace: NamespaceView;
@@ -43,12 +44,20 @@ export function ItemDetail(props: ItemDetailProps) {
   return (
     <section class="card" aria-label="Item">
       <h2>
-        <code>{entry.text}</code>
+        <KeyName text={entry.text} />
       </h2>
       {typeof item === "string" ? (
         <p class="quiet">{item}</p>
       ) : (
         <>
+          {item.name !== entry.text && (
+            <details>
+              <summary>Full key</summary>
+              <p class="value">
+                <KeyName text={item.name} />
+              </p>
+            </details>
+          )}
           <Metadata item={item} shard={shards[item.shard]} />
           <Value item={item} />
           {mayWrite && <Actions {...props} tags={item.tags} />}
@@ -75,8 +84,8 @@ function Metadata({
   const facts = {
     Type: item.type,
     Size: item.type === "string" ? bytesText(item.length) : plural(item.length, "element"),
-    TTL: item.ttlMs === null ? "no expiry" : durationText(item.ttlMs),
-    Tags: item.tags.join(", ") || "none",
+    TTL: item.ttlMs === null ? "no expiry" : <Countdown item={item} />,
+    Tags: item.tags.map(({ text }) => text).join(", ") || "none",
     Version: item.version,
     Shard: item.shard,
     Replicas: replicas.join(", "),
@@ -91,6 +100,20 @@ function Metadata({
       ))}
     </dl>
   );
+}
+
+/** The remaining TTL of the item as it was read. It may have been rewritten since. */
+function Countdown({ item }: { readonly item: ItemView }) {
+  const [passedMs, setPassedMs] = useState(0);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: each read starts over
+  useEffect(() => {
+    const readAt = Date.now();
+    setPassedMs(0);
+    const timer = setInterval(() => setPassedMs(Date.now() - readAt), 1000);
+    return () => clearInterval(timer);
+  }, [item]);
+  const leftMs = (item.ttlMs ?? 0) - passedMs;
+  return leftMs > 0 ? durationText(leftMs) : <span class="bad">expired</span>;
 }
 
 function Value({ item: { type, value, elements, length } }: { readonly item: ItemView }) {
@@ -110,11 +133,20 @@ function Actions({
   tags,
   onConfirm,
   onRemoved,
-}: ItemDetailProps & { readonly tags: readonly string[] }) {
-  const confirm = (kind: ItemAction["kind"], text: string, tag?: string): void => {
+}: ItemDetailProps & Pick<ItemView, "tags">) {
+  const confirm = (
+    kind: ItemAction["kind"],
+    text: string,
+    tag?: ItemView["tags"][number],
+  ): void => {
     const verb = kind === "delete-key" ? "Delete" : "Invalidate";
-    const title = `${verb} ${tag === undefined ? entry.text : `tag ${tag}`}?`;
-    const action = { kind, namespace: name, target: tag ?? entry.id };
+    const title = (
+      <>
+        {verb} {tag && "tag "}
+        <KeyName text={(tag ?? entry).text} />?
+      </>
+    );
+    const action = { kind, namespace: name, target: tag?.tag ?? entry.id };
     onConfirm({ title, text, verb, action, onDone: onRemoved });
   };
   const removal = `The item is removed from ${name}`;
@@ -123,13 +155,13 @@ function Actions({
     <div class="buttons">
       {tags.map((tag) => (
         <button
-          key={tag}
+          key={tag.tag}
           type="button"
           onClick={() =>
             confirm("invalidate-tag", `All items with this tag are removed from ${name}.`, tag)
           }
         >
-          Invalidate tag {tag}…
+          Invalidate tag <KeyName text={tag.text} />…
         </button>
       ))}
       <button

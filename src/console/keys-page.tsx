@@ -1,4 +1,4 @@
-// The console's Keys page: searches a namespace by prefix, and shows the selected item.
+// The console's Keys page: searches a namespace by prefix or pattern, and shows the selected item.
 
 import { useEffect, useState } from "preact/hooks";
 import type { KeysView, KeyView, NamespaceView, ShardView } from "../api/console/view.js";
@@ -6,6 +6,7 @@ import type { Query } from "./cluster-connection.js";
 import type { ConfirmPrompt } from "./confirm.js";
 import { plural } from "./format.js";
 import { ItemDetail } from "./item-detail.js";
+import { KeyName } from "./texts.js";
 
 type KeysPageProps = {
   readonly namespaces: readonly NamespaceView[];
@@ -15,10 +16,17 @@ type KeysPageProps = {
 };
 
 /** The page to fetch, and the keys of the pages before it. */
-type Search = KeysView & { readonly prefix: string };
+type Search = KeysView & { readonly text: string };
+
+/** Keeps the chosen namespace across reloads. */
+const namespaceKey = "holdfast-namespace";
 
 export function KeysPage({ namespaces, ...props }: KeysPageProps) {
-  const [name, setName] = useState("default");
+  const [name, setName] = useState(() => sessionStorage.getItem(namespaceKey) ?? "default");
+  const choose = (chosen: string): void => {
+    sessionStorage.setItem(namespaceKey, chosen);
+    setName(chosen);
+  };
   const readable = namespaces.filter(({ mayRead }) => mayRead);
   const namespace = readable.find((one) => one.name === name) ?? readable[0];
   if (namespace === undefined) return <p class="quiet">Browsing keys requires the reader role.</p>;
@@ -26,7 +34,7 @@ export function KeysPage({ namespaces, ...props }: KeysPageProps) {
     <>
       <label>
         Namespace{" "}
-        <select value={namespace.name} onChange={(event) => setName(event.currentTarget.value)}>
+        <select value={namespace.name} onChange={(event) => choose(event.currentTarget.value)}>
           {readable.map((one) => (
             <option key={one.name}>{one.name}</option>
           ))}
@@ -39,13 +47,13 @@ export function KeysPage({ namespaces, ...props }: KeysPageProps) {
 
 function Browser(props: Omit<KeysPageProps, "namespaces"> & { readonly namespace: NamespaceView }) {
   const [typed, setTyped] = useState("");
-  const [search, setSearch] = useState<Search>({ prefix: "", cursor: 0, keys: [] });
+  const [search, setSearch] = useState<Search>({ text: "", cursor: "", keys: [] });
   const [selected, setSelected] = useState<KeyView>();
   const result = useKeys(props.query, props.namespace.name, search);
   const { keys } = typeof result === "object" ? result : search;
-  const restart = (prefix: string): void => {
+  const restart = (text: string): void => {
     setSelected(undefined);
-    setSearch({ prefix, cursor: 0, keys: [] });
+    setSearch({ text, cursor: "", keys: [] });
   };
   const onKeyDown = ({ key }: KeyboardEvent) => key === "Enter" && restart(typed);
   return (
@@ -55,8 +63,8 @@ function Browser(props: Omit<KeysPageProps, "namespaces"> & { readonly namespace
         <div class="key-search">
           <input
             type="search"
-            aria-label="Key prefix"
-            placeholder="Key prefix"
+            aria-label="Key, prefix or pattern"
+            placeholder="Key, prefix or pattern"
             value={typed}
             onInput={(event) => setTyped(event.currentTarget.value)}
             onKeyDown={onKeyDown}
@@ -73,14 +81,14 @@ function Browser(props: Omit<KeysPageProps, "namespaces"> & { readonly namespace
                 aria-pressed={one.id === selected?.id}
                 onClick={() => setSelected({ ...one })}
               >
-                <code>{one.text}</code> <small>{one.type}</small>
+                <KeyName text={one.text} /> <small>{one.type}</small>
               </button>
             </li>
           ))}
         </ul>
         <p class="quiet" role="status">
           {typeof result === "object" ? plural(keys.length, "key") : (result ?? "Searching…")}
-          {typeof result === "object" && result.cursor !== 0 && (
+          {typeof result === "object" && result.cursor !== "" && (
             <>
               {" "}
               so far{" "}
@@ -90,28 +98,16 @@ function Browser(props: Omit<KeysPageProps, "namespaces"> & { readonly namespace
             </>
           )}
         </p>
-        {typeof result === "object" && keys.length === 0 && <PatternHint prefix={search.prefix} />}
       </section>
       {selected && (
         <ItemDetail
           key={selected.id}
           {...props}
           entry={selected}
-          onRemoved={() => restart(search.prefix)}
+          onRemoved={() => restart(search.text)}
         />
       )}
     </div>
-  );
-}
-
-function PatternHint({ prefix }: { readonly prefix: string }) {
-  const at = prefix.search(/[*?]/);
-  if (at < 0) return null;
-  return (
-    <p class="quiet">
-      The search takes a prefix, not a pattern. Try{" "}
-      {at === 0 ? "an empty search" : <code>{prefix.slice(0, at)}</code>}.
-    </p>
   );
 }
 
@@ -121,7 +117,7 @@ function useKeys(query: Query, namespace: string, search: Search): KeysView | st
   useEffect(() => {
     let isActive = true;
     setResult(undefined);
-    const params = { namespace, prefix: search.prefix, cursor: String(search.cursor) };
+    const params = { namespace, prefix: search.text, cursor: search.cursor };
     void query<KeysView>("keys", params).then((page) => {
       if (isActive) setResult(typeof page === "string" ? page : mergeKeys(search.keys, page));
     });
@@ -136,6 +132,8 @@ const collator = new Intl.Collator(undefined, { numeric: true });
 
 /** A scan has no order, and may repeat keys during resharding. */
 function mergeKeys(earlier: readonly KeyView[], { keys, cursor }: KeysView): KeysView {
-  const byId = new Map([...earlier, ...keys].map((one) => [one.id, one]));
-  return { keys: [...byId.values()].sort((a, b) => collator.compare(a.text, b.text)), cursor };
+  const byId = new Map([...keys, ...earlier].map((one) => [one.id, one]));
+  const order = (a: KeyView, b: KeyView): number =>
+    Number(b.isExact) - Number(a.isExact) || collator.compare(a.text, b.text);
+  return { keys: [...byId.values()].sort(order), cursor };
 }

@@ -2,34 +2,45 @@
 // sizes. Nodes sample their items only while this page is open.
 
 import { useCallback, useState } from "preact/hooks";
-import type { GroupView, MemoryView, NamespaceMemoryView } from "../api/console/view.js";
+import type {
+  GroupView,
+  MemoryView,
+  NamespaceMemoryView,
+  NamespaceView,
+} from "../api/console/view.js";
 import type { Query } from "./cluster-connection.js";
 import type { ConfirmPrompt } from "./confirm.js";
 import { bytesText, countText, durationText, percentText, plural } from "./format.js";
 import { usePolled } from "./polled.js";
+import { KeyName } from "./texts.js";
+import type { TrafficLog } from "./traffic-log.js";
 
 const refreshMs = 15_000;
 /** The maximum rows shown. Other namespaces can be found with the name filter. */
 const namespacesMax = 12;
 
-export function MemoryPage({
-  query,
-  onConfirm,
-  mayOperate,
-}: {
+type MemoryPageProps = {
   readonly query: Query;
   readonly onConfirm: (prompt: ConfirmPrompt) => void;
   readonly mayOperate: boolean;
-}) {
+  readonly namespaces: readonly NamespaceView[];
+  readonly traffic: TrafficLog;
+};
+
+export function MemoryPage({ query, onConfirm, mayOperate, namespaces, traffic }: MemoryPageProps) {
+  const [moves, setMoves] = useState(0);
+  // The stream reports a new limit only after a second, and a move here must show at once.
+  const revision = [moves, ...namespaces.map(({ maxBytes }) => maxBytes)].join();
+  const onMoved = (): void => setMoves((count) => count + 1);
   const [chosen, setChosen] = useState<string>();
   const [prefix, setPrefix] = useState("");
   const [filter, setFilter] = useState("");
-  const all = useReport(query, "", "");
+  const all = useReport(query, "", "", revision);
   const listed = typeof all === "object" ? all.namespaces : [];
   const shown = listed.find(({ name }) => name === chosen) ?? listed[0];
   const needsDetail =
     shown !== undefined && (prefix !== "" || (!shown.contents && shown.items > 0));
-  const detailReport = useReport(query, needsDetail ? shown.name : undefined, prefix);
+  const detailReport = useReport(query, needsDetail ? shown.name : undefined, prefix, revision);
   if (typeof all !== "object") return <Waiting why={all} />;
   const matching = listed.filter(({ name }) => name.includes(filter));
   const detail = !needsDetail
@@ -51,7 +62,7 @@ export function MemoryPage({
           </p>
         )}
         {all.advice.map((advice) => (
-          <Advice key={advice.from} {...{ advice, onConfirm, mayOperate }} />
+          <Advice key={advice.from} {...{ advice, onConfirm, mayOperate, onMoved }} />
         ))}
         {listed.length > namespacesMax && (
           <input
@@ -63,7 +74,7 @@ export function MemoryPage({
             onInput={(event) => setFilter(event.currentTarget.value)}
           />
         )}
-        <Namespaces namespaces={matching.slice(0, namespacesMax)} {...{ shown, choose }} />
+        <Namespaces namespaces={matching.slice(0, namespacesMax)} {...{ shown, choose, traffic }} />
         {matching.length > namespacesMax && (
           <p class="quiet">{plural(matching.length - namespacesMax, "smaller namespace")}.</p>
         )}
@@ -72,16 +83,7 @@ export function MemoryPage({
         <section class="card" aria-labelledby="contents">
           <h2 id="contents">{shown.name}</h2>
           <Curve namespace={shown} />
-          <h3>Memory breakdown</h3>
-          <input
-            class="search"
-            type="search"
-            placeholder="Filter by key prefix…"
-            aria-label="Filter by key prefix"
-            key={shown.name}
-            defaultValue={prefix}
-            onChange={(event) => setPrefix(event.currentTarget.value)}
-          />
+          <PrefixFilter key={shown.name} prefix={prefix} onPrefix={setPrefix} />
           {detail ? <Contents namespace={detail} /> : <Waiting why={detailReport} />}
         </section>
       )}
@@ -89,16 +91,40 @@ export function MemoryPage({
   );
 }
 
-/** The latest result of a polled query; undefined until there is one. */
+function PrefixFilter(props: {
+  readonly prefix: string;
+  readonly onPrefix: (prefix: string) => void;
+}) {
+  return (
+    <>
+      <h3>Memory breakdown</h3>
+      <input
+        class="search"
+        type="search"
+        placeholder="Filter by key prefix…"
+        aria-label="Filter by key prefix"
+        defaultValue={props.prefix}
+        onChange={(event) => props.onPrefix(event.currentTarget.value)}
+      />
+    </>
+  );
+}
+
+/**
+ * The latest result of a polled query; undefined until there is one.
+ * @param revision a new value discards the result
+ */
 function useReport(
   query: Query,
   namespace: string | undefined,
   prefix: string,
+  revision: string,
 ): MemoryView | string | undefined {
+  // biome-ignore lint/correctness/useExhaustiveDependencies: see `revision`
   const load = useCallback(
     async () =>
       namespace === undefined ? undefined : query<MemoryView>("memory", { namespace, prefix }),
-    [query, namespace, prefix],
+    [query, namespace, prefix, revision],
   );
   return usePolled(load, refreshMs);
 }
@@ -108,17 +134,21 @@ function Waiting({ why }: { readonly why: MemoryView | string | undefined }) {
 }
 
 function Advice({
-  advice: { from, to, bytes, savedPart },
+  advice: { from, to, bytes, savedPart, limits },
+  onMoved,
   onConfirm,
   mayOperate,
 }: {
   readonly advice: MemoryView["advice"][number];
+  readonly onMoved: () => void;
   readonly onConfirm: (prompt: ConfirmPrompt) => void;
   readonly mayOperate: boolean;
 }) {
   const title = `Move ${bytesText(bytes)} from ${from} to ${to}`;
-  const text = `${from} evicts items to fit its new limit, and ${to} grows as items are loaded.`;
-  const action = { kind: "move-memory", from, to, bytes } as const;
+  const text =
+    `${from} gives up this part of its ${bytesText(limits.from)}, and evicts items to fit. ` +
+    `${to} grows from ${bytesText(limits.to)} to ${bytesText(limits.to + bytes)}.`;
+  const action = { kind: "move-memory", from, to, bytes, limits } as const;
   return (
     <p class="advice">
       <span>
@@ -127,7 +157,9 @@ function Advice({
       {mayOperate && (
         <button
           type="button"
-          onClick={() => onConfirm({ title: `${title}?`, text, verb: "Move", action })}
+          onClick={() =>
+            onConfirm({ title: `${title}?`, text, verb: "Move", action, onDone: onMoved })
+          }
         >
           Move…
         </button>
@@ -140,7 +172,10 @@ function Namespaces({
   namespaces,
   shown,
   choose,
+  traffic,
 }: {
+  /** Has the measured hit ratio of a namespace that has no curve. */
+  readonly traffic: TrafficLog;
   readonly namespaces: readonly NamespaceMemoryView[];
   readonly shown: NamespaceMemoryView | undefined;
   readonly choose: (name: string) => void;
@@ -176,7 +211,10 @@ function Namespaces({
               </td>
               <Figure name="Items" text={countText(items)} />
               <Figure name="Never read" text={percentText(contents?.live.unreadPart ?? null)} />
-              <Figure name="Hit ratio" text={ratioText(curve[1]?.hitRatio)} />
+              <Figure
+                name="Hit ratio"
+                text={ratioText(curve[1]?.hitRatio ?? traffic.hitRatioOf(name))}
+              />
               <Figure name="At 2× memory" text={ratioText(curve[3]?.hitRatio)} />
             </tr>
           ))}
@@ -238,7 +276,7 @@ function Contents({ namespace: { contents } }: { readonly namespace: NamespaceMe
               {largest.map(({ key, bytes, ageMs, ttlMs, unread }) => (
                 <tr key={key}>
                   <td>
-                    <code>{key}</code>
+                    <KeyName text={key} />
                   </td>
                   <td>{bytesText(bytes)}</td>
                   <Figure name="Age" text={durationText(ageMs)} />
@@ -279,7 +317,7 @@ function Groups({
         <tbody>
           {groups.map(({ name, bytes, items, unreadPart, lastingPart }) => (
             <tr key={name}>
-              <td>{head === "Written" ? name : <code>{name}</code>}</td>
+              <td>{head === "Written" ? name : <KeyName text={name} />}</td>
               <td>
                 <meter min={0} max={all.bytes} value={bytes} />
                 {bytesText(bytes)}

@@ -28,13 +28,16 @@ type RingProps = {
   readonly colourOf: ColourOf;
   /** Shards of other nodes are dimmed. */
   readonly chosen: NodeSelection | undefined;
-  readonly shard: number | undefined;
-  readonly onShard: (shard: number | undefined) => void;
+  readonly hovered: number | undefined;
+  readonly selected: ShardView | undefined;
+  readonly onHover: (shard: number | undefined) => void;
+  readonly onSelect: (shard: number) => void;
 };
 
-export function Ring({ shards, colourOf, chosen, shard, onShard }: RingProps) {
+export function Ring(props: RingProps) {
+  const { shards, chosen } = props;
   const unavailable = shards.filter(({ serves }) => !serves).length;
-  const hovered = shard === undefined ? undefined : shards[shard];
+  const hovered = props.hovered === undefined ? undefined : shards[props.hovered];
   const primaries = chosen && shards.filter(({ primary }) => isSelected(chosen, primary));
   const [large, small] = hovered
     ? [`Shard ${hovered.id}`, `on ${hovered.primary ?? "no node"}`]
@@ -46,7 +49,7 @@ export function Ring({ shards, colourOf, chosen, shard, onShard }: RingProps) {
         ];
   return (
     <svg class="ring" viewBox="0 0 400 400" role="img" aria-label={`${large} ${small}`}>
-      <Arcs {...{ shards, colourOf, chosen, shard, onShard }} />
+      <Arcs {...props} />
       <text x={centre} y={centre + 4} class={hovered ? "large named" : "large"}>
         {large}
       </text>
@@ -84,37 +87,43 @@ function arcsOf(shards: readonly ShardView[], colourOf: ColourOf): readonly Shar
 }
 
 /** Memoized, since it renders thousands of shapes. */
-const Arcs = memo(({ shards, colourOf, chosen, shard, onShard }: RingProps) => {
-  const isThin = shards.length > singleShardsMax;
-  const gap = isThin ? 0 : 0.0035;
-  return (
-    <g class={isThin ? "thin" : ""} onPointerLeave={() => onShard(undefined)}>
-      {arcsOf(shards, colourOf).map(({ shard: view, at: begin }) => {
-        const { id, lo, hi, primary, copies, joining, serves } = view;
-        const from = (2 * Math.PI * begin) / slots;
-        const to = from + (2 * Math.PI * (hi + 1 - lo)) / slots - gap;
-        const all = [primary, ...copies, ...joining].slice(0, bands.length);
-        const isDimmed = chosen !== undefined && !all.some((one) => isSelected(chosen, one));
-        return (
-          <g
-            key={id}
-            class={`${isDimmed ? "dimmed" : ""} ${shard === id ? "chosen" : ""}`}
-            onPointerEnter={() => onShard(id)}
-          >
-            {all.map((one, at) => {
-              const [inner, outer] = bands[at] ?? bands[0];
-              const isJoining = at > copies.length;
-              const isDown = at === 0 && !serves;
-              const isOther = chosen !== undefined && !isSelected(chosen, one);
-              const kind = `${isDown ? "down" : `c${colourOf(one) ?? "x"}`} ${isJoining ? "joining" : ""} ${isOther ? "other" : ""}`;
-              return <path key={bands[at]?.[0]} class={kind} d={arc({ from, to, inner, outer })} />;
-            })}
-          </g>
-        );
-      })}
-    </g>
-  );
-});
+const Arcs = memo(
+  ({ shards, colourOf, chosen, hovered, selected, onHover, onSelect }: RingProps) => {
+    const isThin = shards.length > singleShardsMax;
+    const gap = isThin ? 0 : 0.0035;
+    return (
+      <g class={isThin ? "thin" : ""} onPointerLeave={() => onHover(undefined)}>
+        {arcsOf(shards, colourOf).map(({ shard: view, at: begin }) => {
+          const { id, lo, hi, primary, copies, joining, serves } = view;
+          const from = (2 * Math.PI * begin) / slots;
+          const to = from + (2 * Math.PI * (hi + 1 - lo)) / slots - gap;
+          const all = [primary, ...copies, ...joining].slice(0, bands.length);
+          const isDimmed = chosen !== undefined && !all.some((one) => isSelected(chosen, one));
+          return (
+            // biome-ignore lint/a11y/noStaticElementInteractions: see ShardDetail
+            <g
+              key={id}
+              class={`${isDimmed ? "dimmed" : ""} ${id === hovered || id === selected?.id ? "chosen" : ""}`}
+              onPointerEnter={() => onHover(id)}
+              onClick={() => onSelect(id)}
+            >
+              {all.map((one, at) => {
+                const [inner, outer] = bands[at] ?? bands[0];
+                const isJoining = at > copies.length;
+                const isDown = at === 0 && !serves;
+                const isOther = chosen !== undefined && !isSelected(chosen, one);
+                const kind = `${isDown ? "down" : `c${colourOf(one) ?? "x"}`} ${isJoining ? "joining" : ""} ${isOther ? "other" : ""}`;
+                return (
+                  <path key={bands[at]?.[0]} class={kind} d={arc({ from, to, inner, outer })} />
+                );
+              })}
+            </g>
+          );
+        })}
+      </g>
+    );
+  },
+);
 
 function arc({
   from,
@@ -135,20 +144,23 @@ function arc({
 
 /** A text alternative, with keyboard access to every shard. */
 export function ShardDetail({
-  shards,
-  shard,
+  count,
+  typed,
+  selected,
   silent,
-  onShard,
+  onInput,
   onFailOver,
 }: {
-  readonly shards: readonly ShardView[];
+  readonly count: number;
+  /** The text of the field, which need not name a shard. */
+  readonly typed: string;
+  readonly selected: ShardView | undefined;
   /** Unresponsive nodes. */
   readonly silent: ReadonlySet<string>;
-  readonly shard: number;
-  readonly onShard: (shard: number) => void;
-  readonly onFailOver: ((shard: ShardView) => void) | undefined;
+  readonly onInput: (typed: string) => void;
+  readonly onFailOver: ((shard: ShardView, to: string) => void) | undefined;
 }) {
-  const chosen = shards[shard];
+  const target = selected?.copies.find((node) => !silent.has(node));
   return (
     <div class="detail">
       <label>
@@ -156,20 +168,17 @@ export function ShardDetail({
         <input
           type="number"
           min={0}
-          max={shards.length - 1}
-          value={shard}
-          onInput={(event) => {
-            const value = event.currentTarget.valueAsNumber;
-            if (shards[value] !== undefined) onShard(value);
-          }}
+          max={count - 1}
+          value={typed}
+          onInput={(event) => onInput(event.currentTarget.value)}
         />
       </label>
-      {chosen && <span>{shardText(chosen, silent)}</span>}
-      {chosen && onFailOver && (
+      <span>{selected ? shardText(selected, silent) : `must be 0 to ${count - 1}`}</span>
+      {onFailOver && (
         <button
           type="button"
-          disabled={chosen.copies.length === 0}
-          onClick={() => onFailOver(chosen)}
+          disabled={target === undefined}
+          onClick={() => selected && target && onFailOver(selected, target)}
         >
           Fail over…
         </button>

@@ -1,8 +1,10 @@
-// A table of plain text. On a narrow screen, each row becomes a labelled block.
+// A table of text. On a narrow screen, each row becomes a labelled block.
+
+import type { ComponentChildren } from "preact";
 
 type TextTableProps = {
   readonly heads: readonly string[];
-  readonly rows: readonly (readonly string[])[];
+  readonly rows: readonly (readonly ComponentChildren[])[];
 };
 
 export function TextTable({ heads, rows }: TextTableProps) {

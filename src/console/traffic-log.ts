@@ -32,7 +32,7 @@ type Row = ReturnType<typeof namedFields>;
 
 export class TrafficLog {
   readonly #slots = new Map<number, ReadonlyMap<string, Row>>();
-  #last: Pick<TrafficView, "present" | "passedMs" | "slotMs"> = {
+  #last: Omit<TrafficView, "slots"> = {
     present: 0,
     passedMs: 0,
     slotMs: 20_000,
@@ -40,9 +40,25 @@ export class TrafficLog {
 
   take({ slots, ...last }: TrafficView): void {
     this.#last = last;
-    for (const { at, rows } of slots)
-      this.#slots.set(at, new Map(rows.map(namedFields).map((row) => [row.namespace, row])));
+    for (const { at, rows } of slots) {
+      const next = new Map(rows.map(namedFields).map((row) => [row.namespace, row]));
+      const [known, total] = [this.#slots.get(at)?.get(""), next.get("")];
+      // After a failover, the new node lacks the history of the one that failed.
+      if (!isMoreComplete(known, total, last.present - at)) this.#slots.set(at, next);
+    }
     for (const at of this.#slots.keys()) if (at <= last.present - slotsMax) this.#slots.delete(at);
+  }
+
+  get missingNodes(): readonly string[] {
+    return this.#last.missingNodes ?? [];
+  }
+
+  /** A namespace's hit ratio over all slots; undefined without reads. */
+  hitRatioOf(namespace: string): number | undefined {
+    const rows = [...this.#slots.values()].flatMap((slot) => slot.get(namespace) ?? []);
+    const hits = rows.reduce((sum, row) => sum + row.hits, 0);
+    const reads = rows.reduce((sum, row) => sum + row.misses, hits);
+    return reads === 0 ? undefined : hits / reads;
   }
 
   /** A namespace's series, oldest first. An empty name selects the total. */
@@ -77,6 +93,13 @@ export class TrafficLog {
       stepMs: slotMs,
     };
   }
+}
+
+/** @param age in slots. Memory may still shrink in the current slot and the one before it */
+function isMoreComplete(known: Row | undefined, next: Row | undefined, age: number): boolean {
+  if (known === undefined || next === undefined || age <= 0) return false;
+  if (known.requests !== next.requests) return known.requests > next.requests;
+  return age > 1 && known.bytes > next.bytes;
 }
 
 function lastFailure(rows: readonly (Row | undefined)[], slotMs: number): string {

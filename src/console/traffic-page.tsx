@@ -16,7 +16,7 @@ export function TrafficPage({
 }: {
   readonly namespaces: readonly NamespaceView[];
   readonly traffic: TrafficLog;
-  readonly onPolicy: (namespace: NamespaceView) => void;
+  readonly onPolicy: (namespace: string) => void;
 }) {
   const [filter, setFilter] = useState("");
   const matching = namespaces
@@ -45,6 +45,16 @@ export function TrafficPage({
   );
 }
 
+export function MissingTraffic({ traffic: { missingNodes } }: { readonly traffic: TrafficLog }) {
+  if (missingNodes.length === 0) return null;
+  return (
+    <p class="quiet">
+      Past figures may be partial: the history of {missingNodes.join(", ")} is unavailable after a
+      failure or restart.
+    </p>
+  );
+}
+
 function NamespaceCard({
   namespace,
   series,
@@ -52,7 +62,7 @@ function NamespaceCard({
 }: {
   readonly namespace: NamespaceView;
   readonly series: Series;
-  readonly onPolicy: (namespace: NamespaceView) => void;
+  readonly onPolicy: (namespace: string) => void;
 }) {
   const { name, config, maxBytes, mayChange } = namespace;
   const { rate, p50, p99, hitRatio, bytes, stepMs, items, failures, failedWhen } = series;
@@ -72,7 +82,7 @@ function NamespaceCard({
           )}
         </small>
         {mayChange && (
-          <button type="button" onClick={() => onPolicy(namespace)}>
+          <button type="button" onClick={() => onPolicy(name)}>
             Settings…
           </button>
         )}
@@ -99,7 +109,8 @@ function NamespaceCard({
           {...{ stepMs }}
         />
         <Chart
-          title={`Memory used (of ${bytesText(maxBytes)}), excluding backups`}
+          title={`Memory used, of ${bytesText(maxBytes)}`}
+          note="without backups"
           values={bytes}
           max={maxBytes / 1.08}
           text={(one) => bytesText(one ?? 0)}

@@ -25,6 +25,8 @@ export const limits = {
   hotKeysMax: 32,
   /** A key becomes hot at this percentage of its node's capacity, and cools at half of it. */
   hotKeyPct: 10,
+  /** The busiest keys that are listed if none is hot. */
+  busiestKeysShown: 10,
   /** Limits on the count and size of remote primaries' responses that a node caches briefly. */
   rememberedReadsMax: 256,
   rememberedReadBytesMax: 16 * mib,

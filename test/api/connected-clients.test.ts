@@ -33,7 +33,7 @@ it("ends CLIENT INFO with the last field of Redis 7.4, since strict clients know
   expect(await nodes.first.client().client("INFO")).toMatch(/ resp=\d lib-name=\S* lib-ver=\S*\n$/);
 });
 
-it("lists each connection with its agent and request count, until it closes", async () => {
+it("lists each client with its agent and request count, until it closes", async () => {
   const stock = new RawClient(nodes.first.endpoint);
   for (const key of ["a", "b", "c"]) await stock.call(methods.get, item(key));
   const items = nodes.cache.namespace("default");
@@ -44,22 +44,24 @@ it("lists each connection with its agent and request count, until it closes", as
 
   const { clients } = await view();
   const isStock = ({ library }: { library: string }) => library.startsWith("grpc-node-js/");
-  const address = expect.stringMatching(/^127\.0\.0\.1:\d+$/);
   expect(clients.filter(isStock)).toMatchObject([
-    { protocol: "grpc", node: "n1", address, requests: 3, command: "get" },
+    { protocols: ["grpc"], nodes: ["n1"], host: "127.0.0.1", requests: 3, command: "get" },
   ]);
-  const streams = clients.filter(({ protocol }) => protocol === "sdk");
-  expect(new Set(streams.map(({ node, library }) => `${node} ${library}`))).toEqual(
-    new Set([`n1 holdfast-sdk/${version}`, `n2 holdfast-sdk/${version}`]),
-  );
-  expect(streams.reduce((sum, { requests }) => sum + requests, 0)).toBe(40);
-  expect(clients.filter(({ protocol }) => protocol === "http")).toMatchObject([
-    { library: "shop/2 (edge)", requests: 1 },
+  const sdks = clients.filter(({ library }) => library.startsWith("holdfast-sdk/"));
+  expect(sdks).toMatchObject([
+    { library: `holdfast-sdk/${version}`, protocols: ["grpc", "sdk"], nodes: ["n1", "n2"] },
   ]);
+  expect(sdks[0]?.requests).toBeGreaterThanOrEqual(40);
+  expect(clients.filter(({ protocols }) => protocols.includes("http"))).toMatchObject([
+    { library: "shop/2 (edge)", requests: 1, command: "get" },
+  ]);
+  const counts = clients.map(({ requests }) => requests);
+  expect(counts).toEqual(counts.toSorted((a, b) => b - a));
   expect(clients.find(({ name }) => name === "redis-client")?.requests).toBeGreaterThan(100);
 
   const lines = String(await redis.client("LIST")).split("\n");
-  expect(lines.filter((line) => line.endsWith(" protocol=sdk"))).toHaveLength(streams.length);
+  const streams = lines.flatMap((line) => / tot-cmds=(\d+) protocol=sdk$/.exec(line)?.[1] ?? []);
+  expect(streams.reduce((sum, count) => sum + Number(count), 0)).toBe(40);
   const line = lines.find((one) => one.includes("lib-name=shop/2_(edge) ")) ?? "";
   expect(line).toMatch(/ tot-cmds=1 protocol=http$/);
   expect(await redis.client("LIST", "ID", Number(/^id=(\d+)/.exec(line)?.[1]))).toContain("shop/2");

@@ -1,4 +1,6 @@
 // Any key that one command prints, the next accepts: random keys pass through each pair.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { keyName, namedKey, namedPrefix, shortKeyName } from "../../src/model/key-name.js";
@@ -7,7 +9,7 @@ import { type OneNode, startOneNode } from "../server/one-node.js";
 import { cachectl } from "./run-cachectl.js";
 
 const pieces = [
-  ...[...'ab-"\\ \t\r\n\0*{}=…é😀\u00a0\u0085\u202e\u2028\ufeff\ufffd'],
+  ...[...'ab-"\\ \t\r\n\0*{}=…é😀\u00a0\u0085\u202e\u2028\ufeff\ufffd\u200b\u0301?['],
   ...["base64:", "base64:/w==", "base64:YQ==", "YmFzZTY0Oi93PT0=", '{"keys":[],"complete":true}'],
   '{"key":"a","encoding":"utf8"}',
 ];
@@ -104,14 +106,47 @@ it.each([false, true])("item commands take a listed name, from a file: %s", asyn
 });
 
 it("finds every key in the console by the name that it shows", async () => {
-  const long = ["é".repeat(300), "\0".repeat(300)].map((text) => Buffer.from(text));
+  const long = ["é", "\0", "*["].flatMap((text) =>
+    ["a", "b"].map((end) => Buffer.from(text.repeat(300) + end)),
+  );
   await store([...sample(2, 40), ...long]);
   const search = async (prefix: string): Promise<{ id: string; text: string }[]> => {
-    const query = new URLSearchParams({ namespace: "default", prefix, cursor: "0" });
+    const query = new URLSearchParams({ namespace: "default", prefix });
     const response = await fetch(`http://${node.httpAddress}/console/keys?${query}`);
     return ((await response.json()) as { keys: [] }).keys;
   };
   const shown = await search("");
   expect(shown.length).toBeGreaterThan(20);
-  for (const one of shown) expect(await search(one.text)).toContainEqual(one);
+  for (const one of shown) expect((await search(one.text))[0]?.id).toBe(one.id);
+});
+
+it("reads a binary key file byte for byte", async () => {
+  const keys = ["00000007", "0000000a", "aced0005", "01020320"].map((hex) =>
+    Buffer.from(hex, "hex"),
+  );
+  await store(keys);
+  for (const key of keys) {
+    const file = join(node.data, "key");
+    writeFileSync(file, key);
+    expect((await run(["get", "--key-file", file])).out).toBe(hexOf(key));
+  }
+});
+
+it("gives different short names to keys that look alike", () => {
+  const long = "é".repeat(200);
+  const keys = [
+    "ab",
+    "a\u200bb",
+    "a\u00adb",
+    "a b",
+    "a\u2009b",
+    "\u00e9",
+    "e\u0301",
+    `${long}a`,
+    `${long}b`,
+  ];
+  const names = keys.map((key) => shortKeyName(Buffer.from(key), 61));
+  const appearances = names.map((name) => name.normalize("NFKC").replace(/\p{Cf}/gu, ""));
+  expect(new Set(appearances).size).toBe(keys.length);
+  expect(names.at(-1)).toMatch(/^é{30}…#[\da-f]{8}$/);
 });

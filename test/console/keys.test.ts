@@ -1,16 +1,19 @@
-// The key browser, slow log and client list in a real browser. Two secure nodes serve the console
+// The key browser, client list and sign-in in a real browser. Two secure nodes serve the console
 // under a sub-path of nginx, with nginx's default settings.
 import { spawn } from "node:child_process";
+import { createHash, X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { shortKeyName } from "../../src/model/key-name.js";
+import { connect } from "../../src/sdk/index.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { databases, type SharedCluster, startSharedCluster } from "../security/shared-cluster.js";
 import { freePort } from "../support/port-block.js";
-import { noBrowser, openBrowser } from "./browser.js";
+import { noBrowser, openBrowser, takePictures } from "./browser.js";
 
 const nginx = "/usr/sbin/nginx";
 const missing = noBrowser ?? (existsSync(nginx) ? undefined : "no nginx (apt-get install nginx)");
@@ -43,7 +46,11 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
     build();
     cluster = await startSharedCluster();
     proxy = await startProxy(cluster);
-    browser = await openBrowser();
+    // The browser trusts only the certificate of n2.
+    const certificate = readFileSync(join(cluster.first.authority.folder, "node-n2.pem"));
+    const key = new X509Certificate(certificate).publicKey.export({ type: "spki", format: "der" });
+    const fingerprint = createHash("sha256").update(key).digest("base64");
+    browser = await openBrowser([`--ignore-certificate-errors-spki-list=${fingerprint}`]);
     await eventually(async () => expect((await fetch(`${proxy.url}livez`)).status).toBe(200));
   });
 
@@ -53,13 +60,13 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
     await cluster?.[Symbol.asyncDispose]();
   });
 
-  async function openAs(role: string, name: string): Promise<Page> {
+  async function openAs(role: string, name: string, url = proxy.url): Promise<Page> {
     const token = await cluster.createUser(`${role}-${name}`, [`${role} shop`]);
     const page = await browser.newPage({ viewport: { width: 360, height: 800 } });
     page.setDefaultTimeout(120_000);
     // The nodes share this process. If it stalls, the page must not try to leave the proxy.
     await page.addInitScript("performance.now = () => 0");
-    await page.goto(`${proxy.url}#${name}`);
+    await page.goto(`${url}#${name}`);
     await page.getByLabel("Token").fill(token);
     await page.getByRole("button", { name: "Sign in" }).click();
     return page;
@@ -81,10 +88,7 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
     for (const key of [binary, "untouched"]) await shop.set(key, "x");
     await (await cluster.redis(cluster.root, databases.shop)).call("HSET", "u:1", "name", markup);
     await using page = await openAs("writer", "keys");
-    await page.getByLabel("Key prefix").fill("u:*");
-    await page.keyboard.press("Enter");
-    await page.getByText("not a pattern. Try u:.").waitFor();
-    await page.getByLabel("Key prefix").fill("u:");
+    await page.getByLabel("Key, prefix or pattern").fill("u:*");
     await page.keyboard.press("Enter");
     await page.getByText("3 keys").waitFor();
     const remove = async (button: string, remaining: string): Promise<void> => {
@@ -100,8 +104,8 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
     await remove("Delete…", "2 keys");
     expect(await select(page, `u:${markup}`)).toMatch(/string.*\d h.*<b>people<\/b>.*<img/s);
     await remove("Invalidate tag", "1 key");
-    const shown = `base64:${binary.toString("base64", 0, 200)}…`;
-    await page.getByLabel("Key prefix").fill(shown);
+    const shown = shortKeyName(binary, 200);
+    await page.getByLabel("Key, prefix or pattern").fill(shown);
     await page.keyboard.press("Enter");
     await select(page, shown);
     await remove("Invalidate…", "0 keys");
@@ -123,10 +127,50 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
       await client.call("CONFIG", "SET", "slowlog-log-slower-than", 0);
       await client.call("CLIENT", "SETNAME", `worker-of-${team}`);
       await client.call("HGET", `key-of-${team}`, markup);
+      await client.pipeline(new Array(database).fill(["NO-SUCH-COMMAND"]));
     }
     await using page = await openAs("reader", "clients");
     await page.getByText(`HGET key-of-shop ${markup}`).waitFor();
-    await page.getByRole("region", { name: "Connections" }).getByText("worker-of-shop").waitFor();
+    await page.getByRole("region", { name: "Clients" }).getByText("worker-of-shop").waitFor();
     expect(await page.textContent("body")).not.toContain("-of-pay");
+    await page
+      .getByRole("row", { name: new RegExp(`unsupported .*\\b${databases.shop}\\b`) })
+      .waitFor();
+    const token = await cluster.createUser("counter", ["reader pay"]);
+    const tls = { ca: cluster.first.authority.ca };
+    await using client = await connect({ endpoints: [cluster.first.node.address], tls, token });
+    expect((await client.admin.status()).redisRejections).toEqual({ unsupported: databases.pay });
+  });
+
+  it("closes a dialog when its user is removed, and names a token's wrong character", async () => {
+    await cluster.first.admin.namespace("shop").set("revoked", "x");
+    await using page = await openAs("writer", "cluster");
+    await page.getByRole("link", { name: "Keys", exact: true }).click();
+    await select(page, "revoked");
+    await page.getByRole("button", { name: "Delete…" }).click();
+    await page.getByRole("dialog").waitFor();
+    await cluster.admin.users.delete("writer-cluster");
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    await page.getByLabel("Token").fill(`“${cluster.root}”`);
+    await page.getByRole("button", { name: "Sign in" }).click();
+    await page.getByText("cannot contain the character “").waitFor();
+    await page.reload();
+    await page.getByText("cannot contain the character “").waitFor();
+  });
+
+  it("explains a failover to an untrusted node, and signs out without its own", async () => {
+    await using page = await openAs("reader", "activity", `https://${cluster.second.http}/`);
+    await page.getByRole("heading", { name: "Lost writes" }).waitFor();
+    await cluster.second.stop();
+    const banner = page.getByRole("alert").filter({ hasText: "may not trust their certificates" });
+    expect(await banner.getByRole("link", { name: "n1" }).getAttribute("href")).toBe(
+      `https://${cluster.first.node.httpAddress}/#activity`,
+    );
+    expect(await page.getByRole("heading", { level: 1 }).textContent()).toBe("State unknown");
+    await takePictures(page, "untrusted");
+    await page.getByRole("button", { name: "Sign out" }).click();
+    await page.getByRole("heading", { name: "Lost writes" }).waitFor({ state: "detached" });
+    await page.getByRole("link", { name: "Holdfast" }).waitFor();
+    expect(await page.evaluate("sessionStorage.getItem('holdfast-token')")).toBeNull();
   });
 });

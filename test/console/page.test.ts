@@ -116,6 +116,42 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
+  it("keeps the chosen shard, and cannot cancel a request that was sent", async () => {
+    const source = new SimulatedSource(3, 16);
+    const { page } = await open((await serve(source)).url);
+    const field = page.getByRole("spinbutton", { name: "Shard" });
+    await field.fill("");
+    source.problems = ["A redraw."];
+    source.changed();
+    await page.getByText("A redraw.").waitFor();
+    expect(await field.inputValue()).toBe("");
+    const arcOf = (shard: number) => page.locator(".ring > g > g").nth(shard).locator("path");
+    await arcOf(3).first().click();
+    await arcOf(7).first().hover();
+    await page.getByRole("img", { name: /^Shard 7/ }).waitFor();
+    await page.getByRole("button", { name: "Fail over…" }).click();
+    const dialog = page.getByRole("dialog", { name: "Fail over shard 3?" });
+    let finish: (() => void) | undefined;
+    source.act = (_action, _viewer, respond) => {
+      finish = () => respond(new CacheError("CONFLICT", "too late"));
+    };
+    await dialog.getByRole("button", { name: "Fail over" }).click();
+    await dialog.getByRole("button", { name: "Cancel", disabled: true }).waitFor();
+    for (let count = 0; count < 3; count++) await page.keyboard.press("Escape");
+    await eventually(() => expect(finish).toBeDefined());
+    finish?.();
+    await dialog.getByText("too late").waitFor();
+    await page.close();
+  });
+
+  it("aligns its charts", async () => {
+    const { page } = await open((await serve(new SimulatedSource(3, 16))).url, 1280);
+    const charts = await page.locator(".chart svg").all();
+    const tops = await Promise.all(charts.map(async (one) => (await one.boundingBox())?.y));
+    expect(tops).toEqual(new Array(4).fill(tops[0]));
+    await page.close();
+  });
+
   it("shows memory usage and keys as text, and reassigns memory after confirmation", async () => {
     const source = new SimulatedSource(3, 16);
     const { url } = await serve(source);
@@ -206,7 +242,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
   it("fails over to another node, and shows a banner only while disconnected", async () => {
     const [first, second] = [new SimulatedSource(3, 16), new SimulatedSource(3, 16)];
     const [from, to] = [await serve(first), await serve(second)];
-    Object.assign(second, { self: "n2" });
+    Object.assign(second, { self: "n2", release: "0.2.0" });
     const addresses = [from, to].map(({ url }) => ({ address: "", httpAddress: url.slice(7) }));
     for (const source of [first, second]) {
       source.nodes = () => addresses as never;
@@ -224,8 +260,12 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
       .waitFor();
     await page.getByRole("alert").waitFor({ state: "detached" });
     await eventually(() => expect(second.watchers).toBe(1));
+    await page.getByRole("link", { name: "Clients" }).click();
+    await page.getByText("from release 0.1.0, but n2 runs 0.2.0").waitFor();
+    await page.getByRole("link", { name: "Cluster" }).click();
     await to.http.close();
     await page.getByRole("alert").getByText("n2 is not responding.").waitFor();
+    await page.getByRole("heading", { name: "State unknown" }).waitFor();
     await page.close();
   });
 });

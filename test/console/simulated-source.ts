@@ -30,7 +30,7 @@ const requestRates: Readonly<Record<string, number>> = {
 export class SimulatedSource implements ConsoleSource {
   /** It has no items or clients; keys.test.ts uses real nodes. */
   readonly keys = {
-    search: () => Promise.resolve({ keys: [], cursor: 0 }),
+    search: () => Promise.resolve({ keys: [], cursor: "" }),
     item: () => Promise.reject(new Error("no items")),
   };
   readonly clients = () =>
@@ -243,5 +243,6 @@ function hotKey(namespace: string, key: string, weight: number) {
     nearReads,
     writes,
     isKeptNear: true,
+    isHot: true,
   };
 }

@@ -111,3 +111,17 @@ it("shows the previous interval's memory until a node reports the current one", 
   log.take({ ...time, slots: [slotAt(8, 0)] });
   expect(log.of("").bytes.slice(-3)).toEqual([null, 500, 0]);
 });
+
+it("keeps a past peak when the next node lacks the failed one's history", () => {
+  const log = new TrafficLog();
+  const slotsOf = (...counts: number[]) =>
+    counts.map((count, at) => ({
+      at,
+      rows: [["", 20 * count, 0, null, null, 0, 0, 1, count] as const],
+    }));
+  const time = { slotMs: 20_000, present: 3, passedMs: 0 };
+  log.take({ ...time, slots: slotsOf(4100, 30, 5) });
+  log.take({ ...time, slots: slotsOf(491, 10, 8) });
+  expect(log.of("").rate.slice(-4, -1)).toEqual([4100, 30, 8]);
+  expect(log.of("").bytes.slice(-4, -1)).toEqual([4100, 30, 8]);
+});

@@ -228,7 +228,14 @@ describe("over HTTP", () => {
   });
 
   const action = { requestId: "0123456789abcdef", shard: 9999, to: "n9", node: "n9", from: "n9" };
-  const fields = { ...action, bytes: 1, namespace: "default", version: 9999, config: { x: "x" } };
+  const fields = {
+    ...action,
+    bytes: 1,
+    limits: { from: 1, to: 1 },
+    namespace: "default",
+    version: 9999,
+    config: { x: "x" },
+  };
   const routes: { path: string; needs: Permission | undefined; body?: unknown }[] = [
     ...Object.entries(pages).map(([path, { permission }]) => ({ path, needs: permission })),
     ...Array.from(consoleRoutes, ([path, needs]) => ({

@@ -48,16 +48,18 @@ async function startNodes() {
   await until("the newest cluster version", () =>
     nodes.every(({ state }) => state.clusterVersion === supportedVersions.newest),
   );
+  let stopping: Promise<unknown> | undefined;
+  const stopSecond = () => (stopping ??= second.stop());
   const stop = async () => {
-    await second.stop();
+    await stopSecond();
     await first[Symbol.asyncDispose]();
     rmSync(data, { recursive: true, force: true });
   };
-  return { first, nodes, ports, stop };
+  return { first, second: { http: flags.http, stop: stopSecond }, nodes, ports, stop };
 }
 
 export async function startSharedCluster() {
-  const { first, nodes, ports, stop } = await startNodes();
+  const { first, second, nodes, ports, stop } = await startNodes();
   const { admin } = first.admin;
   const ca = readFileSync(first.authority.ca);
   const agent = new Agent({ ca, servername: "localhost", keepAlive: true });
@@ -76,6 +78,7 @@ export async function startSharedCluster() {
   await untilApplied();
   return {
     first,
+    second,
     admin,
     root,
     untilApplied,

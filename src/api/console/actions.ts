@@ -57,8 +57,7 @@ export function parseAction(fields: Fields): Action {
     if (typeof value === "string" && value.length <= 256) return value;
     throw invalid(`${name} must be a string of at most 256 characters`);
   };
-  const integer = (name: string): number => {
-    const value = fields[name];
+  const integer = (name: string, value = fields[name]): number => {
     if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
     throw invalid(`${name} must be a non-negative integer`);
   };
@@ -71,8 +70,12 @@ export function parseAction(fields: Fields): Action {
     case "drain":
     case "undrain":
       return { requestId, kind, node: text("node") };
-    case "move-memory":
-      return { requestId, kind, from: text("from"), to: text("to"), bytes: integer("bytes") };
+    case "move-memory": {
+      const { from, to } = (fields["limits"] ?? {}) as Fields;
+      const limits = { from: integer("limits.from", from), to: integer("limits.to", to) };
+      const move = { from: text("from"), to: text("to"), bytes: integer("bytes") };
+      return { requestId, kind, ...move, limits };
+    }
     case "delete-key":
     case "invalidate-key":
     case "invalidate-tag":

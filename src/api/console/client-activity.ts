@@ -2,18 +2,19 @@
 // the rules of CLIENT LIST and SLOWLOG.
 
 import { utf8 } from "../../base/bytes.js";
+import { getOrCreate } from "../../base/maps.js";
 import { counter, flag, list, message, struct, text } from "../../base/schema.js";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { remedyFor } from "../../model/redis-rejections.js";
+import { displayText } from "../../model/shown-bytes.js";
 import { bytesOf } from "../../redis/types/args.js";
 import { queryNodes } from "../../service/admin/query-nodes.js";
 import type { Client } from "../resp/client.js";
 import { visibleClients } from "../resp/client-list.js";
 import type { RedisListener } from "../resp/listener.js";
-import type { ClientsView } from "./view.js";
+import type { ClientsView, ClientView } from "./view.js";
 import type { Viewer } from "./viewer.js";
-import { displayText } from "./views.js";
 
 /** `namespaces` are those that the user may read. */
 const request = message(
@@ -53,7 +54,8 @@ export class ClientActivity {
     });
   }
 
-  async view({ name: user = "", mayOperate, readsAll, canRead }: Viewer): Promise<ClientsView> {
+  async view(viewer: Viewer): Promise<ClientsView> {
+    const { name: user = "", mayOperate, readsAll, canRead, seesAll, canSee } = viewer;
     const { calls, self, state, options } = this.#node;
     const namespaces = this.#redis.services.databases.namespaces().filter(canRead);
     const access = { user, namespaces, mayOperate, readsAll };
@@ -68,14 +70,14 @@ export class ClientActivity {
       deadline,
       decode: report.decode,
     } as const;
-    const counts = this.#redis.rejections();
+    const counts = this.#redis.rejections(seesAll ? undefined : { has: canSee });
     const silentNodes = await new Promise<readonly string[]>((done) => {
       queryNodes(calls, others, call, { onResponse: (_from, one) => reports.push(one), done });
     });
     const slow = reports.flatMap((one) => one.slow).sort((a, b) => b.time - a.time);
     return {
       clientCount: reports.reduce((sum, one) => sum + one.clientCount, 0),
-      clients: reports.flatMap((one) => one.clients).sort((a, b) => b.ageMs - a.ageMs),
+      clients: groupedClients(reports.flatMap((one) => one.clients)),
       slow: slow.slice(0, slowCommandsMax),
       rejections: Object.entries(await counts).map(([reason, count]) => ({
         reason,
@@ -117,6 +119,35 @@ export class ClientActivity {
       })),
     };
   }
+}
+
+/** An application has a pool of connections, or one or two to every node. */
+function groupedClients(connections: Report["clients"]): ClientView[] {
+  type Group = Pick<ClientView, "host" | "name" | "user" | "library">;
+  const groups = new Map<string, Group & { readonly members: Report["clients"][number][] }>();
+  for (const one of connections.toSorted((a, b) => b.requests - a.requests)) {
+    const { name, user, protocol } = one;
+    const host = one.address.replace(/:\d+$/, "");
+    // gRPC appends its own version to the agent, which the SDK's other connections lack.
+    const library = protocol === "grpc" ? one.library.replace(/ grpc-\S+$/, "") : one.library;
+    const key = JSON.stringify([host, name, user, library, protocol === "redis"]);
+    getOrCreate(groups, key, () => ({ host, name, user, library, members: [] })).members.push(one);
+  }
+  const clients = [...groups.values()].map(({ members, ...group }) => {
+    const distinct = (field: "node" | "namespace" | "protocol"): string[] =>
+      [...new Set(members.map((one) => one[field]))].filter((one) => one !== "").sort();
+    return {
+      ...group,
+      nodes: distinct("node"),
+      namespaces: distinct("namespace"),
+      protocols: distinct("protocol"),
+      connections: members.length,
+      requests: members.reduce((sum, { requests }) => sum + requests, 0),
+      ageMs: members.reduce((max, { ageMs }) => Math.max(max, ageMs), 0),
+      command: members[0]?.command ?? "",
+    };
+  });
+  return clients.sort((a, b) => b.requests - a.requests);
 }
 
 /** Idle pools of one protocol must not hide the clients of another. */

@@ -151,7 +151,8 @@ export class Console {
     const { keys } = this.#source;
     if (path === itemPath)
       return keys.item({ namespace, id: parseTarget(await readFields(request)) });
-    return keys.search({ namespace, prefix: prefixOf(query), cursor: Number(query.get("cursor")) });
+    const [text, cursor] = [query.get("prefix") ?? "", query.get("cursor") ?? ""];
+    return keys.search({ namespace, text, cursor });
   }
 
   async #runAction(

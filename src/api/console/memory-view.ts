@@ -11,11 +11,16 @@ import type { GroupView, MemoryView, NamespaceMemoryView } from "./view.js";
 import { keyText } from "./views.js";
 
 export function memoryView({ namespaces, advice, silentNodes }: MemoryReport): MemoryView {
+  const limitOf = (name: string) => namespaces.find((one) => one.namespace === name)?.maxBytes;
   return {
     namespaces: namespaces.map(namespaceView),
-    advice: advice.map((one) => {
+    advice: advice.flatMap((one) => {
       const { from, to, bytes } = one;
-      return { from, to, bytes, savedPart: savedPartOf(one) };
+      const [fromLimit, toLimit] = [limitOf(from), limitOf(to)];
+      // The report of a single namespace lacks the other's limit.
+      if (fromLimit === undefined || toLimit === undefined) return [];
+      const limits = { from: fromLimit, to: toLimit };
+      return { from, to, bytes, savedPart: savedPartOf(one), limits };
     }),
     silentNodes,
   };
@@ -39,8 +44,8 @@ function namespaceView(memory: NamespaceMemory): NamespaceMemoryView {
             ages: contents.ages
               .filter((one) => one.bytes > 0)
               .map((one) => groupView(ageText(one.belowMs), one)),
-            largest: contents.largest.map(({ key, bytes, ageMs, ttlMs, unread }) => {
-              return { key: keyText(key), bytes, ageMs, ttlMs, unread };
+            largest: contents.largest.map(({ key, keyLength, bytes, ageMs, ttlMs, unread }) => {
+              return { key: keyText(key, keyLength), bytes, ageMs, ttlMs, unread };
             }),
           },
   };

@@ -2,7 +2,11 @@
 // actions, and the implementation on a real node.
 
 import { after } from "../../base/time.js";
-import type { CacheError } from "../../model/cache-error.js";
+import type { Command } from "../../core/control/commands/command.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { unknownNamespace } from "../../driver/shard/refusals.js";
+import { CacheError } from "../../model/cache-error.js";
+import { formatSize } from "../../model/quantity.js";
 import type { MemoryReport } from "../../model/statistics/memory-report.js";
 import type { Clock } from "../../ports/clock.js";
 import type { AdminChangeOptions, ChangeResult } from "../../service/admin/admin-service.js";
@@ -18,7 +22,7 @@ import type { Viewer } from "./viewer.js";
 import {
   clusterView,
   eventViews,
-  hotKeyView,
+  hotKeyViews,
   lossViews,
   namespaceViews,
   operationViews,
@@ -86,7 +90,7 @@ export class NodeConsole implements ConsoleSource {
   views(viewer: Viewer, revision: number): Partial<Views> & { readonly revision: number } {
     const { watch, clock, isSecure } = this.#parts;
     const { watched } = watch;
-    const { status, traffic, hotKeys } = watched;
+    const { status, traffic } = watched;
     if (status === undefined) return { revision };
     const { state } = status;
     const { shards, nodes } = state;
@@ -95,12 +99,12 @@ export class NodeConsole implements ConsoleSource {
       revision: traffic.revision,
       cluster: clusterView(status, viewer, (node) => consoleUrl(node, isSecure)),
       shards: this.#shards([shards, nodes, served], status),
-      traffic: trafficView(watched, { revision, wall: clock.wall() }, viewer.canSee),
+      traffic: trafficView({ traffic, status }, { revision, wall: clock.wall() }, viewer.canSee),
       namespaces: namespaceViews(state, viewer).filter(({ name }) => viewer.canSee(name)),
       operations: operationViews(watched, state),
       events: viewer.mayOperate ? this.#events([state.history], state.history) : null,
       losses: lossViews(state, viewer.canSee),
-      hotKeys: hotKeys.filter(({ namespace }) => viewer.canRead(namespace)).map(hotKeyView),
+      hotKeys: hotKeyViews(watched, viewer),
     };
   }
 
@@ -139,16 +143,12 @@ export class NodeConsole implements ConsoleSource {
       case "drain":
         resharding.drainNode({ node: action.node, reason }, options, respond);
         return;
-      case "undrain": {
-        const request = { node: action.node, state: nodeStateNumber("ACTIVE"), reason };
-        admin.propose(options, respond, (state) => nodeStateCommand(request, state));
+      case "undrain":
+        this.#reactivate({ node: action.node, reason }, options, respond);
         return;
-      }
-      case "move-memory": {
-        const { kind, from, to, bytes } = action;
-        admin.change({ kind, from, to, bytes, expectVersions: [], reason }, options, respond);
+      case "move-memory":
+        admin.propose(options, respond, (state) => memoryMove(action, state, reason));
         return;
-      }
       case "set-policy": {
         const { namespace: name, config, version: expectVersion } = action;
         const request = { name, config, expectVersion };
@@ -157,6 +157,47 @@ export class NodeConsole implements ConsoleSource {
       }
     }
   }
+
+  /** The two steps of `cachectl node add`. Each is deduplicated, so a retry completes the rest. */
+  #reactivate(
+    { node, reason }: { readonly node: string; readonly reason: string },
+    options: AdminChangeOptions,
+    respond: (result: ChangeResult) => void,
+  ): void {
+    const { admin, resharding } = this.#parts.backend;
+    const fail = ({ code, message }: CacheError): void => {
+      const text = `${node} is active, but no shards are moving to it: ${message}`;
+      respond({ ok: false, error: new CacheError(code, text) });
+    };
+    const second = { ...options, requestId: `${options.requestId}/rebalance` };
+    const onMoves = (result: ChangeResult) => (result.ok ? respond(result) : fail(result.error));
+    const rebalance = (activation: ChangeResult): void =>
+      resharding.plan({ onto: node }, options.deadline, (plan) => {
+        if (plan instanceof CacheError) fail(plan);
+        else if (plan.moves.length === 0) respond(activation);
+        else resharding.rebalance({ onto: node, reason }, second, onMoves);
+      });
+    const onState = (result: ChangeResult) => (result.ok ? rebalance(result) : respond(result));
+    const request = { node, state: nodeStateNumber("ACTIVE"), reason };
+    admin.propose(options, onState, (state) => nodeStateCommand(request, state));
+  }
+}
+
+/** @throws {CacheError} CONFLICT unless both namespaces have the limits that the user saw */
+function memoryMove(
+  { kind, from, to, bytes, limits }: Extract<Action, { readonly kind: "move-memory" }>,
+  { namespaces }: ControlState,
+  reason: string,
+): Command {
+  const versionOf = (name: string, expected: number): number => {
+    const record = namespaces.get(name);
+    if (record === undefined) throw unknownNamespace(name);
+    if (record.config.maxBytes === expected) return record.version;
+    const sizes = `${formatSize(record.config.maxBytes)}, not ${formatSize(expected)}`;
+    throw new CacheError("CONFLICT", `max_bytes of ${name} is now ${sizes}; nothing was moved`);
+  };
+  const expectVersions = [versionOf(from, limits.from), versionOf(to, limits.to)];
+  return { kind, from, to, bytes, expectVersions, reason };
 }
 
 /** Memoizes a view until one of the keys changes. */

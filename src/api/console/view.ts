@@ -82,6 +82,8 @@ export type TrafficView = {
   /** The current time slot, and how many of its milliseconds have passed. */
   readonly present: number;
   readonly passedMs: number;
+  /** Nodes whose past traffic is missing from the sums, in part or entirely. */
+  readonly missingNodes?: readonly string[];
   readonly slots: readonly { readonly at: number; readonly rows: readonly TrafficRow[] }[];
 };
 
@@ -135,6 +137,8 @@ export type HotKeyView = {
   readonly nearReads: number;
   readonly writes: number;
   readonly isKeptNear: boolean;
+  /** If no key is hot, the busiest are listed. */
+  readonly isHot: boolean;
 };
 
 /** A group of a namespace's items. Fractions refer to their bytes, and are null if unknown. */
@@ -176,6 +180,9 @@ export type NamespaceMemoryView = {
   } | null;
 };
 
+/** The `max_bytes` of both namespaces before a memory move. */
+export type MoveLimits = { readonly from: number; readonly to: number };
+
 /** Not streamed: the page polls for this view while displaying it. */
 export type MemoryView = {
   readonly namespaces: readonly NamespaceMemoryView[];
@@ -185,17 +192,26 @@ export type MemoryView = {
     readonly bytes: number;
     /** The fraction of both namespaces' loads that would be saved. */
     readonly savedPart: number;
+    readonly limits: MoveLimits;
   }[];
   readonly silentNodes: readonly string[];
 };
 
 /** `id` is the key in base64; `text` is for display and may be truncated. */
-export type KeyView = { readonly id: string; readonly text: string; readonly type: string };
+export type KeyView = {
+  readonly id: string;
+  readonly text: string;
+  readonly type: string;
+  /** Whether the search named exactly this key. */
+  readonly isExact: boolean;
+};
 
-/** One page of a key search. `cursor` continues it; 0 means complete. */
-export type KeysView = { readonly keys: readonly KeyView[]; readonly cursor: number };
+/** One page of a key search. `cursor` continues it; empty means complete. */
+export type KeysView = { readonly keys: readonly KeyView[]; readonly cursor: string };
 
 export type ItemView = {
+  /** The full name of the key. */
+  readonly name: string;
   readonly type: string;
   /** The bytes of a string, or the elements of a collection. */
   readonly length: number;
@@ -206,27 +222,35 @@ export type ItemView = {
   readonly version: number;
   /** Null means no expiry. */
   readonly ttlMs: number | null;
-  readonly tags: readonly string[];
+  /** `text` is for display. */
+  readonly tags: readonly { readonly tag: string; readonly text: string }[];
   readonly shard: number;
+};
+
+/** The connections that have the same host, name, user and library. */
+export type ClientView = {
+  readonly host: string;
+  readonly name: string;
+  readonly user: string;
+  /** The Redis library or the user agent. */
+  readonly library: string;
+  readonly nodes: readonly string[];
+  readonly namespaces: readonly string[];
+  readonly protocols: readonly string[];
+  readonly connections: number;
+  readonly requests: number;
+  /** The age of the oldest connection. */
+  readonly ageMs: number;
+  /** The last command of the busiest connection. */
+  readonly command: string;
 };
 
 /** The connections and slow requests of all nodes, filtered by the user's permissions. */
 export type ClientsView = {
-  /** May exceed the number of listed clients. */
+  /** All connections. The listed clients may account for fewer. */
   readonly clientCount: number;
-  readonly clients: readonly {
-    readonly node: string;
-    readonly address: string;
-    readonly name: string;
-    readonly user: string;
-    readonly namespace: string;
-    /** The Redis library or the user agent. */
-    readonly library: string;
-    readonly protocol: string;
-    readonly requests: number;
-    readonly ageMs: number;
-    readonly command: string;
-  }[];
+  /** Busiest first. */
+  readonly clients: readonly ClientView[];
   /** Newest first. */
   readonly slow: readonly {
     readonly node: string;
@@ -277,6 +301,8 @@ export type Action = { readonly requestId: string } & (
       readonly from: string;
       readonly to: string;
       readonly bytes: number;
+      /** The move is refused if the limits are no longer these. */
+      readonly limits: MoveLimits;
     }
   | {
       readonly kind: "set-policy";

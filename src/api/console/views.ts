@@ -9,6 +9,7 @@ import type {
 import { reportedKind } from "../../core/control/state/history.js";
 import { healthOf } from "../../model/cluster-health.js";
 import { shortKeyName } from "../../model/key-name.js";
+import { limits } from "../../model/limits.js";
 import { shownSettingRows } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
 import { sameMember } from "../../model/shard-map.js";
@@ -17,8 +18,8 @@ import type { WatchedState } from "../../service/admin/cluster-watch.js";
 import { healthFacts } from "../../service/admin/health-facts.js";
 import type { HotKeyReport } from "../../service/admin/hot-key-reports.js";
 import { timedLosses } from "../../service/health/recorded-losses.js";
-import type { TrafficPoint } from "../../service/traffic/cluster-traffic.js";
-import { slotMs } from "../../service/traffic/traffic-history.js";
+import type { ClusterTraffic, TrafficPoint } from "../../service/traffic/cluster-traffic.js";
+import { slotMs, slotsMax } from "../../service/traffic/traffic-history.js";
 import { operationMessages } from "../grpc/admin/operation-messages.js";
 import { eventText, shardsText } from "./event-text.js";
 import type {
@@ -39,6 +40,8 @@ import type { Viewer } from "./viewer.js";
 const eventsMax = 300;
 /** The maximum operations on a page; a rebalance may have thousands of moves. */
 const operationsMax = 100;
+/** A node begins its traffic history up to this long before it registers. */
+const startupMs = 120_000;
 
 /** @param urlOf returns a node's console URL */
 export function clusterView(
@@ -97,7 +100,7 @@ export function shardViews({ state, serving }: StatusReport): ShardView[] {
 
 /** @param wall the wall clock in milliseconds */
 export function trafficView(
-  { traffic }: Pick<WatchedState, "traffic">,
+  { traffic, status }: Pick<WatchedState, "traffic"> & { readonly status: StatusReport },
   { revision, wall }: { readonly revision: number; readonly wall: number },
   isVisible: (namespace: string) => boolean,
 ): TrafficView {
@@ -105,7 +108,30 @@ export function trafficView(
     at,
     rows: [rowOf("", all), ...[...rows].map(([name, point]) => rowOf(name, point))],
   }));
-  return { slotMs, present: Math.floor(wall / slotMs), passedMs: wall % slotMs, slots };
+  const time = { slotMs, present: Math.floor(wall / slotMs), passedMs: wall % slotMs };
+  return { ...time, slots, missingNodes: nodesWithoutHistory(traffic, status, wall) };
+}
+
+/** A node keeps its history in memory, so it is missing while it is down and after a restart. */
+function nodesWithoutHistory(
+  traffic: ClusterTraffic,
+  { state, reports }: StatusReport,
+  wall: number,
+): string[] {
+  const recent = state.history.filter(({ time }) => time > wall - slotsMax * slotMs);
+  const lastTimes = (...kinds: string[]) =>
+    new Map(recent.filter(({ kind }) => kinds.includes(kind)).map((one) => [one.from, one.time]));
+  const [departures, restarts] = [lastTimes("fence", "leave"), lastTimes("register")];
+  return [...state.nodes.values()]
+    .filter(({ id, state }) => {
+      const firstSlot = traffic.firstSlot(id);
+      if (firstSlot === undefined) {
+        const isAbsent = state === "FENCED" || state === "GONE";
+        return !reports.has(id) && (!isAbsent || departures.has(id));
+      }
+      return (restarts.get(id) ?? Number.POSITIVE_INFINITY) < firstSlot * slotMs + startupMs;
+    })
+    .map(({ id }) => id);
 }
 
 function rowOf(namespace: string, point: TrafficPoint): TrafficRow {
@@ -227,9 +253,21 @@ function lossText(loss: LossRecord): string {
   return `${what} that ${owner} had not replicated ${lostCount === 1 ? "was" : "were"} lost.`;
 }
 
-export function hotKeyView(one: HotKeyReport): HotKeyView {
+/** The hot keys, or if there are none the busiest, as in `cachectl hotkeys`. */
+export function hotKeyViews(
+  { hotKeys, busiestKeys }: WatchedState,
+  { canRead }: Viewer,
+): HotKeyView[] {
+  const isReadable = ({ namespace }: HotKeyReport): boolean => canRead(namespace);
+  const hot = hotKeys.filter(isReadable);
+  if (hot.length > 0) return hot.map((one) => hotKeyView(one, true));
+  const busiest = busiestKeys.filter(isReadable).slice(0, limits.busiestKeysShown);
+  return busiest.map((one) => hotKeyView(one, false));
+}
+
+function hotKeyView(one: HotKeyReport, isHot: boolean): HotKeyView {
   const { namespace, shard, node, reads, nearReads, writes } = one;
-  const rates = { reads, nearReads, writes, isKeptNear: one.keptNear };
+  const rates = { reads, nearReads, writes, isKeptNear: one.keptNear, isHot };
   return {
     namespace,
     shard,
@@ -240,22 +278,7 @@ export function hotKeyView(one: HotKeyReport): HotKeyView {
   };
 }
 
-export function keyText(key: Uint8Array): string {
-  return shortKeyName(key, 200);
-}
-
-/** Truncated UTF-8 text, or hexadecimal digits if the bytes are not text. */
-export function displayText(bytes: Uint8Array, bytesMax: number): string {
-  const isTruncated = bytes.length > bytesMax;
-  try {
-    // In streaming mode, a character split by truncation is not an error.
-    const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-    return (
-      decoder.decode(bytes.subarray(0, bytesMax), { stream: isTruncated }) +
-      (isTruncated ? "…" : "")
-    );
-  } catch {
-    const head = Buffer.from(bytes.subarray(0, bytesMax / 2));
-    return `0x${head.toString("hex")}${head.length < bytes.length ? "…" : ""}`;
-  }
+/** @param length the length of the whole key, if `key` is only its beginning */
+export function keyText(key: Uint8Array, length?: number): string {
+  return shortKeyName(key, 200, length);
 }

@@ -88,6 +88,16 @@ export async function readCommands(
   return { form: "one", commands: [[...path, ...value, ...query]], database };
 }
 
+/** How client lists name a request. An unknown command may be a misplaced secret. */
+export function requestName(
+  { form, commands }: ParsedCommands,
+  isKnown: (name: string) => boolean,
+): string {
+  if (form === "pipeline" || form === "multi-exec") return form;
+  const name = nameOf(commands[0]?.[0]?.slice(0, 64) ?? "");
+  return isKnown(name) ? name : "";
+}
+
 /** The databases that commands select before any of them changes the user. */
 export function selectedDatabases(commands: readonly (readonly Arg[])[]): string[] {
   const login = commands.findIndex(([first = ""]) => nameOf(first) === "auth");

@@ -24,6 +24,7 @@ import {
   type ParsedCommands,
   readCommands,
   readUrl,
+  requestName,
   selectedDatabases,
   type Url,
 } from "./command-request.js";
@@ -93,7 +94,8 @@ export class RestApi {
       const requested = await readCommands(url, body, isStream);
       const { socket, headers } = request;
       const origin = { protocol: "http", socket, agent: headers["user-agent"] } as const;
-      this.#options.clients.of(socket, () => origin).recordRequest(caller, requested.form);
+      const name = requestName(requested, (one) => this.#options.redis.hasCommand(one));
+      this.#options.clients.of(socket, () => origin).recordRequest(caller, name);
       const encoded = await encodeRequest(requested);
       const run = (): void => {
         if (!response.destroyed) this.#run(request, response, caller, { ...requested, encoded });

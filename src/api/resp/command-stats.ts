@@ -140,10 +140,10 @@ export class CommandStats {
   }
 
   /** Records a request that was rejected before it ran. */
-  rejected(command: CommandInfo | undefined, reply: ErrorReply): void {
+  rejected(command: CommandInfo | undefined, reply: ErrorReply, namespace: string): void {
     if (command !== undefined) this.#countsOf(command.name).rejected++;
     this.#recordError(reply);
-    this.#rejections.record(reply, { command: command?.name });
+    this.#rejections.record(reply, { command: command?.name, namespace });
   }
 
   reset(): void {

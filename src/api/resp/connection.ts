@@ -437,7 +437,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
   }
 
   #reject(command: Command | undefined, refusal: string): void {
-    this.services.stats.rejected(command, errorReply(refusal));
+    this.services.stats.rejected(command, errorReply(refusal), this.namespace);
     if (command?.name === "exec") {
       this.transaction = undefined;
       this.watched = [];

@@ -62,6 +62,17 @@ export class ItemInspector {
 
   /** @throws {CacheError} NOT_FOUND if the key is not cached */
   async describe(query: ItemQuery, deadline: Instant): Promise<ItemDescription> {
+    const item = await this.read(query, deadline);
+    const { type, value } = item;
+    if (type === "string") return { ...item, length: value.length, elements: [] };
+    return { ...item, value: emptyBytes, ...(await this.#contents(type, query)) };
+  }
+
+  /** Like {@link describe}, without reading the elements of a collection. */
+  async read(
+    query: Omit<ItemQuery, "elementsMax">,
+    deadline: Instant,
+  ): Promise<Omit<ItemDescription, keyof Contents>> {
     const { namespace } = query;
     const key = this.#parts.slots.storedKey(namespace, query.key);
     // Only reads for near caches return tags.
@@ -75,10 +86,8 @@ export class ItemInspector {
       throw new CacheError("NOT_FOUND", `no such key in namespace ${namespace}`);
     }
     const { value, version, ttlMs, near, fence } = reply;
-    const type = kindOf(value);
-    const metadata = { type, version, ttlMs, tags: near?.tags ?? [], shard: fence.shard };
-    if (type === "string") return { ...metadata, value, length: value.length, elements: [] };
-    return { ...metadata, value: emptyBytes, ...(await this.#contents(type, query)) };
+    const tags = near?.tags ?? [];
+    return { type: kindOf(value), value, version, ttlMs, tags, shard: fence.shard };
   }
 
   async #contents(type: CollectionKind, query: ItemQuery): Promise<Contents> {

@@ -5,6 +5,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../../base/random.js";
 import type { NodeDriver } from "../../driver/node.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import { denialReason } from "../../model/access.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -212,9 +213,14 @@ export class RedisListener {
     return this.#services;
   }
 
-  /** Cluster-wide counts by reason of last hour's rejections that Redis might have accepted. */
-  async rejections(): Promise<Record<string, number>> {
-    const rows = await this.#peers.rows({ of: "rejection", names: [], viewer: undefined });
+  /**
+   * Cluster-wide counts by reason of last hour's rejections that Redis might have accepted.
+   * @param visible the namespaces to count; undefined means all
+   */
+  async rejections(visible: AllowedNamespaces | undefined): Promise<Record<string, number>> {
+    const namespaces = this.#services.databases.namespaces().filter((name) => visible?.has(name));
+    const viewer = visible && { user: "", namespaces };
+    const rows = await this.#peers.rows({ of: "rejection", names: [], viewer });
     return Object.fromEntries(rows.map(({ name, count }) => [textOf(name), count]));
   }
 
@@ -309,7 +315,8 @@ export class RedisListener {
       receive: (request) => this.#receive(request),
       rows: ({ of, names, viewer }) => {
         if (of === "rejection") {
-          return this.#rejections.recent().map(([name, count]) => ({ name: bytesOf(name), count }));
+          const counts = this.#rejections.recent(viewer?.namespaces);
+          return counts.map(([name, count]) => ({ name: bytesOf(name), count }));
         }
         if (of !== "client") return this.#services.pubsub.rows(of, names, viewer);
         return clientLines(this.#services, viewer).map((line) => ({

@@ -1,6 +1,7 @@
 // Counts and logs requests that Holdfast rejects although Redis would have served them, such as
 // cross-slot commands (model/redis-rejections.ts).
 
+import { getOrCreate } from "../../base/maps.js";
 import type { ErrorCode } from "../../model/cache-error.js";
 import type { RejectionReason } from "../../model/redis-rejections.js";
 import { rejectionRemedies } from "../../model/redis-rejections.js";
@@ -21,13 +22,15 @@ type RejectedRequest = {
   readonly namespace?: string | undefined;
 };
 
+type ByNamespace = Map<string, number>;
+
 const minuteMs = 60_000;
 const minutesRetained = 60;
 
 export class Rejections {
   readonly #options: RejectionsOptions;
-  /** Counts by reason and minute, oldest first. */
-  readonly #counts = new Map<RejectionReason, Map<number, number>>();
+  /** Counts by reason, minute and namespace, oldest first. */
+  readonly #counts = new Map<RejectionReason, Map<number, ByNamespace>>();
 
   constructor(options: RejectionsOptions) {
     this.#options = options;
@@ -39,28 +42,32 @@ export class Rejections {
     if (reason === undefined) return;
     const { logger, metrics } = this.#options;
     metrics.count("holdfast_redis_rejections_total", 1, { reason });
-    const minutes = this.#counts.get(reason) ?? new Map<number, number>();
-    const minute = this.#minute();
-    const earlier = minutes.get(minute) ?? 0;
-    this.#counts.set(reason, minutes.set(minute, earlier + 1));
-    if (earlier > 0) return;
+    const minutes = getOrCreate(this.#counts, reason, () => new Map<number, ByNamespace>());
+    const [minute, { namespace = "" }] = [this.#minute(), request];
+    const isFirst = !minutes.has(minute);
+    const counts = getOrCreate(minutes, minute, (): ByNamespace => new Map());
+    counts.set(namespace, (counts.get(namespace) ?? 0) + 1);
+    if (!isFirst) return;
     for (const old of minutes.keys()) if (old <= minute - minutesRetained) minutes.delete(old);
     logger.warn("rejected a request that Redis might have accepted", {
       reason,
       command: request.command ?? "",
-      namespace: request.namespace ?? "",
+      namespace,
       // Arguments may be secret.
       error: error.text.split(", with args", 1)[0]?.slice(0, 256) ?? "",
       remedy: rejectionRemedies[reason],
     });
   }
 
-  /** The non-zero counts of the last hour. */
-  recent(): [RejectionReason, number][] {
+  /** The non-zero counts of the last hour. @param namespaces default: all */
+  recent(namespaces?: readonly string[]): [RejectionReason, number][] {
     const from = this.#minute() - minutesRetained;
     return [...this.#counts].flatMap(([reason, minutes]): [RejectionReason, number][] => {
       let sum = 0;
-      for (const [minute, count] of minutes) if (minute > from) sum += count;
+      for (const [minute, counts] of minutes) {
+        if (minute <= from) continue;
+        for (const name of namespaces ?? counts.keys()) sum += counts.get(name) ?? 0;
+      }
       return sum === 0 ? [] : [[reason, sum]];
     });
   }

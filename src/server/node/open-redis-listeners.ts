@@ -46,7 +46,7 @@ export function redisStatus(
 ): Pick<RedisListener, "rejections"> & { readonly redisUrl: string } {
   const scheme = isSecure ? "rediss" : "redis";
   return {
-    rejections: () => listeners.rejections(),
+    rejections: (visible) => listeners.rejections(visible),
     redisUrl: redisProxy === "" ? "" : `${scheme}://${advertisedListener(redisProxy, advertise)}`,
   };
 }

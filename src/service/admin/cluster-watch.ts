@@ -21,6 +21,7 @@ export type WatchedState = {
   readonly status: StatusReport | undefined;
   readonly traffic: ClusterTraffic;
   readonly hotKeys: readonly HotKeyReport[];
+  readonly busiestKeys: readonly HotKeyReport[];
   /** Progress of transfers, while operations are in progress. */
   readonly reports: ReadonlyMap<ShardId, ShardReport>;
 };
@@ -84,9 +85,9 @@ export class ClusterWatch {
     if (now < this.#nextTrafficAt) return;
     this.#nextTrafficAt = after(now, trafficMs);
     this.#requestTraffic(now);
-    this.#deps.hotKeys.query(after(now, responseTimeoutMs), (response) => {
-      this.#update({ hotKeys: response.keys });
-    });
+    const [{ hotKeys }, deadline] = [this.#deps, after(now, responseTimeoutMs)];
+    hotKeys.query(deadline, ({ keys }) => this.#update({ hotKeys: keys }));
+    hotKeys.query(deadline, ({ keys }) => this.#update({ busiestKeys: keys }), true);
   }
 
   #requestProgress(now: Instant): void {
@@ -124,5 +125,6 @@ export class ClusterWatch {
 }
 
 function initialState(): WatchedState {
-  return { status: undefined, traffic: new ClusterTraffic(), hotKeys: [], reports: new Map() };
+  const traffic = new ClusterTraffic();
+  return { status: undefined, traffic, hotKeys: [], busiestKeys: [], reports: new Map() };
 }

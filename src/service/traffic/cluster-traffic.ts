@@ -29,6 +29,7 @@ export class ClusterTraffic {
   readonly #completed = new Map<number, { revision: number; readonly sums: ByNamespace }>();
   /** Each node's current, incomplete slot. */
   readonly #current = new Map<NodeId, TrafficSlot>();
+  readonly #firstSlots = new Map<NodeId, number>();
   #revision = 0;
 
   /** Counts responses; see {@link changedSince}. */
@@ -41,7 +42,13 @@ export class ClusterTraffic {
     return this.#current.get(node)?.at ?? 0;
   }
 
+  /** The oldest slot that a node has reported; undefined if it has never responded. */
+  firstSlot(node: NodeId): number | undefined {
+    return this.#firstSlots.get(node);
+  }
+
   addReport(node: NodeId, { present, slots }: TrafficResponse): void {
+    if (!this.#firstSlots.has(node)) this.#firstSlots.set(node, slots[0]?.at ?? present);
     this.#revision++;
     for (const slot of slots) {
       if (slot.at === present) this.#current.set(node, slot);

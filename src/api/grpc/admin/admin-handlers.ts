@@ -6,6 +6,7 @@ import type { Command } from "../../../core/control/commands/command.js";
 import type { ControlState } from "../../../core/control/state/control-state.js";
 import type { RaftStatus } from "../../../core/raft/status.js";
 import type { cache } from "../../../gen/messages.js";
+import type { AllowedNamespaces } from "../../../model/access.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { isNodeId, type NodeId } from "../../../model/ids.js";
 import type { ReloadReport } from "../../../platform/reload.js";
@@ -84,7 +85,9 @@ export type NodeBackend = AdminBackend & {
   readonly exports: ShardExports;
   /** Empty without a listener for standalone Redis clients. */
   readonly redisUrl: string;
-  readonly rejections: () => Promise<Readonly<Record<string, number>>>;
+  readonly rejections: (
+    visible: AllowedNamespaces | undefined,
+  ) => Promise<Readonly<Record<string, number>>>;
 };
 
 export function adminHandlers(
@@ -133,19 +136,22 @@ function readHandlers(context: CallContext, backend: NodeBackend): UntypedServic
     });
   }
   return {
-    getStatus: unary<unknown, cache.v1.GetStatusResponse.$Properties>(context, (_1, _2, reply) => {
-      const rejections = backend.rejections();
-      admin.status((status) => {
-        const message = statusMessage(status, self, cluster.versionStatus());
-        void rejections.then((counts) => {
-          const redisRejections = Object.entries(counts).map(([reason, count]) => ({
-            reason,
-            count,
-          }));
-          reply.ok({ ...message, redisRejections, redisUrl: backend.redisUrl });
+    getStatus: unary<unknown, cache.v1.GetStatusResponse.$Properties>(
+      context,
+      (_1, _2, reply, caller) => {
+        const rejections = backend.rejections(context.guard.view(caller, "see"));
+        admin.status((status) => {
+          const message = statusMessage(status, self, cluster.versionStatus());
+          void rejections.then((counts) => {
+            const redisRejections = Object.entries(counts).map(([reason, count]) => ({
+              reason,
+              count,
+            }));
+            reply.ok({ ...message, redisRejections, redisUrl: backend.redisUrl });
+          });
         });
-      });
-    }),
+      },
+    ),
     listNodes: unary<unknown, cache.v1.ListNodesResponse.$Properties>(context, (_1, _2, reply) =>
       admin.status((status) => {
         reply.ok({ nodes: nodeStatuses(status), asOf: asOfMessage(status.asOf, self) });
