@@ -75,7 +75,7 @@ it("groups keys and tags, reports unread data, and exposes no key in metrics", a
   });
   // Name the namespace: on a busy machine, the full report would reuse the empty cluster's sample.
   const { out } = await memory("-n", "shop");
-  expect(out).toMatch(/LARGEST.*\nsecret\\u001b\[2J +shop +52kb.*\nbase64:rO0ABQ== +shop/);
+  expect(out).toMatch(/LARGEST.*\nbase64:c2VjcmV0G1sySg== +shop +52kb.*\nbase64:rO0ABQ== +shop/);
   expect((await memory("-n", "shop", "--prefix", "user:1")).out).toContain("About 111 items");
   const metrics = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
   expect(metrics).not.toMatch(/secret|page-|product/);
