@@ -65,7 +65,7 @@ const longFiles = {
     "test/adapters/query/{query-cache,query-differential,query-writes}.test.ts",
     "test/adapters/query/query-processes.test.ts",
     // The same requests under many faults, limits and configurations.
-    "test/adapters/query/query-{outage,pitfalls,standby}.test.ts",
+    "test/adapters/query/query-{clones,outage,pitfalls,standby}.test.ts",
     "test/api/http/rest-api.test.ts",
     "test/api/resp/{client-limits,expiry-and-events,push/routing}.test.ts",
     "test/cli/policy.test.ts",
@@ -75,7 +75,7 @@ const longFiles = {
     "test/sdk/{fetch/fetch,load/page-costs,outage/replays}.test.ts",
     "test/security/{command-line,relay}.test.ts",
     "test/server/node/{bootstrap,changed-flags,join-cluster}.test.ts",
-    "test/workers/origin/{queries,sources/stored-values}.test.ts",
+    "test/workers/origin/{credentials,queries,sources/stored-values}.test.ts",
     "test/adapters/query/query-bypass.test.ts",
     "test/api/resp/batch/joined-writes.test.ts",
     "test/sdk/load/nested-loads.test.ts",

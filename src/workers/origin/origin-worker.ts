@@ -13,6 +13,7 @@ import type { JobReport } from "../../model/worker-jobs.js";
 import type { Logger } from "../../ports/logger.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../../sdk/node-links.js";
+import { queriesNamespace } from "../../sdk/query-contract.js";
 import { checkOptions } from "../../sdk/unknown-options.js";
 import { requireSupportedCluster } from "../../sdk/worker-cluster.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
@@ -20,6 +21,7 @@ import { checkHint, Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { primaryFinder, probeWhileUsed } from "../postgres/primary-probe.js";
 import { ServerRole } from "../postgres/server-role.js";
+import { CredentialWatch } from "./cdc/credential-watch.js";
 import { FlushGuard, FlushRefused, withoutNamespaces } from "./cdc/flush-guard.js";
 import { Invalidations } from "./cdc/invalidations.js";
 import { type Lag, LagMeter } from "./cdc/lag-meter.js";
@@ -105,6 +107,7 @@ type Stream = {
   readonly settings: OriginSettings;
   readonly signal: AbortSignal;
   readonly onFollowing: () => void;
+  readonly keepsPosition: () => boolean;
 };
 
 /** Connections for replication queries, so that loads never delay an invalidation. */
@@ -119,6 +122,10 @@ const taskLogMs = 10_000;
 /** The interval of automatic inspections, and the sample size per namespace. */
 const inspectionEveryMs = 10_000;
 const inspectionSample = 50;
+
+const rejectedText =
+  "the cache rejects this worker's credentials, so it leaves the replication slot to other " +
+  "workers; give it a valid token with the writer role";
 
 /**
  * Connects the cache to its origin. The worker invalidates items when their PostgreSQL rows change
@@ -136,6 +143,7 @@ export class OriginWorker implements AsyncDisposable {
   readonly #databases: Databases | undefined;
   readonly #tasks: OriginTasks;
   readonly #links: NodeLinks;
+  readonly #credentials: CredentialWatch;
   readonly #closeDatabases: () => Promise<unknown>;
   readonly #counts = { changes: 0, invalidated: 0, failures: 0 };
   #state: OriginState = "starting";
@@ -193,6 +201,14 @@ export class OriginWorker implements AsyncDisposable {
       perform: (task) => this.#tasks.perform(task),
       onUndelivered: (task) => void this.#tasks.invalidateWritten(task),
       onDenied: (error) => this.#onTaskError(error),
+    });
+    this.#credentials = new CredentialWatch({
+      admin: parts.cache.admin,
+      namespaces: [
+        ...followedNamespaces(settings),
+        ...(settings.queries ? [queriesNamespace] : []),
+      ],
+      isDenied: () => this.#links.denial !== undefined,
     });
     // Every pending operation of the worker listens to this signal.
     setMaxListeners(0, this.#abort.signal);
@@ -382,6 +398,11 @@ export class OriginWorker implements AsyncDisposable {
     const backoff = new Backoff(retryMs);
     while (!signal.aborted) {
       try {
+        if (await this.#credentials.isRejected(signal)) {
+          this.#fail(new Error(rejectedText));
+          await this.#credentials.untilAccepted(signal);
+          continue;
+        }
         await this.#followAllowed(databases, () => {
           backoff.reset();
         });
@@ -422,7 +443,10 @@ export class OriginWorker implements AsyncDisposable {
     await this.#importer.close();
   }
 
-  /** Follows the namespaces that may be flushed. Returns when another one may be, too. */
+  /**
+   * Follows the namespaces that may be flushed. Returns when another one may be, too, or when the
+   * cache rejects the worker.
+   */
   async #followAllowed(databases: Databases, onFollowing: () => void): Promise<void> {
     const refused = this.#guard.refusals();
     for (const [name, reason] of refused) {
@@ -435,8 +459,16 @@ export class OriginWorker implements AsyncDisposable {
     const signal = AbortSignal.any([this.#abort.signal, ended.signal]);
     setMaxListeners(0, signal);
     const allowed = this.#guard.untilAnyAllowed(names, signal).then(() => ended.abort());
+    let isRejected = false;
+    void this.#credentials.untilRejected(signal).then((result) => {
+      isRejected = result;
+      ended.abort();
+    });
+    // The next worker then resumes from this position, instead of flushing the namespaces.
+    const keepsPosition = (): boolean => isRejected || this.#keepsPosition;
+    const stream = { settings, signal, onFollowing, keepsPosition };
     try {
-      if (hasCdc(settings)) await this.#follow(databases, { settings, signal, onFollowing });
+      if (hasCdc(settings)) await this.#follow(databases, stream);
       else {
         this.#setState("failing");
         await allowed;
@@ -449,7 +481,7 @@ export class OriginWorker implements AsyncDisposable {
 
   async #follow(
     { primary, replicas, role }: Databases,
-    { settings, signal, onFollowing }: Stream,
+    { settings, signal, onFollowing, keepsPosition }: Stream,
   ): Promise<void> {
     try {
       await followLog({
@@ -481,7 +513,7 @@ export class OriginWorker implements AsyncDisposable {
           void this.#warnOfStandbys(primary);
           this.#links.report();
         },
-        keepsPosition: () => this.#keepsPosition,
+        keepsPosition,
         onWaiting: (subject, reason) => this.#setWaitReason(subject, reason),
       });
     } finally {
@@ -504,7 +536,10 @@ export class OriginWorker implements AsyncDisposable {
   async #invalidate(targets: Targets, signal: AbortSignal): Promise<void> {
     await this.#invalidations.send(targets, {
       signal,
-      onFailure: (error) => this.#recordError(error),
+      onFailure: (error) => {
+        this.#credentials.recordFailure(error);
+        this.#recordError(error);
+      },
     });
     this.#counts.invalidated += targets.size;
     if (this.#state === "following" || this.#state === "serving") this.#cdcError = undefined;

@@ -41,7 +41,7 @@ describe.skipIf(isMissing)("a cached query", () => {
   });
 
   const countOf = async (table: string) =>
-    (await sql`SELECT id FROM ${sql.id(table)}`.execute(db)).rows.length;
+    (await sql`SELECT id FROM ${sql.id(...table.split("."))}`.execute(db)).rows.length;
   const untilHit = (table: string, count: number) =>
     eventually(async () => {
       const read = async () => expect(await countOf(table)).toBe(count);
@@ -80,6 +80,33 @@ describe.skipIf(isMissing)("a cached query", () => {
     ] as const) {
       await fixture.postgres.sql(change);
       await untilHit("report", count);
+    }
+  });
+
+  it("fails once its role has lost a privilege of any kind", { timeout: 120_000 }, async () => {
+    const cases = Object.entries({
+      table: ["GRANT SELECT ON $.t TO clerk", "REVOKE SELECT ON $.t FROM clerk"],
+      column: ["GRANT SELECT (id) ON $.t TO clerk", "REVOKE SELECT (id) ON $.t FROM clerk"],
+      schema: ["GRANT SELECT ON $.t TO clerk", "REVOKE USAGE ON SCHEMA $ FROM clerk"],
+      owner: ["ALTER TABLE $.t OWNER TO clerk", "ALTER TABLE $.t OWNER TO CURRENT_USER"],
+      view: [
+        "ALTER TABLE $.t RENAME TO u; CREATE VIEW $.t AS TABLE $.u; GRANT SELECT ON $.t TO clerk",
+        "REVOKE SELECT ON $.t FROM clerk",
+      ],
+      // Last, since it invalidates all results.
+      role: ["CREATE ROLE $ ROLE clerk; GRANT SELECT ON $.t TO $", "REVOKE $ FROM clerk"],
+    }).map(([kind, [grant, revoke]]) => ({ schema: `by_${kind}`, grant, revoke }));
+    const run = (schema: string, text = "") => fixture.postgres.sql(text.replaceAll("$", schema));
+    const create =
+      "CREATE SCHEMA $; GRANT USAGE ON SCHEMA $ TO clerk; CREATE TABLE $.t (id int PRIMARY KEY)";
+    for (const { schema, grant } of cases) await run(schema, `${create}; ${grant}`);
+    for (const { schema } of cases) await untilHit(`${schema}.t`, 0);
+    for (const group of [cases.slice(0, -1), cases.slice(-1)]) {
+      // Other tables' privileges have no effect.
+      expect(await fixture.outcomes(() => countOf("by_role.t"))).toEqual(["hit"]);
+      for (const { schema, revoke } of group) await run(schema, revoke);
+      for (const { schema } of group)
+        await eventually(() => expect(countOf(`${schema}.t`), schema).rejects.toThrow(/denied/));
     }
   });
 });

@@ -14,7 +14,7 @@ export type Relation = Pick<TrackedTable, "columns" | "changes"> & {
   readonly name: string;
   readonly unique: readonly string[];
   readonly security: Pick<TrackedTable, "guards" | "calls" | "exemptOwner">;
-  /** What decides who sees its rows, besides its policies: roles, and the views that read it. */
+  /** What decides who sees its rows, besides its policies: privileges, roles and views. */
   readonly access: readonly string[];
   /** Undefined if the relation is not a view. */
   readonly view: ViewParts | undefined;
@@ -38,8 +38,8 @@ type RelationRow = {
   /** For a view: the tables and views that it reads. */
   readonly sources: readonly string[];
   readonly definition: string | null;
-  /** A view's owner and options or, with row-level security, a hash of the roles. */
-  readonly access: string | null;
+  /** A hash of its privileges and those of its schema, a view's options, and all roles. */
+  readonly access: string;
   /** The functions that a view or the policies call. */
   readonly calls: readonly string[];
   /** Whether a write may change other tables through triggers, rules or inheritance. */
@@ -94,6 +94,12 @@ const relationsSql = String.raw`
       JOIN pg_namespace s ON s.oid = t.relnamespace
     WHERE contype = 'f' AND (confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd'))
     GROUP BY confrelid
+  ), privilege (fact) AS (
+    -- These may affect a query on any table.
+    SELECT m::text FROM pg_auth_members m
+    UNION ALL SELECT (oid, rolsuper, rolbypassrls, rolinherit)::text FROM pg_roles
+      WHERE rolsuper OR rolbypassrls OR NOT rolinherit
+    UNION ALL SELECT (oid, proowner, proacl)::text FROM pg_proc WHERE proacl IS NOT NULL
   )
   SELECT concat(nspname, '.', c.relname) AS name, c.relkind AS kind, c.relispartition AS "isPart",
     c.relrowsecurity AS "isSecured",
@@ -113,11 +119,11 @@ const relationsSql = String.raw`
       WHERE ev_class = c.oid AND ev_type = '1' AND t.oid <> c.oid) AS sources,
     (SELECT left(md5(ev_action::text), 8) FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '1')
       AS definition,
-    CASE WHEN c.relkind = 'v' THEN concat_ws(' ', c.oid, c.relowner, c.reloptions)
-      WHEN c.relrowsecurity THEN (SELECT md5(string_agg(fact, ',' ORDER BY fact)) FROM (
-        SELECT m::text FROM pg_auth_members m
-        UNION ALL SELECT (oid, rolsuper, rolbypassrls, rolinherit)::text FROM pg_roles
-          WHERE rolsuper OR rolbypassrls OR NOT rolinherit) AS roles (fact)) END AS access,
+    md5((c.oid, c.relowner, c.relacl, nspowner, nspacl,
+      CASE WHEN c.relkind = 'v' THEN c.reloptions END,
+      ARRAY(SELECT (attnum, attacl)::text FROM pg_attribute
+        WHERE attrelid = c.oid AND attacl IS NOT NULL ORDER BY attnum),
+      (SELECT md5(string_agg(fact, ',' ORDER BY fact)) FROM privilege))::text) AS access,
     COALESCE(called.names, '{}') AS calls,
     EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal AND tgenabled <> 'D')
       OR c.relhasrules OR c.relkind = 'r' AND c.relhassubclass
@@ -168,7 +174,6 @@ export async function relationsOf(database: Database): Promise<readonly Relation
 function accessByName(byName: ReadonlyMap<string, RelationRow>): Map<string, string[]> {
   const all = new Map([...byName.keys()].map((name) => [name, [] as string[]]));
   for (const { name, access } of byName.values()) {
-    if (access === null) continue;
     const reached = new Set([name]);
     for (const one of reached) {
       all.get(one)?.push(access);
