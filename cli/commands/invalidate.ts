@@ -41,7 +41,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     .argument("[key...]", "exact keys; patterns are not expanded")
     .option("--tag <tag>", "invalidate all items with this tag (repeatable)", collect)
     .option("--all", "invalidate the whole namespace")
-    .option("--all-namespaces", "apply --tag to every namespace")
+    .option("--all-namespaces", "apply --tag to every namespace that you may write")
     .option("--soft", "mark as stale; items can still be served during their grace period")
     .option(
       "--wait <for>",
@@ -88,13 +88,13 @@ async function runInvalidate(context: Context, call: Call<Flags>): Promise<ExitC
     : await context.change(list.what, request(keys));
   const namespace = allNamespaces ? null : context.namespace;
   const counts = isList ? { keyCount: keys.length, existed: receipt.existed ?? null } : undefined;
-  const record = { ...receiptRecord(receipt), namespace, ...counts };
+  const record = { ...receiptRecord(receipt), namespace, ...counts, ...coverageRecord(receipt) };
   return context.emit(record, () => {
     if (isList && keys.length === 0) return "the list has no keys; nothing was invalidated";
-    const result = resultText(keys, call.options, namespace);
+    const result = resultText(keys, call.options, receipt.namespaces ?? [context.namespace]);
     const existed = counts?.existed ?? undefined;
     const found = existed === undefined ? "" : `, of which ${existed || "none"} existed`;
-    return `${result}${found}; ${receiptText(receipt)}`;
+    return [`${result}${found}; ${receiptText(receipt)}`, ...omissions(receipt)].join("\n");
   });
 }
 
@@ -152,13 +152,29 @@ function receiptRecord(receipt: Receipt) {
   };
 }
 
-/** @param namespace null means all namespaces */
-function resultText(keys: readonly Key[], flags: Flags, namespace: string | null): string {
+function coverageRecord({ namespaces, skipped = [], hasHidden = false }: Receipt) {
+  return namespaces && { namespaces, skipped, hasHidden };
+}
+
+/** The lines on namespaces that `--all-namespaces` has left out. */
+function omissions({ skipped, hasHidden }: Receipt): readonly string[] {
+  return [
+    ...(skipped ? [`not invalidated in ${namespacesText(skipped)}, which you may not write`] : []),
+    ...(hasHidden ? ["not invalidated in other namespaces, which you may not see"] : []),
+  ];
+}
+
+function namespacesText(names: readonly string[]): string {
+  if (names.length === 0) return "no namespace";
+  return `${names.length === 1 ? "namespace" : "namespaces"} ${names.join(", ")}`;
+}
+
+function resultText(keys: readonly Key[], flags: Flags, namespaces: readonly string[]): string {
   const { tag: tags = [], all, soft, keyFile, keysFrom } = flags;
   const isSecret = keyFile || keysFrom !== undefined;
   const named = tags.length > 0 ? namesText("tag", tags) : namesText("key", keys, isSecret);
   const what = all ? "all items" : named;
-  const where = namespace === null ? "all namespaces" : `namespace ${namespace}`;
+  const where = namespacesText(namespaces);
   const result = soft ? `marked ${what} as stale in ${where}` : `invalidated ${what} in ${where}`;
   if (hasPattern(tags)) return `${result} (patterns are not expanded; repeat --tag for each tag)`;
   return hasPattern(keys.map(nameOf))

@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run proto`. Never edit: change the .proto instead.
 export declare const ListNamespacesResponse_namespaces = 1;
 export declare const ListNamespacesResponse_unwritable = 2;
+export declare const ListNamespacesResponse_hasHidden = 3;
 export declare const ListNamespacesResponse_asOf = 15;
 export declare const GetRequest_namespace = 1;
 export declare const GetRequest_key = 2;

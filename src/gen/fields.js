@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run proto`. Never edit: change the .proto instead.
 export const ListNamespacesResponse_namespaces = 1;
 export const ListNamespacesResponse_unwritable = 2;
+export const ListNamespacesResponse_hasHidden = 3;
 export const ListNamespacesResponse_asOf = 15;
 export const GetRequest_namespace = 1;
 export const GetRequest_key = 2;

@@ -3618,6 +3618,9 @@ export namespace cache {
             /** The names of those that the caller may not write. */
             unwritable: string[];
 
+            /** Whether there are other namespaces, which the caller may not see. */
+            hasHidden: boolean;
+
             /** ListNamespacesResponse asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -3658,6 +3661,9 @@ export namespace cache {
 
                 /** The names of those that the caller may not write. */
                 unwritable?: (string[]|null)|undefined;
+
+                /** Whether there are other namespaces, which the caller may not see. */
+                hasHidden?: (boolean|null)|undefined;
 
                 /** ListNamespacesResponse asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;

@@ -5557,6 +5557,7 @@ export const cache = $root.cache = (() => {
 
             ListNamespacesResponse.prototype.namespaces = $util.emptyArray;
             ListNamespacesResponse.prototype.unwritable = $util.emptyArray;
+            ListNamespacesResponse.prototype.hasHidden = false;
             ListNamespacesResponse.prototype.asOf = null;
 
             ListNamespacesResponse.create = function(properties) {
@@ -5576,6 +5577,8 @@ export const cache = $root.cache = (() => {
                 if (message.unwritable != null && message.unwritable.length)
                     for (let i = 0; i < message.unwritable.length; ++i)
                         writer.uint32(18).string(message.unwritable[i]);
+                if (message.hasHidden != null && $Object.hasOwnProperty.call(message, "hasHidden") && message.hasHidden !== false)
+                    writer.uint32(24).bool(message.hasHidden);
                 if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf"))
                     $root.cache.v1.AsOf.encode(message.asOf, writer.uint32(122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -5625,6 +5628,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.unwritable && message.unwritable.length))
                                 message.unwritable = [];
                             message.unwritable.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasHidden = value;
+                            else
+                                delete message.hasHidden;
                             continue;
                         }
                     case 15: {

@@ -509,8 +509,8 @@ export class CacheClient implements AsyncDisposable {
 
   /**
    * Invalidates every item that has one of these tags, in all namespaces that the user may write.
-   * For one namespace, use `namespace(name).invalidateTags`. The receipt lists the other namespaces
-   * as `skipped`, and its `id` traces only one namespace.
+   * For one namespace, use `namespace(name).invalidateTags`. The receipt lists the `namespaces`
+   * covered, reports others by `skipped` and `hasHidden`, and its `id` traces only one namespace.
    * @throws {CacheError} PERMISSION_DENIED if the user may write no namespace
    * @throws {CacheError} INDETERMINATE if the invalidation may be partial; repeat the call
    */

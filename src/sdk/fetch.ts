@@ -48,7 +48,8 @@ export class FetchCache {
 
   /**
    * Invalidates every item that has one of these tags, in all namespaces that the user may write.
-   * The receipt lists the others as `skipped`, and its `id` traces only one namespace.
+   * The receipt lists the `namespaces` covered, reports others by `skipped` and `hasHidden`, and
+   * its `id` traces only one namespace.
    * @throws {CacheError} PERMISSION_DENIED if the user may write no namespace
    */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {

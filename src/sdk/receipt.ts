@@ -37,8 +37,12 @@ export type Receipt = {
   readonly regionsMs?: Readonly<Record<string, number>>;
   /** For keys: how many had an item, if known. A retry may count fewer. */
   readonly existed?: number;
+  /** From `cache.invalidateTags`: the namespaces in which the tags were invalidated. */
+  readonly namespaces?: readonly string[];
   /** From `cache.invalidateTags`: the namespaces that the user may see but not write, if any. */
   readonly skipped?: readonly string[];
+  /** From `cache.invalidateTags`: true if it also left out namespaces that the user may not see. */
+  readonly hasHidden?: boolean;
   /**
    * The keys whose items a replay has not removed.
    * @internal

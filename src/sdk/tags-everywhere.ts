@@ -1,6 +1,7 @@
 // `cache.invalidateTags`: invalidates tags in all namespaces that the user may write.
 
 import { CacheError } from "../model/cache-error.js";
+import { withCoverage } from "./coverage.js";
 import { type InvalidateOptions, invalidateEach, sharedRound } from "./invalidator.js";
 import type { Receipt } from "./receipt.js";
 
@@ -8,6 +9,8 @@ export type NamespaceNames = {
   readonly names: readonly string[];
   /** Those of the names that the user may not write. */
   readonly unwritable: readonly string[];
+  /** Whether there are others, which the user may not see. */
+  readonly hasHidden?: boolean;
 };
 
 type Namespaces = {
@@ -22,13 +25,14 @@ export async function invalidateEverywhere(
   { linked, list, invalidate }: Namespaces,
   options: InvalidateOptions,
 ): Promise<Receipt> {
+  const covered: string[] = [];
   const skipped: string[] = [];
+  let hasHidden = false;
   let denial: CacheError | undefined;
-  let isAnyWritable = false;
   const invalidateOrSkip = async (name: string, given = options): Promise<Receipt | undefined> => {
     try {
       const receipt = await invalidate(name, given);
-      isAnyWritable = true;
+      covered.push(name);
       return receipt;
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "PERMISSION_DENIED") throw error;
@@ -38,7 +42,9 @@ export async function invalidateEverywhere(
     }
   };
   const invalidateUnlinked = async (): Promise<Receipt> => {
-    const { names, unwritable } = await list();
+    const listed = await list();
+    const { names, unwritable } = listed;
+    hasHidden = listed.hasHidden === true;
     const unlinked = names.filter((name) => !linked.includes(name));
     // If none is writable, the node's denial says which role is missing.
     const known = unwritable.length < names.length ? unwritable : [];
@@ -51,6 +57,6 @@ export async function invalidateEverywhere(
   const parts = [invalidateUnlinked];
   if (linked.length > 0) parts.push(() => invalidateEach(linked, invalidateOrSkip));
   const receipt = await invalidateEach(parts, (run) => run());
-  if (denial !== undefined && !isAnyWritable) throw denial;
-  return skipped.length > 0 ? { ...receipt, skipped: skipped.sort() } : receipt;
+  if (denial !== undefined && covered.length === 0) throw denial;
+  return withCoverage(receipt, covered, skipped, hasHidden);
 }

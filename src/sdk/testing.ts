@@ -19,6 +19,7 @@ import { NodeHealth } from "./call/node-health.js";
 import { alwaysReachable } from "./call/reachability.js";
 import { dataBackoff, RetryBudget } from "./call/retry-policy.js";
 import { type Codec, codecOf } from "./codec.js";
+import { withCoverage } from "./coverage.js";
 import { type ClientEvents, Events } from "./events.js";
 import { FakeStore, negativeMs } from "./fake-store.js";
 import {
@@ -129,10 +130,12 @@ export class FakeCache implements Cache {
   }
 
   /** Invalidates every item that has one of these tags, in all namespaces. */
-  invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
-    return invalidateEach(this.#store.namespaces, (name) =>
+  async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
+    const { namespaces } = this.#store;
+    const receipt = await invalidateEach(namespaces, (name) =>
       this.namespace(name).invalidateTags(tags, options),
     );
+    return withCoverage(receipt, tags.length > 0 ? namespaces : []);
   }
 
   /** Creates a session, or resumes the one with this token. */

@@ -304,7 +304,7 @@ describe("items", () => {
     const everywhere = await cachectl([...invalidate, "--all-namespaces"]);
     expect([everywhere.code, everywhere.out]).toEqual([
       0,
-      expect.stringMatching(/^invalidated tag "org:7" in all namespaces;/),
+      expect.stringMatching(/^invalidated tag "org:7" in namespaces default, .*users.*;/),
     ]);
     expect(await exists()).toBe(false);
     expect((await cachectl([...invalidate, "--all-namespaces", "-n", "users"])).code).toBe(2);

@@ -164,6 +164,7 @@ export function cacheConformance(
     expect(await other.get(key)).toBe("v");
     const receipt = await open().invalidateTags([tag], { wait: "all" });
     expect(new Set(receipt.shards.map((part) => part.outcome))).toEqual(new Set(["DONE"]));
+    expect(receipt.namespaces).toEqual(expect.arrayContaining(["default", "other"]));
     for (const namespace of [items(), other]) {
       expect(await namespace.getMany([key, spared])).toEqual([undefined, "v"]);
     }

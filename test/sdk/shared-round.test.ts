@@ -8,6 +8,7 @@ import { connect as connectByFetch } from "../../src/sdk/fetch.js";
 import { connect, text } from "../../src/sdk/index.js";
 import { type LinkInvalidateOptions, linkFields } from "../../src/sdk/invalidator.js";
 import { RoundCoordinator } from "../../src/service/invalidation/round-coordinator.js";
+import { cachectl } from "../cli/run-cachectl.js";
 import { fetchTrusting, type SecureNode, startSecureNode } from "../security/secure-node.js";
 
 let secure: SecureNode;
@@ -40,7 +41,7 @@ it("ignores a namespace that was deleted meanwhile", async () => {
   await fill();
   const listed = { names: ["deleted", ...names], unwritable: [] };
   vi.spyOn(secure.admin.admin, "namespaceNames").mockResolvedValue(listed);
-  await secure.admin.invalidateTags(["t"]);
+  expect((await secure.admin.invalidateTags(["t"])).namespaces).toEqual(names.toSorted());
   expect(await remaining()).toEqual([]);
 });
 
@@ -80,9 +81,36 @@ it.each(["sdk", "fetch"])("covers the writable namespaces in one round (%s)", as
     names.slice(0, 2).map((namespaces) => ({ role: "writer", namespaces })),
   );
   const run = vi.spyOn(RoundCoordinator.prototype, "run");
-  expect((await client.invalidateTags(["t"])).skipped).toEqual(["pages-2"]);
+  const receipt = await client.invalidateTags(["t"]);
+  const coverage = { namespaces: names.slice(0, 2), skipped: ["pages-2"], hasHidden: true };
+  expect(receipt).toMatchObject(coverage);
+  expect(JSON.stringify(receipt)).not.toMatch(/pages-3|default/);
   expect(new Set(run.mock.calls.map(([requests]) => requests.length))).toEqual(new Set([2]));
   expect(await remaining()).toEqual(names.slice(2));
+  await users.grant(user, [{ role: "reader", namespaces: "*" }]);
+  expect(await client.invalidateTags(["t"])).not.toHaveProperty("hasHidden");
+});
+
+it("has cachectl print the namespaces that it covered, and that it left others out", async () => {
+  const { users } = secure.admin.admin;
+  await users.create("team", [
+    { role: "writer", namespaces: "pages-0" },
+    { role: "reader", namespaces: "pages-1" },
+  ]);
+  const { token } = await users.newToken("team");
+  const invalidate = ["invalidate", "--all-namespaces", "--tag", "t"];
+  const env = { HOLDFAST_CA: secure.authority.ca, HOLDFAST_TOKEN: token };
+  const run = (...flags: string[]) =>
+    cachectl(["--endpoints", secure.node.address, ...invalidate, ...flags], { env });
+  const { out, err } = await run();
+  expect(err).toBe("");
+  expect(out.trim().split("\n")).toEqual([
+    expect.stringMatching(/^invalidated tag "t" in namespace pages-0; applied/),
+    "not invalidated in namespace pages-1, which you may not write",
+    "not invalidated in other namespaces, which you may not see",
+  ]);
+  const coverage = { namespaces: ["pages-0"], skipped: ["pages-1"], hasHidden: true };
+  expect(JSON.parse((await run("-o", "json")).out)).toMatchObject(coverage);
 });
 
 it.each([{}, { keys: [Buffer.from("k")] }])("rejects a list without tags: %o", (targets) => {

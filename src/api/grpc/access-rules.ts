@@ -177,6 +177,11 @@ const admin: Readonly<Record<string, AccessRule>> = {
   WaitEffective: settingsRule("see"),
   ListNamespaces: {
     ...listRule,
+    filter: (response: Lists, visible) => {
+      const { namespaces: all = [] } = response;
+      const namespaces = all.filter(({ name }) => visible.has(name));
+      return { ...response, namespaces, hasHidden: namespaces.length < all.length };
+    },
     markUnwritable: (response: Lists, writable) => {
       const names = response.namespaces?.map(({ name }) => name);
       return { ...response, unwritable: names?.filter((name) => !writable.has(name)) };

@@ -21,6 +21,7 @@ import {
   type LinkView,
   linkViewOf,
 } from "../receipt.js";
+import type { NamespaceNames } from "../tags-everywhere.js";
 import { adminSignatures, checkArguments } from "./admin-arguments.js";
 import { AdminCalls, type AdminDeps, checkedTimeout } from "./admin-calls.js";
 import type { AdminOptions, ChangeOptions, LossOptions } from "./admin-options.js";
@@ -266,9 +267,10 @@ export class AdminClient {
   }
 
   /** @internal */
-  async namespaceNames(options: AdminOptions): Promise<{ names: string[]; unwritable: string[] }> {
-    const { namespaces, unwritable } = await this.#calls.query(admin.listNamespaces, {}, options);
-    return { names: namespaces.map(({ name }) => name).sort(), unwritable };
+  async namespaceNames(options: AdminOptions): Promise<NamespaceNames> {
+    const listed = await this.#calls.query(admin.listNamespaces, {}, options);
+    const { namespaces, unwritable, hasHidden } = listed;
+    return { names: namespaces.map(({ name }) => name).sort(), unwritable, hasHidden };
   }
 
   /**

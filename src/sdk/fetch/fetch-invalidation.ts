@@ -1,6 +1,7 @@
 // Tag invalidation for `holdfast/fetch`, in one namespace or in all that the user may write.
 
 import * as pb from "../../gen/fields.js";
+import { withCoverage } from "../coverage.js";
 import type { InvalidateOptions } from "../invalidator.js";
 import { invalidateOptionNames } from "../option-names.js";
 import type { Receipt, ShardReceipt } from "../receipt.js";
@@ -40,7 +41,7 @@ export class FetchInvalidation {
 
   /** Uses one round, since values may be derived across namespaces. */
   async everywhere(): Promise<Receipt> {
-    if (this.#tags.length === 0) return this.#receipt;
+    if (this.#tags.length === 0) return withCoverage(this.#receipt, []);
     const listed = await this.#calls.call("AdminService/ListNamespaces", [], this.#options);
     const names = listed
       .messages(pb.ListNamespacesResponse_namespaces)
@@ -50,15 +51,20 @@ export class FetchInvalidation {
     const skipped = unwritable.length < names.length ? unwritable : [];
     const targets = names.filter((name) => !skipped.includes(name));
     const done = targets.length > 1 ? await this.#send(targets).catch(ignoreSingleFailure) : [];
+    const covered = [...done];
     // One denied or deleted namespace fails the round, so the rest are invalidated one by one.
     for (const name of targets.filter((one) => !done.includes(one))) {
-      await this.#send([name]).catch((error: CacheError) => {
-        ignoreSingleFailure(error);
-        if (error.code === "PERMISSION_DENIED") skipped.push(name);
-        if (skipped.length === names.length) throw error;
-      });
+      await this.#send([name]).then(
+        () => covered.push(name),
+        (error: CacheError) => {
+          ignoreSingleFailure(error);
+          if (error.code === "PERMISSION_DENIED") skipped.push(name);
+          if (skipped.length === names.length) throw error;
+        },
+      );
     }
-    return skipped.length > 0 ? { ...this.#receipt, skipped: skipped.sort() } : this.#receipt;
+    const hasHidden = listed.number(pb.ListNamespacesResponse_hasHidden) === 1;
+    return withCoverage(this.#receipt, covered, skipped, hasHidden);
   }
 
   /** Returns the namespaces that every response has confirmed. */
