@@ -20,6 +20,7 @@ type Manifest = {
 };
 
 const fileCacheModule = "next/dist/server/lib/incremental-cache/file-system-cache.js";
+const manifestModule = "next/package.json";
 const fs = { ...promises, existsSync, readFileSync };
 
 /**
@@ -47,6 +48,7 @@ export class BuildFiles {
   readonly #folder: string;
   #cache: FileCache | null | undefined;
   #token: string | undefined;
+  #major: number | undefined;
   #notFound: ReadonlySet<string> | undefined;
 
   /** @param serverDistDir the build's `server` directory */
@@ -74,9 +76,20 @@ export class BuildFiles {
     this.#notFound ??= new Set(
       readManifest(this.#folder, "prerender-manifest.json").notFoundRoutes,
     );
-    // Newer versions put the route before the path. All escape "/" and "/index" with "/index".
-    const path = key.replace(/^.*?\/\$(?=\/)/, "").replace(/^\/index(?=\/|$)/, "");
-    return this.#notFound.has(path || "/");
+    return this.#notFound.has(this.pathOf(key));
+  }
+
+  /** Newer versions put the route before the path. All escape "/" and "/index" with "/index". */
+  pathOf(key: string): string {
+    return key.replace(/^.*?\/\$(?=\/)/, "").replace(/^\/index(?=\/|$)/, "") || "/";
+  }
+
+  get nextMajor(): number {
+    this.#major ??= Number.parseInt(
+      this.#load<{ version: string }>(manifestModule)?.version ?? "",
+      10,
+    );
+    return this.#major;
   }
 
   /** The keys and tags of all pages. */
@@ -95,18 +108,22 @@ export class BuildFiles {
     }
   }
 
-  #open(): FileCache | null {
+  #load<Module>(name: string): Module | undefined {
     // A build folder may lie outside of the application.
     for (const from of [this.#folder, process.cwd()]) {
-      let loaded: { default: new (options: object) => FileCache };
       try {
-        loaded = createRequire(resolve(from, "index.js"))(fileCacheModule);
+        return createRequire(resolve(from, "index.js"))(name);
       } catch {
-        continue;
+        // The next folder may have it.
       }
-      const options = { fs, serverDistDir: this.#folder, flushToDisk: false, revalidatedTags: [] };
-      return new loaded.default(options);
     }
+    return undefined;
+  }
+
+  #open(): FileCache | null {
+    const loaded = this.#load<{ default: new (options: object) => FileCache }>(fileCacheModule);
+    const options = { fs, serverDistDir: this.#folder, flushToDisk: false, revalidatedTags: [] };
+    if (loaded !== undefined) return new loaded.default(options);
     const text = `cannot load ${fileCacheModule}, so prerendered pages will be rendered again`;
     process.emitWarning(text, "HoldfastWarning");
     return null;

@@ -3,6 +3,7 @@
 // invalidation applies to its pages. The first process that reaches the cluster records it.
 
 import { clusterOf, earliestStamp, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
+import { AwaitedRenders } from "./awaited-renders.js";
 import { BuildFiles } from "./build-files.js";
 import { guardedTags, type NextItems, nowMs, type ServableItem } from "./next-items.js";
 import { type RouteContent, tagsOf } from "./route-content.js";
@@ -27,6 +28,7 @@ const guardConcurrency = 16;
 
 export class BuiltPages {
   readonly id: string;
+  readonly renders: AwaitedRenders;
   readonly #entries: NextItems;
   readonly #files: BuildFiles;
   readonly #prefix: string;
@@ -38,6 +40,7 @@ export class BuiltPages {
     this.id = id;
     this.#entries = entries;
     this.#files = new BuildFiles(serverDistDir);
+    this.renders = new AwaitedRenders(this.#files, serverDistDir);
     this.#prefix = slotPrefix(`build:${id}`);
   }
 

@@ -123,8 +123,12 @@ class RequestHandler implements RouteCacheHandler {
       tags,
       build && ((items) => build.read(items, key, context)),
     );
+    const wasNotFound = item === undefined && build?.wasNotFound(key) === true;
+    if (this.#isOnDemand) build?.renders.record(key);
+    const rendered = wasNotFound && !this.#isOnDemand && (await build.renders.render(key));
+    if (rendered) return { ...rendered, lastModified: nowMs() } as RouteEntry;
     this.#beginRender(name, start, item === undefined || needsRender(item, context));
-    if (item === undefined) return build?.wasNotFound(key) ? expiredNotFound : null;
+    if (item === undefined) return wasNotFound ? expiredNotFound : null;
     if (item.isStale) return staleEntry(item, context);
     const { value, cacheControl } = item.content;
     return { value, lastModified: nowMs() - item.ageMs, ...(cacheControl && { cacheControl }) };
@@ -144,6 +148,7 @@ class RequestHandler implements RouteCacheHandler {
       beganAt: start?.at ?? this.#createdAt,
       expire: cacheControl?.expire,
     };
+    if (this.#isOnDemand) this.#build?.renders.record(key, written.content);
     const isWritten = await this.#items.write<RouteContent>(name, written, start);
     if (isData) return;
     if (!isWritten && this.#isOnDemand) await this.#items.expire(name);

@@ -105,17 +105,16 @@ it("gives a new deployment its own pages, and keeps a published page after a flu
   await first("/api/publish");
   await untilStored(() => first("/draft"), 100);
   setEdition(101);
-  const expectRender = async (request: typeof first) => {
-    const check = async () => expect(await request("/draft")).toBe("edition-101");
-    // Next.js 15 serves an expired entry while it renders.
-    await (nextMajor() === 15 ? eventually(check) : check());
-  };
-  await expectRender(second);
+  expect(await second("/draft")).toBe("edition-101");
   expect(await first("/draft")).toBe("edition-100");
   await using cache = await connect({ endpoints: [node.address] });
   await cache.namespace("default").invalidateAll();
   setEdition("unreadable");
-  expect(await first("/draft")).toBe(nextMajor() === 15 ? 404 : 500);
+  expect(await first("/draft")).toBe(500);
   setEdition(101);
-  await expectRender(first);
+  expect(await first("/draft")).toBe("edition-101");
+  await untilStored(() => first("/draft"), 101);
+  await cache.namespace("default").invalidateAll();
+  setEdition(0);
+  expect(await first("/draft")).toBe(404);
 });
