@@ -1,5 +1,5 @@
 // `cache.invalidateTags` covers all namespaces with one request, each of them authorized.
-import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { parseInvalidation } from "../../src/api/grpc/invalidate-translation.js";
 import { instant } from "../../src/base/time.js";
 import { cache } from "../../src/gen/messages.js";
@@ -99,9 +99,10 @@ it("has cachectl print the namespaces that it covered, and that it left others o
   ]);
   const { token } = await users.newToken("team");
   const invalidate = ["invalidate", "--all-namespaces", "--tag", "t"];
-  const env = { HOLDFAST_CA: secure.authority.ca, HOLDFAST_TOKEN: token };
+  vi.stubEnv("HOLDFAST_CA", secure.authority.ca).stubEnv("HOLDFAST_TOKEN", token);
+  onTestFinished(() => void vi.unstubAllEnvs());
   const run = (...flags: string[]) =>
-    cachectl(["--endpoints", secure.node.address, ...invalidate, ...flags], { env });
+    cachectl(["--endpoints", secure.node.address, ...invalidate, ...flags]);
   const { out, err } = await run();
   expect(err).toBe("");
   expect(out.trim().split("\n")).toEqual([
