@@ -135,7 +135,7 @@ export function clampedDuration(name: string, given: number | string, min: numbe
   const ms = typeof given === "string" ? parseCached(given) : given;
   const isLong = ms !== undefined && ms > limits.ttlMsMax;
   if (!isLong) return durationOf(name, ms ?? given, min, limits.ttlMsMax);
-  const problem = pointInTimeProblem(name, ms);
+  const problem = pointInTimeProblem(name, given);
   if (problem !== undefined) throw invalid(problem);
   return limits.ttlMsMax;
 }

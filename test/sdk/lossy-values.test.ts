@@ -130,6 +130,10 @@ describe("a duration", () => {
     for (const call of ofItems(Date.now() + 60_000)) {
       await expect(call()).rejects.toThrow("is a point in time");
     }
+    // The session store passes on whatever lifetime a cookie has.
+    expect(await items.set("cookie", "v", { ttl: `${Date.now()}ms` })).toMatchObject({
+      stored: true,
+    });
   });
 
   it("may be a zero without a unit, or any round number of years", async () => {

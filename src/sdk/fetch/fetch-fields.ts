@@ -51,7 +51,7 @@ export function checkKey(key: Key): Key {
  */
 export function parseMs(name: string, given: number | string, min = 0): number {
   const ms = typeof given === "string" ? parseDurationWithUnit(given) : given;
-  const problem = ms && pointInTimeProblem(name, ms);
+  const problem = pointInTimeProblem(name, given);
   if (problem) throw invalid(problem);
   if (ms !== undefined && ms > durationMsMax) return durationMsMax;
   if (ms !== undefined && Number.isInteger(ms) && ms >= min) return ms;
