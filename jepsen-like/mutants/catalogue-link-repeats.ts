@@ -60,7 +60,7 @@ const rows: Readonly<Record<string, Row>> = {
   ],
   "failover-keeps-ttl": [
     "failover-caps-ttl",
-    valued("3_600_000"),
+    valued("{ ttlMs: 3_600_000, graceMs, tags }"),
     "link-failover-lag",
     "a failed-over client caps the TTL of what it loads",
   ],

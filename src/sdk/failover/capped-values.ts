@@ -26,9 +26,9 @@ export function capped(
   const wanted = requested || (isNegative ? rules?.negativeMs : rules?.ttlDefaultMs);
   // The namespace caches no negative entries.
   if (wanted === 0) return { ttlMs: 0, graceMs: 0, tags };
-  // ⚑ failover-caps-ttl
   const ttlMs = wanted === undefined || wanted < 0 ? capMs : Math.min(wanted, capMs);
   const hasRoom = tags.length < limits.tagsPerItemMax;
+  // ⚑ failover-caps-ttl
   return {
     ttlMs,
     graceMs: Math.min(graceMs, capMs - ttlMs),
