@@ -227,7 +227,7 @@ it("repeats a write that has left no key without removing the next write, unlike
 it("keeps a soft invalidation soft, and binary keys intact", async () => {
   const key = Uint8Array.of(0xff, 0, 0xc3);
   const remote = itemsOf(us, "deletes");
-  await remote.set(key, "old");
+  await remote.set(key, "old", { ttl: "10m" });
   const receipt = await itemsOf(eu, "deletes").invalidateKeys([key], { soft: true, wait: "all" });
   expect(Object.keys(receipt.regionsMs ?? {})).toContain("us");
   expect(await remote.get(key)).toBeUndefined();
