@@ -48,11 +48,6 @@ export function ttlBeforeGrace(
   return Math.min(boundedTtl(choice, config), loadedTtlMax(config, graceMs));
 }
 
-/** The part of a grace that fits within `ttl_max` after the remaining TTL. */
-export function boundedGrace(graceMs: number, ttlMs: number, { ttlMaxMs }: StoredConfig): number {
-  return ttlMaxMs === 0 ? graceMs : Math.min(graceMs, Math.max(0, Math.floor(ttlMaxMs - ttlMs)));
-}
-
 /** Whether a new expiry comes before the old one; 0 means never. */
 export function isSooner(expiry: number, old: number): boolean {
   return expiry !== 0 && (old === 0 || expiry < old);

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { namespaceId, shardTime } from "../../../../src/model/ids.js";
 import { unconditionalStamp } from "../../../../src/model/sequence.js";
-import { emptyResult, setRequest, touchRequest } from "../requests.js";
+import { emptyResult, invalidateRequest, setRequest, touchRequest } from "../requests.js";
 import { SingleShard } from "../single-shard.js";
 
 const namespace = namespaceId(7);
@@ -40,8 +40,6 @@ describe("ttl_max", () => {
     const shard = new SingleShard({ config: { config: { ttlMaxMs } } });
     const stamps = { loaded: shard.last, plain: undefined, bookkeeping: unconditionalStamp };
     shard.send(setRequest("k", "v", { ttl, graceMs, loadStamp: stamps[kind] }));
-    const stored = shard.records.at(-1)?.record;
-    expect(stored).toMatchObject({ graceMs: parts[1] });
     expect(lifetimeOf(shard)).toEqual(parts);
   });
 
@@ -65,6 +63,14 @@ describe("ttl_max", () => {
       if (renewal === undefined) expect(fresh + stale).toBe(Math.min(wanted, ttlMaxMs));
     });
     fc.assert(property, { seed: 1, numRuns: 60 });
+  });
+
+  it("leaves a softly invalidated item the grace that still fits", () => {
+    const shard = new SingleShard({ config: { config: { ttlMaxMs } } });
+    shard.send(setRequest("k", "v", { graceMs: 6000, tags: ["t"] }));
+    shard.now += 600;
+    shard.send({ ...invalidateRequest(["t"]), soft: true });
+    expect(lifetimeOf(shard)).toEqual([0, 400]);
   });
 
   it("ends the grace of an item that was stored before it was set", () => {
