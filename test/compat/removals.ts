@@ -49,6 +49,15 @@ export const removals: readonly Removal[] = [
   { step: "`json()` rejects" },
   { step: "`touch` without a TTL" },
   { step: "`rateLimit` without a `name`" },
+  {
+    // An internal method, whose result has gained a field.
+    step: "`cachectl invalidate --all-namespaces` prints",
+    lines: {
+      "sdk.txt": [
+        "AdminClient.namespaceNames(): Promise<{ names: string[]; unwritable: string[]; }>",
+      ],
+    },
+  },
   { step: "cached(client, query)" },
   { step: "Drizzle" },
   { step: "holdfast_namespace_" },

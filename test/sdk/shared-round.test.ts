@@ -114,13 +114,17 @@ it("has cachectl print the namespaces that it covered, and that it left others o
   expect(JSON.parse((await run("-o", "json")).out)).toMatchObject(coverage);
 });
 
-it.each([{ scope: cache.v1.InvalidateRequest.Scope.NAMESPACE }, { keys: [Buffer.from("k")] }])("rejects a list without tags: %o", (targets) => {
-  const { InvalidateRequest } = cache.v1;
-  const bytes = InvalidateRequest.encode({
-    namespace: "a",
-    namespaces: ["b"],
-    ...targets,
-  }).finish();
-  const parse = () => parseInvalidation(InvalidateRequest.decode(bytes), { deadline: instant(0) });
-  expect(parse).toThrow("namespaces require scope TAGS");
-});
+it.each([{ scope: cache.v1.InvalidateRequest.Scope.NAMESPACE }, { keys: [Buffer.from("k")] }])(
+  "rejects a list without tags: %o",
+  (targets) => {
+    const { InvalidateRequest } = cache.v1;
+    const bytes = InvalidateRequest.encode({
+      namespace: "a",
+      namespaces: ["b"],
+      ...targets,
+    }).finish();
+    const parse = () =>
+      parseInvalidation(InvalidateRequest.decode(bytes), { deadline: instant(0) });
+    expect(parse).toThrow("namespaces require scope TAGS");
+  },
+);
