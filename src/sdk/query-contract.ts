@@ -63,6 +63,8 @@ export type QueryBoard = {
    * Whether the worker follows a standby, so that its heartbeat proves nothing about the primary.
    */
   readonly followsStandby?: boolean;
+  /** The result of {@link serverIdQuery} on the primary that the worker follows. */
+  readonly server?: string;
   /** Keyed by {@link tableName}. A string is the reason why that table cannot be tracked. */
   readonly tables: Readonly<Record<string, TrackedTable | string>>;
   readonly views: Readonly<Record<string, ViewParts>>;
@@ -111,6 +113,13 @@ export function flushWalQuery(by: "worker" | "application"): string {
 export const databaseIdQuery = `SELECT system_identifier::text || '.' || (
   SELECT oid FROM pg_database WHERE datname = current_database()) FROM pg_control_system()`;
 
+/**
+ * Tells a primary from its clones, which have the same database ID. NULL on a standby. A restart
+ * changes it too.
+ */
+export const serverIdQuery = `SELECT CASE WHEN NOT pg_is_in_recovery() THEN
+  to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', 'YYYYMMDDHH24MISSUS') END AS server`;
+
 /** The keys of a database's board and of its invalidated WAL position. */
 export function boardKey(database: string): string {
   return `tables of ${database}`;
@@ -120,6 +129,9 @@ export function positionKey(database: string): string {
 }
 export function watermarkKey(database: string): string {
   return `watermark of ${database}`;
+}
+export function serverKey(database: string): string {
+  return `server of ${database}`;
 }
 export function heartbeatKey(database: string): string {
   return `heartbeat of ${database}`;

@@ -1,7 +1,7 @@
 // Determines the database, role and session settings that query results depend on, for use in cache
 // keys. All connections of a pool are assumed to be identical until a statement changes one.
 
-import { databaseIdQuery } from "../../sdk/query-contract.js";
+import { databaseIdQuery, serverIdQuery } from "../../sdk/query-contract.js";
 import { type Decoders, decodingColumns, decodingHash } from "./decoding.js";
 import { codeChangesSettings, setCommand } from "./sql-lexer.js";
 
@@ -25,6 +25,8 @@ export type SessionState = {
   /** The search path for unqualified table names. */
   readonly schemas: readonly string[];
   readonly isReplica: boolean;
+  /** Tells a primary from its clones; undefined on a replica. */
+  readonly server: string | undefined;
   readonly role: string;
   readonly bypassesRowSecurity: boolean;
   /** The serialized session state, for comparison. It excludes `decoding`. */
@@ -52,6 +54,7 @@ const functionBody = String.raw`CASE WHEN prosrc <> '' THEN prosrc
 export const firstUserOid = 16_384;
 
 const query = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS "replica",
+  (${serverIdQuery}) AS "server",
   array_to_json(current_schemas(false))::text AS "schemas", current_user::text AS "role",
   (SELECT rolsuper OR rolbypassrls FROM pg_roles WHERE rolname = current_user)::text AS "exempt",
   concat_ws(' ', current_user, session_user, (SELECT string_agg(name || '=' || setting, ' ' ORDER BY
@@ -84,6 +87,7 @@ export class DatabaseSession {
   readonly #history = new Map<string, number>();
   #pendingQuery: Promise<void> | undefined;
   #refreshAt = 0;
+  #refreshedAt = 0;
   readonly #called = new CalledFunctions();
   /** Functions of the database that change the settings of their connection. */
   #setters: readonly string[] = [];
@@ -110,6 +114,14 @@ export class DatabaseSession {
     );
   }
 
+  /** Reads the state again unless it is very recent. Returns whether the server has changed. */
+  async hasNewServer({ server }: SessionState): Promise<boolean> {
+    const now = performance.now();
+    if (now >= this.#refreshedAt + retryMs) this.#pendingQuery ??= this.#refresh(now);
+    await this.#pendingQuery;
+    return this.#state?.server !== server;
+  }
+
   /** Disables caching: one connection's settings have changed, and any caller may get it next. */
   disableCaching(text: string): void {
     this.#disabledReason = text;
@@ -132,9 +144,10 @@ export class DatabaseSession {
   }
 
   async #refresh(now: number): Promise<void> {
+    this.#refreshedAt = now;
     try {
       const [row = {}] = await this.#runSql(query);
-      const { id, replica, schemas, state, role, exempt } = row;
+      const { id, server, replica, schemas, state, role, exempt } = row;
       const bodies = JSON.parse(`${row["setters"] ?? "[]"}`) as [name: string, body: string][];
       this.#setters = bodies.filter(([, body]) => codeChangesSettings(body)).map(([name]) => name);
       this.recordCalls(this.#called);
@@ -145,6 +158,7 @@ export class DatabaseSession {
         database: `${id}`,
         schemas: JSON.parse(`${schemas}`) as string[],
         isReplica: replica === "true",
+        server: typeof server === "string" ? server : undefined,
         role: `${role}`,
         bypassesRowSecurity: exempt === "true",
         text,

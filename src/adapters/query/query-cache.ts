@@ -238,6 +238,11 @@ export class QueryCache {
       if (this.#worker.isUnknown) return this.warn("the cache cannot be read");
       return this.warn("no origin worker tracks this database for query caching");
     }
+    if (isOtherServer(state, this.#worker.board)) {
+      // A restart or a failover changes the server too.
+      if (await this.#session.hasNewServer(state)) return this.#planOf(read);
+      return this.#worker.isLive ? this.warn(otherServerReason) : otherServerReason;
+    }
     this.#items ??= await this.#source.reloadables().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
     if (state.isReplica) this.#worker.renewHint(standbyReadersKey(state.database), read.startedAt);
@@ -249,7 +254,8 @@ export class QueryCache {
     if (pending instanceof Promise) await this.#worker.refresh(state.database);
     // The heartbeat is valid only for the latest `QueryBoard`.
     const { board } = this.#worker;
-    if (board?.schemaVersion !== schemaVersion) return this.#planOf(read);
+    if (board?.schemaVersion !== schemaVersion || isOtherServer(state, board))
+      return this.#planOf(read);
     return this.#usablePlan(read, { state, board, analysis });
   }
 
@@ -408,6 +414,13 @@ export class QueryCache {
   }
 }
 
+/** A clone of a server has the same database ID, but other rows. */
+function isOtherServer({ server }: SessionState, board: QueryBoard): boolean {
+  return server !== undefined && board.server !== undefined && server !== board.server;
+}
+
+const otherServerReason =
+  "the origin worker follows another server with the same database ID, such as a clone";
 const unreachable = "the database is unreachable";
 
 const identityCodec = {

@@ -12,6 +12,7 @@ const context: PlanContext = {
     database: "1.1",
     schemas: ["public"],
     isReplica: false,
+    server: undefined,
     role: "app",
     bypassesRowSecurity: false,
     text: "UTC",

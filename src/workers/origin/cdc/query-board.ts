@@ -21,6 +21,7 @@ import {
   pausedReason,
   queriesNamespace,
   rowTag,
+  serverIdQuery,
   type TrackedTable,
   tableName,
   tableTag,
@@ -51,6 +52,7 @@ type CatalogState = {
   readonly writers: readonly string[];
   readonly settled: ReadonlySet<string>;
   readonly isStandby: boolean;
+  readonly server: string | undefined;
 };
 
 /** Changes that were read before a column had tags must be invalidated before it is announced. */
@@ -134,7 +136,9 @@ export class QueryBoard {
         await volatileFunctionsOf(database),
       ];
       const isStandby = (await database.standbyRun()) !== undefined;
-      this.#catalogState = { catalogue, relations, writers, settled, isStandby };
+      const [row] = await database.rows<{ server: string | null }>(serverIdQuery);
+      const server = row?.server ?? undefined;
+      this.#catalogState = { catalogue, relations, writers, settled, isStandby, server };
       this.#refreshAt = performance.now() + refreshMs;
       onWaiting("queries", rejectedWritesIn(catalogue));
     } catch (error) {
@@ -170,7 +174,7 @@ export class QueryBoard {
   }
 
   #build(description: CatalogState, feed: ChangeFeed): Board {
-    const { catalogue, relations, writers, settled, isStandby } = description;
+    const { catalogue, relations, writers, settled, isStandby, server } = description;
     const { unread, settings } = this.#deps;
     const tables: Record<string, TrackedTable | string> = {};
     const uncached: Record<string, TrackedTable["changes"]> = {};
@@ -190,8 +194,8 @@ export class QueryBoard {
     }
     const schemaVersion = hashOf([catalogue.text, views, relations.map(({ access }) => access)]);
     const hasReplicas = isStandby || settings.replicas.length > 0;
-    const standby = isStandby ? { followsStandby: true } : {};
-    const fields = { schemaVersion, hasReplicas, ...standby, tables, uncached, views, writers };
+    const source = { ...(isStandby && { followsStandby: true }), ...(server && { server }) };
+    const fields = { schemaVersion, hasReplicas, ...source, tables, uncached, views, writers };
     return { id: hashOf([this.epoch, fields]), epoch: this.epoch, ...fields };
   }
 

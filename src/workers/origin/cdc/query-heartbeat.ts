@@ -28,6 +28,8 @@ export type QueryHeartbeatDeps = {
   readonly invalidated: () => LogPosition;
   /** Awaited before readers may use a board with other contents. */
   readonly onNewBoard?: (board: QueryBoard) => Promise<void>;
+  /** Rejects if the board must not be published. */
+  readonly claim?: (board: QueryBoard) => Promise<void>;
   readonly createNamespace: () => Promise<unknown>;
   /** Called after each attempt; with undefined if it succeeded. */
   readonly onError: (error: unknown) => void;
@@ -113,7 +115,10 @@ export class QueryHeartbeat {
     if (board.id === this.#publishedId && performance.now() < this.#renewAt) return;
     const key = boardKey(databaseId);
     const options = { ttl: `${Math.max(boardTtlMs, this.#deps.maxStalenessMs)}ms`, signal };
-    const write = () => items.store(key, board, { ...options, ...exactTtl });
+    const write = async (): Promise<void> => {
+      await this.#deps.claim?.(board);
+      await items.store(key, board, { ...options, ...exactTtl });
+    };
     const isNew = board.id !== this.#publishedId;
     this.#publishedId = undefined;
     try {

@@ -27,6 +27,7 @@ import { afterQueries } from "./queries-first.js";
 import { QueryBoard, tableOfFeedNamespace } from "./query-board.js";
 import { boardTtlMs, QueryHeartbeat, visibleEndQuery } from "./query-heartbeat.js";
 import { QueryWatermark } from "./query-watermark.js";
+import { claimDatabaseId, DatabaseIdTaken } from "./server-claim.js";
 import { UnreadTables } from "./unread-tables.js";
 
 export type QueryInvalidatorDeps = {
@@ -71,6 +72,9 @@ export class QueryInvalidator implements Disposable {
   #hasWriters = false;
   #hasStandbyReaders = false;
   #hasReplicas = false;
+  /** The server for which this worker has claimed the database ID. */
+  #server: string | undefined;
+  #isDisplaced = false;
 
   private constructor(deps: QueryInvalidatorDeps, id: string) {
     const { client, settings } = deps;
@@ -181,6 +185,7 @@ export class QueryInvalidator implements Disposable {
       board: () => this.board.current(),
       invalidated: () => this.#invalidated,
       onNewBoard: (board) => this.#prepareFor(board),
+      claim: ({ server }) => this.#claim(server),
       createNamespace: () => client.admin.createNamespace(queriesNamespace, {}),
       onError: (error) => {
         const reason = `query caching is unavailable: ${describeDbError(error)}`;
@@ -188,6 +193,17 @@ export class QueryInvalidator implements Disposable {
       },
       signal: this.#abort.signal,
     }).run();
+  }
+
+  async #claim(server: string | undefined): Promise<void> {
+    try {
+      await claimDatabaseId(this.#items, this.#databaseId, server, this.#abort.signal);
+      this.#server = server;
+      this.#isDisplaced = false;
+    } catch (error) {
+      this.#isDisplaced ||= error instanceof DatabaseIdTaken;
+      throw error;
+    }
   }
 
   async #prepareFor({ tables, hasReplicas }: Board): Promise<void> {
@@ -232,6 +248,8 @@ export class QueryInvalidator implements Disposable {
 
   async #pollReaders(): Promise<void> {
     const { signal } = this.#abort;
+    // A worker that is behind publishes no board, but must not lose its claim to a clone.
+    if (this.#server !== undefined) await this.#claim(this.#server);
     // The last update may have failed or been evicted, with no change after it.
     this.#published = 0n;
     void this.#publishPosition();
@@ -261,7 +279,8 @@ export class QueryInvalidator implements Disposable {
 
   async #publishPosition(): Promise<void> {
     const { signal } = this.#abort;
-    if (this.#isPublishing || signal.aborted || this.#published >= this.#confirmed) return;
+    if (this.#isPublishing || signal.aborted || this.#isDisplaced) return;
+    if (this.#published >= this.#confirmed) return;
     const now = performance.now();
     const isAwaited = this.#hasWriters || now < this.#urgentUntil;
     const waitMs = isAwaited ? 0 : this.#publishedAt + idleIntervalMs - now;
