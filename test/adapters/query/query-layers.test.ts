@@ -83,7 +83,7 @@ describe.skipIf(isMissing)("a cached query", () => {
     }
   });
 
-  it("fails once its role has lost a privilege of any kind", { timeout: 120_000 }, async () => {
+  it("fails once its role has lost a privilege of any kind", async () => {
     const cases = Object.entries({
       table: ["GRANT SELECT ON $.t TO clerk", "REVOKE SELECT ON $.t FROM clerk"],
       column: ["GRANT SELECT (id) ON $.t TO clerk", "REVOKE SELECT (id) ON $.t FROM clerk"],
