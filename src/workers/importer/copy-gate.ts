@@ -124,7 +124,7 @@ export function stopProblem(namespace: string, isForward: boolean, { reason }: C
   const choices = isForward
     ? `${command("switch --keep-copy")} continues with Holdfast's copy, and ` +
       `${command("resume")} replaces it with the source's data`
-    : `${command("back --force")} returns to the source's data, and ` +
-      `${command("resume")} replaces it with Holdfast's`;
+    : `${command("back --force")} discards the writes that only Holdfast has, and ` +
+      `${command("resume")} replaces the source's data with Holdfast's`;
   return `copying has stopped, because ${reason}: ${choices}`;
 }

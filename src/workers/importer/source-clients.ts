@@ -3,6 +3,7 @@
 
 import { ServerError } from "../../protocol/resp/reply-parser.js";
 import { textOf } from "./connection.js";
+import { gapMsMax } from "./copy-gate.js";
 import { isTransient } from "./key-writer.js";
 import type { RedisServer } from "./redis-server.js";
 import { clientName } from "./source-address.js";
@@ -25,7 +26,7 @@ const ignoredCommands = new Set([
 
 /**
  * @param databases those that are migrated; undefined means all
- * @param withinMs extends the time for which a client counts as active
+ * @param withinMs the length of an interruption, which extends the time that counts as recent
  */
 export async function listSourceClients(
   server: RedisServer,
@@ -51,8 +52,7 @@ export async function listSourceClients(
     }
     if (roles.includes(undefined)) return unknown("it may be a replica; grant its user +role");
     const lines = lists.flatMap((list) => textOf(list).split("\n"));
-    const idleSecondsMax = Math.max(activeSeconds, withinMs / 1000);
-    return { examples: activeClients(lines, databases, idleSecondsMax).slice(0, examplesMax) };
+    return { examples: activeClients(lines, databases, withinMs).slice(0, examplesMax) };
   } catch (error) {
     if (!(error instanceof ServerError) || isTransient(error)) throw error;
     return unknown(`${error.message}; grant its user +client|list +client|setname`);
@@ -62,8 +62,9 @@ export async function listSourceClients(
 function activeClients(
   lines: readonly string[],
   databases: readonly number[] | undefined,
-  idleSecondsMax: number,
+  withinMs: number,
 ): string[] {
+  const idleSecondsMax = Math.max(activeSeconds, withinMs / 1000);
   return lines.flatMap((line) => {
     const field = (name: string) => new RegExp(`(?:^| )${name}=(\\S*)`).exec(line)?.[1] ?? "";
     const [command, flags] = [field("cmd"), field("flags")];
@@ -75,6 +76,9 @@ function activeClients(
     // Channels belong to no database.
     if (!flags.includes("P") && databases?.includes(Number(field("db"))) === false) return [];
     const isIgnored = ignoredCommands.has(command.split("|")[0] ?? "") && !flags.includes("P");
-    return isIgnored ? [] : `${field("addr")} (${command})`;
+    // A pool's health check hides the writes of an application that has returned to the source.
+    const isNew = withinMs > gapMsMax && Number(field("age")) < idleSecondsMax;
+    const mayHaveReturned = isNew && command === "ping";
+    return isIgnored && !mayHaveReturned ? [] : `${field("addr")} (${command})`;
   });
 }

@@ -126,6 +126,19 @@ describe.skipIf(!hasRedis7())("a source after the cutover (needs redis-server 7 
     expect(await stage.redis.mget(...keys, "added")).toEqual([...valuesOf("new"), "1"]);
   });
 
+  it("keeps them if a pool's health check was their last command", async () => {
+    await using stage = await follow();
+    await stage.must("import switch");
+    await stage.stopImporter();
+    await backdate(stage, 60_000);
+    const application = stage.source.client();
+    await application.mset(pairsOf("new"));
+    await application.ping();
+    await stage.startImporter();
+    await untilStopped(stage, /clients use the source directly .*ping/);
+    expect(await stage.redis.mget(keys)).toEqual(valuesOf("new"));
+  });
+
   it("keeps them while the importer runs, until the operator resumes the copy", async () => {
     await using stage = await follow();
     await stage.must("import switch");
