@@ -317,9 +317,11 @@ export class NamespaceClient<Value> {
   }
 
   async #setPair(entry: readonly [Key, Value], options: SetOptions): Promise<SetResult> {
-    if (Array.isArray(entry)) return this.#setOrDelete(entry[0], entry[1], options);
-    const text = `an entry must be a [key, value] pair, not ${JSON.stringify(entry)}`;
-    throw invalid(text);
+    if (!Array.isArray(entry)) {
+      throw invalid(`an entry must be a [key, value] pair, not ${JSON.stringify(entry)}`);
+    }
+    if (entry.at(2) === undefined) return this.#setOrDelete(entry[0], entry[1], options);
+    throw invalid("an entry must be a [key, value] pair; pass options after the entries");
   }
 
   /** @internal */

@@ -17,6 +17,7 @@ const emptied: [string, unknown][] = [
   ["Set", runInNewContext("new Set([1])")],
   ["Map", new Map()],
   ["Error", new RangeError("no such row")],
+  ["Error", Object.assign(new Error("no such row"), { code: undefined, retry() {} })],
   ["Promise", Promise.resolve(1)],
   ["RegExp", /a/],
   ["Response", new Response("body")],
@@ -48,6 +49,10 @@ describe.each([
       expect(Buffer.from(json().encode(value)).toString()).toBe(JSON.stringify(value));
     };
     for (const part of [converted, new Date(0), Buffer.alloc(0), ...others]) check(part);
+    check([{ toJSON: (key: string) => key.toUpperCase() }]);
+    // Database drivers attach metadata to their arrays of rows, which JSON omits.
+    const rows = [{}];
+    check(Object.assign(rows, { columns: new Map([["id", 1]]), query: { rows } }));
     fc.assert(fc.property(fc.jsonValue(), check), { seed: 1 });
   });
 
@@ -81,6 +86,13 @@ it.each([1n, new Set(["eve"])])("returns a loaded %o without storing it", async 
   expect(await items.getOrLoad("k", () => ({ part }))).toEqual({ part });
   expect(await items.get("k")).toBeUndefined();
   expect(troubles).toEqual(["not-stored"]);
+});
+
+it("rejects an entry of setMany with options of its own, instead of dropping its TTL", async () => {
+  const items = new FakeCache().namespace("default", { codec: sdk.text });
+  const entry = ["k", "v", { ttl: "1m" }] as unknown as [string, string];
+  await expect(items.setMany([entry])).rejects.toThrow("pass options after the entries");
+  expect(await items.get("k")).toBeUndefined();
 });
 
 it("loads a compressed value again after a rollback to the codec text", async () => {

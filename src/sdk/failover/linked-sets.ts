@@ -33,7 +33,7 @@ export function encodeEntry<Value>(
   codec: Codec<Value>,
   entry: readonly [Key, Value],
 ): { readonly pair: readonly [Key, EncodedValue]; readonly key?: Key } {
-  if (!Array.isArray(entry)) return { pair: entry as never };
+  if (!Array.isArray(entry) || entry.at(2) !== undefined) return { pair: entry as never };
   const value = new StoredForm(codec, entry[1]);
   try {
     checkedKey(entry[0]);
