@@ -47,7 +47,7 @@ it("is listed, counted without its name, and hinted to clients that opt in", asy
   expect(json).toMatchObject({ keys: [row], silentNodes: [] });
   const { out } = await cachectl([...endpointFlags, "hotkeys"]);
   expect(out).toMatch(/^KEY +NAMESPACE +NODE +SHARD +NODE LOAD/);
-  expect(out).toContain("front\\u001bpage");
+  expect(out).toContain(`base64:${btoa("front\u001bpage")}`);
   const metrics = await (await fetch(`http://${node.httpAddress}/metrics`)).text();
   expect(metrics).toMatch(/^holdfast_hot_keys 1$/m);
   expect(metrics).not.toContain("front");

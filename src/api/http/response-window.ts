@@ -35,6 +35,8 @@ type Serve = (response: CountedResponse) => void;
 
 class ResponseWindow {
   readonly #buffers: ClientBuffers | undefined;
+  /** A request forgets its socket if its body is abandoned. */
+  readonly #socket: Socket;
   readonly #serve: Serve;
   /** Responses finish in this order. */
   readonly #started: CountedResponse[] = [];
@@ -42,6 +44,7 @@ class ResponseWindow {
 
   constructor(socket: Socket, serve: Serve, accounting: BufferAccounting | undefined) {
     this.#buffers = accounting && new ClientBuffers(accounting, socket);
+    this.#socket = socket;
     this.#serve = serve;
     socket.once("close", () => this.#close());
   }
@@ -67,7 +70,7 @@ class ResponseWindow {
     if (finished === undefined) return;
     finished.buffers = undefined;
     this.#buffers?.add(-finished.unreadBytes);
-    const next = finished.req.socket.destroyed ? undefined : this.#waiting.shift();
+    const next = this.#socket.destroyed ? undefined : this.#waiting.shift();
     if (next === undefined) return;
     this.#buffers?.add(-waitingBytes);
     this.#start(next);
