@@ -3,7 +3,6 @@
 
 import { ServerError } from "../../protocol/resp/reply-parser.js";
 import { textOf } from "./connection.js";
-import { gapMsMax } from "./copy-gate.js";
 import { isTransient } from "./key-writer.js";
 import type { RedisServer } from "./redis-server.js";
 import { clientName } from "./source-address.js";
@@ -77,7 +76,7 @@ function activeClients(
     if (!flags.includes("P") && databases?.includes(Number(field("db"))) === false) return [];
     const isIgnored = ignoredCommands.has(command.split("|")[0] ?? "") && !flags.includes("P");
     // A pool's health check hides the writes of an application that has returned to the source.
-    const isNew = withinMs > gapMsMax && Number(field("age")) < idleSecondsMax;
+    const isNew = withinMs > 0 && Number(field("age")) <= idleSecondsMax;
     const mayHaveReturned = isNew && command === "ping";
     return isIgnored && !mayHaveReturned ? [] : `${field("addr")} (${command})`;
   });

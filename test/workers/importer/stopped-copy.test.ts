@@ -130,7 +130,6 @@ describe.skipIf(!hasRedis7())("a source after the cutover (needs redis-server 7 
     await using stage = await follow();
     await stage.must("import switch");
     await stage.stopImporter();
-    await backdate(stage, 60_000);
     const application = stage.source.client();
     await application.mset(pairsOf("new"));
     await application.ping();
