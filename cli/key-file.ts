@@ -43,9 +43,9 @@ async function readKey(context: Context, path: string): Promise<Key> {
   }
   const key = withoutTrailingBlanks(content);
   if (/[\r\n]/.test(key)) {
-    context.note(
-      `cachectl: ${source} has several lines, which --key-file reads ` +
-        "as one key; for a list, use --keys-from of `invalidate` or `delete`",
+    throw new UsageError(
+      `${source} has several lines; for a list, use --keys-from of \`invalidate\` or \`delete\`, ` +
+        "and for one such key, the name that `keys` shows",
     );
   }
   return namedKey(key);

@@ -88,7 +88,8 @@ export function encodeExtraFields(options: SetOptions): Encoded {
 
 /** The grace period of a set or load in milliseconds. @throws {CacheError} INVALID_ARGUMENT */
 export function graceOf(options: Pick<SetOptions, "grace">): number | undefined {
-  return options.grace === undefined ? undefined : clampedDuration("grace", options.grace, 0);
+  const grace = options.grace ?? undefined;
+  return grace === undefined ? undefined : clampedDuration("grace", grace, 0);
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when it cannot be a load stamp */
@@ -99,7 +100,7 @@ export function loadStampOf({ loadStamp = 0 }: SetOptions): number {
 
 export function hasCondition(options: SetOptions): boolean {
   const { ifAbsent, ifPresent, ifVersion, sourceVersion } = options;
-  return Boolean(ifAbsent || ifPresent) || (ifVersion ?? sourceVersion) !== undefined;
+  return Boolean(ifAbsent || ifPresent) || ifVersion !== undefined || sourceVersion !== undefined;
 }
 
 function conditionOf(options: SetOptions): cache.v1.Condition.$Shape | undefined {

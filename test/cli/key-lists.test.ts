@@ -70,8 +70,9 @@ it("requires confirmation before a list deletes rows", async () => {
   expect((await run("-n rows del --keys-from -")).code).toBe(0);
 });
 
-it("warns that --key-file reads several lines as one key", async () => {
-  expect((await run("invalidate --key-file -", "a\nb\n")).err).toContain("several lines");
+it("refuses a list in --key-file", async () => {
+  const refused = { code: 2, err: expect.stringContaining("several lines") };
+  expect(await run("invalidate --key-file -", "a\nb\n")).toMatchObject(refused);
   expect((await run("invalidate --key-file -", "a\r\n")).err).toBe("");
 });
 

@@ -81,3 +81,9 @@ it("refuses a lock whose options precede its work", async () => {
 it.each([undefined, { ttl: "1m" }])("refuses %o in place of a Drizzle database", (given) => {
   expect(() => holdfastCache(cache, given as never)).toThrow("holdfastCache(cache, drizzle(pool))");
 });
+
+it("takes a grace of null as omitted, but not a version, which would overwrite", async () => {
+  const items = cache.namespace("nulls");
+  await items.set("k", value, { grace: null as never });
+  await expect(items.set("k", value, { ifVersion: null as never })).rejects.toThrow("ifVersion");
+});

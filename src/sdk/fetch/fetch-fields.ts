@@ -64,7 +64,8 @@ export function parseMs(name: string, given: number | string, min = 0): number {
 export function graceOf(options: {
   readonly grace?: number | string | undefined;
 }): number | undefined {
-  return options.grace === undefined ? undefined : parseMs("grace", options.grace);
+  const grace = options.grace ?? undefined;
+  return grace === undefined ? undefined : parseMs("grace", grace);
 }
 
 /** @param at the field number of `ttl_ms`, which `no_ttl` follows */
