@@ -5,12 +5,15 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Metadata } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { cache } from "../../src/gen/messages.js";
 import { cacheServiceDefinition } from "../../src/gen/services.js";
 import { text } from "../../src/sdk/index.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 import { RawClient } from "./wire-call.js";
+
+const { Scope } = cache.v1.InvalidateRequest;
 
 const { get, set, delete: remove, batch, invalidate } = cacheServiceDefinition;
 const ids = ["n1", "n2", "n3"];
@@ -110,7 +113,10 @@ describe("any node", () => {
     expect(read.results.map((result) => Buffer.from(result.get?.value ?? []).toString())).toEqual(
       keys.map((name) => `in-${name}`),
     );
-    const receipt = await remover.call(invalidate, { namespace: "default" });
+    const receipt = await remover.call(invalidate, {
+      namespace: "default",
+      scope: Scope.NAMESPACE,
+    });
     expect(receipt.shards).toHaveLength(16);
     const items2 = cluster.client.namespace("default", { codec: text });
     expect(await items2.getMany(keys)).toEqual(keys.map(() => undefined));
