@@ -152,7 +152,7 @@ describe("a transaction", () => {
   });
 
   it("runs parts separately if together they have too many keys", async () => {
-    const [first, second] = [keysOf("{a}x", 33_000), keysOf("{a}y", 33_000)];
+    const [first, second] = [keysOf("{a}x", 9000), keysOf("{a}y", 9000)];
     for (const requests of [
       [["DEL", ...first], script("return 0", "{a}x"), ["DEL", ...second]],
       [
