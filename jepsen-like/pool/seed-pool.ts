@@ -35,8 +35,8 @@ export type PoolOptions = {
 };
 
 const seedMsMaxDefault = 900_000;
-/** How long a new process may take to be ready for its first seed, in milliseconds. */
-const startMsMax = 60_000;
+/** How long a new process may take to be ready for its first seed, also at low priority. */
+const startMsMax = 300_000;
 const deadlineParts = 30;
 /** Seeds allocate heavily and occupy every core, so extra GC threads only add contention. */
 export const engineOptions: readonly string[] = [

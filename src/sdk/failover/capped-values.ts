@@ -3,12 +3,12 @@
 // invalidations do not wait for. Such a value carries a tag, so that every client also caps the
 // values that it builds from it.
 
+import { cappedTag } from "../../model/capped-tag.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceRules } from "../map/namespace-rules.js";
 
 /** The limit on the sum of a capped value's TTL and grace period. */
 export const capMs = 10_000;
-const cappedTag = "holdfast:capped";
 
 /** How a value is to be stored. A TTL of 0 means the namespace's default, and -1 none. */
 export type Lifetime = {

@@ -6,6 +6,7 @@ import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { payloadBytes } from "../../model/atomic-operation.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
+import { cappedTag } from "../../model/capped-tag.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
 import { errorFor } from "../../model/error-reason.js";
@@ -95,9 +96,7 @@ export class ImportedCache implements ClientCache {
       isRead: isRead(request),
     };
     const waitUntil = Math.min(clock.now() + waitMsOf(request), deadline - 2 * loadPauseMs);
-    // An importer rejects every load stamp that it has not issued.
-    const isUnconditional = request.kind === "set" && request.loadStamp === unconditionalStamp;
-    const relayed = isUnconditional ? { ...request, loadStamp: undefined } : request;
+    const relayed = relayedForm(request);
     const attempt = (): void =>
       gate.relay({ kind: "item", request: relayed }, callOptions, (response) => {
         if (response === undefined) return this.#runLocally(request, options, respond);
@@ -259,4 +258,14 @@ function globOf(prefix: Uint8Array): Uint8Array {
 
 function unexpectedResponseError(): CacheError {
   return new CacheError("INTERNAL", "unexpected response from the importer");
+}
+
+/** Removes what the SDK adds by itself, and an importer would reject. */
+function relayedForm(request: DataRequest): DataRequest {
+  if (request.kind !== "set" && request.kind !== "fill") return request;
+  // The source server has no tags. The value keeps its capped TTL.
+  const tags = request.tags.filter((tag) => tag !== cappedTag);
+  // An importer accepts only the load stamps that it has issued.
+  const isUnconditional = request.kind === "set" && request.loadStamp === unconditionalStamp;
+  return isUnconditional ? { ...request, tags, loadStamp: undefined } : { ...request, tags };
 }
