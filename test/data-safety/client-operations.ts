@@ -83,7 +83,7 @@ const sdk = [
     "sdk set: orDelete": (c, key) =>
       mustFail(sdkOf(c, unencodable).set(key, "5", { orDelete: true })),
     "sdk setMany: orDelete": (c, key) =>
-      sdkOf(c, unencodable).setMany([[key, "5"]], { orDelete: true }),
+      mustFail(sdkOf(c, unencodable).setMany([[key, "5"]], { orDelete: true })),
     "sdk set: before a replay": ({ items }, key) => items.set(key, "", fenceOptions),
     "sdk invalidateKeys: replay": ({ items }, key) => items.invalidateKeys([key], replay(false)),
     "sdk invalidateKeys: soft replay": ({ items }, key) =>
