@@ -168,9 +168,11 @@ export class HandOvers {
     const cannotSucceed = !inSync || time.hasPassed(after(since, timeoutMs));
     // Shards that pause for a merge continue together; see merging.ts.
     const isMerged = sameMember(to, shard.primary) && activeMerge(state.inProgress) !== undefined;
+    // A stopping node cannot keep its shard, so asking the target would only lengthen the pause.
+    const isUnchecked = sameMember(to, shard.primary) || primary.heartbeat?.leaving === true;
     // The shard is served until its target has responded.
     // ⚑ target-responds-first
-    const hasResponded = sameMember(to, shard.primary) || this.targets.confirm(operation, cluster);
+    const hasResponded = isUnchecked || this.targets.confirm(operation, cluster);
     if (ready && hasResponded && released !== undefined && !isMerged) {
       const { lastSequence } = released;
       // A primary releases a shard to itself in order to split it.
