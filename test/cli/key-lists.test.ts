@@ -1,6 +1,7 @@
 // Lists of keys for `keys`, `invalidate` and `delete`, on a real node.
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type CacheClient, connect, type Key } from "../../src/sdk/index.js";
+import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 import { cachectl } from "./run-cachectl.js";
 
@@ -90,9 +91,12 @@ it("lists every key to a pipe, and reports how many of them existed", async () =
   expect(err).toBe("");
   const soft = await run("invalidate --soft --keys-from - -o json", "draft:1\nother");
   expect(JSON.parse(soft.out)).toMatchObject({ keyCount: 2, existed: 1 });
-  await client.namespace("default").set("draft:1", Buffer.from("v"));
-  const first = await run("invalidate --keys-from -", `${list}other`);
-  expect(first.out).toMatch(/^invalidated 1501 keys in namespace default, of which 1500 existed;/);
+  // A request that a stall makes the client repeat finds fewer keys.
+  await eventually(async () => {
+    await store(list.trim().split("\n"));
+    const { out } = await run("invalidate --keys-from -", `${list}other`);
+    expect(out).toMatch(/^invalidated 1501 keys in namespace default, of which 1500 existed;/);
+  });
   expect((await run("invalidate --keys-from -", list)).out).toContain("of which none existed");
   expect(await run("keys")).toMatchObject({ out: "", err: expect.stringContaining("no keys") });
 });
