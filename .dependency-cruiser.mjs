@@ -112,6 +112,8 @@ const worldly = {
   ],
   "src/workers/kubernetes": ["src/sdk"],
   "src/adapters": ["src/sdk"],
+  // It judges a cluster by what clients see, so it shares no code with the nodes.
+  "src/drill": ["src/sdk", "src/model", "src/base", "src/gen"],
   // It replays shards and journals with the node's own code.
   "src/workers/exporter": [
     "src/sdk",
@@ -157,6 +159,7 @@ const worldly = {
     "src/gen",
   ],
   cli: [
+    "src/drill",
     "src/workers/exporter",
     "src/workers/importer/index",
     "src/sdk",
@@ -171,6 +174,8 @@ const worldly = {
 /** Subfolders that are layers of their folder, the highest first. Each imports only later ones. */
 const stacks = {
   api: ["http", "console", "grpc", "resp", "admission"],
+  // The files of the folder itself run `cachectl drill`.
+  drill: ["[^/]+[.]ts", "report", "checkers", "history"],
   // The files of the folder itself execute commands and scripts.
   redis: ["[^/]+[.]ts", "commands", "rdb", "lua", "types"],
 };

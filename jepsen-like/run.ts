@@ -1,5 +1,7 @@
 // The command line of the suite, `npm run chaos`: reads the options and runs the requested command.
 
+import { HistoryFileError } from "../src/drill/history/history-file.js";
+import { combineOutcomes } from "../src/drill/report/verdict.js";
 import {
   type Options,
   readOptions,
@@ -8,7 +10,6 @@ import {
   usage,
 } from "./command/options.js";
 import { type CommandResult, finish } from "./command/print.js";
-import { HistoryFileError } from "./history-file.js";
 import { defaultScenario, simScenarios, type World } from "./scenarios/registry.js";
 import {
   isLive,
@@ -18,7 +19,6 @@ import {
   scenarios,
   seedsPerCycle,
 } from "./scenarios/scenarios.js";
-import { combineOutcomes } from "./verdict.js";
 import { workerScenarioOf, workerScenarios } from "./workers/scenarios.js";
 
 async function main(): Promise<number> {

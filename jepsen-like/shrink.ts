@@ -1,7 +1,7 @@
 // Minimizes a failing test plan: as few faults as the failure needs, then as short as possible, and
 // with as few clients, keys and shards. Every step must fail by the same checker.
 
-import { cpuMs } from "./cpu-time.js";
+import { cpuMs } from "../src/drill/checkers/cpu-time.js";
 import type { Plan, PlannedFault } from "./scenarios/plan.js";
 import { runPlan } from "./scenarios/run-seed.js";
 import type { SeedReport } from "./scenarios/seed-report.js";

@@ -1,18 +1,18 @@
 // `npm run soak`: the live swarm on one full cluster, for a long time, with one node that is never
 // restarted. Each segment's history is checked and then discarded, which bounds the suite's memory.
 
+import { checkGrowth, type ResourceSeries, samplesMin } from "../src/drill/checkers/growth.js";
+import { takeCheckCounts, Violation } from "../src/drill/checkers/violation.js";
+import { runPage } from "../src/drill/report/run-page.js";
+import { addCounts, hasPassed, sumOf, verdictText } from "../src/drill/report/verdict.js";
 import { readFlags, runMain } from "../test/support/command-line.js";
 import { operatorNamespaces } from "./admin-history.js";
 import { makeParentDir, readRun, writeText } from "./command/files.js";
 import { countsText, faultLines } from "./command/print.js";
-import { checkGrowth, type ResourceSeries, samplesMin } from "./invariants/growth.js";
-import { takeCheckCounts, Violation } from "./invariants/violation.js";
-import { runPage } from "./report/run-page.js";
 import { boot } from "./scenarios/live/healing.js";
 import { liveScenarioNamed } from "./scenarios/live/live-scenarios.js";
 import { leaseMs, runOn } from "./scenarios/live/run-live.js";
 import { workloadNamespaces } from "./scenarios/workload.js";
-import { addCounts, hasPassed, sumOf, verdictText } from "./verdict.js";
 import { Filler } from "./world/live/filler.js";
 import { LiveCluster } from "./world/live/live-cluster.js";
 import { defaultBasePort } from "./world/live/live-ports.js";

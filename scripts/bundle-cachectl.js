@@ -1,6 +1,6 @@
 // Makes cachectl start quickly. Most of a short command's CPU time would go into finding and
 // compiling some 300 modules, so they become one file with a V8 code cache beside it.
-import { writeFileSync } from "node:fs";
+import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
@@ -53,5 +53,9 @@ export async function bundleCachectl(root, folder) {
   writeCodeCache(join(folder, cacheName()), script, code);
   writeFileSync(join(folder, "bundle.js"), code);
   writeFileSync(entry, loader);
+  // The report of a drill reads these files from the folder of its module, which is now this one.
+  for (const name of ["page.css", "timeline.js"]) {
+    cpSync(join(folder, "../src/drill/report", name), join(folder, name));
+  }
   writeLicences(root, Object.keys(metafile.inputs), folder);
 }

@@ -2,18 +2,23 @@
 // simulated run, a run against real processes, or another tool.
 
 import { utf8 } from "../../src/base/bytes.js";
-import { slotOf } from "../../src/model/slot.js";
-import type { History, Operation } from "../history.js";
 import {
   type CheckedNamespace,
   checkHistory,
   type WorldFacts,
-} from "../invariants/history-checks.js";
-import { takeCheckCounts, Violation } from "../invariants/violation.js";
-import { runPage } from "../report/run-page.js";
-import { coldStartsIn, type RunEvent } from "../run-events.js";
+} from "../../src/drill/checkers/history-checks.js";
+import { takeCheckCounts, Violation } from "../../src/drill/checkers/violation.js";
+import type { History, Operation } from "../../src/drill/history/history.js";
+import { coldStartsIn, type RunEvent } from "../../src/drill/history/run-events.js";
+import { runPage } from "../../src/drill/report/run-page.js";
+import {
+  counted,
+  hasPassed,
+  type RunOutcome,
+  verdictText,
+} from "../../src/drill/report/verdict.js";
+import { slotOf } from "../../src/model/slot.js";
 import { workloadNamespaces } from "../scenarios/workload.js";
-import { counted, hasPassed, type RunOutcome, verdictText } from "../verdict.js";
 import { readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
 import { finish, guaranteeLines } from "./print.js";

@@ -3,10 +3,15 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import type { History } from "../history.js";
-import { historyText, readHistory } from "../history-file.js";
-import { impliedIn } from "../implied.js";
-import { eventsPathOf, eventsText, type RunEvent, readEvents } from "../run-events.js";
+import type { History } from "../../src/drill/history/history.js";
+import { historyText, readHistory } from "../../src/drill/history/history-file.js";
+import { impliedIn } from "../../src/drill/history/implied.js";
+import {
+  eventsPathOf,
+  eventsText,
+  type RunEvent,
+  readEvents,
+} from "../../src/drill/history/run-events.js";
 import { allFaultNames } from "../scenarios/faults.js";
 import type { Plan } from "../scenarios/plan.js";
 import { linearizableNamespaces } from "../scenarios/workload.js";

@@ -1,11 +1,11 @@
 // `npm run chaos -- --world live`: one run against real processes, and its results.
 
-import { takeCheckCounts } from "../invariants/violation.js";
-import { runPage } from "../report/run-page.js";
+import { takeCheckCounts } from "../../src/drill/checkers/violation.js";
+import { runPage } from "../../src/drill/report/run-page.js";
+import { hasPassed, type RunOutcome, sumOf } from "../../src/drill/report/verdict.js";
 import { HarnessFailure, type LiveReport } from "../scenarios/live/live-report.js";
 import { runLive } from "../scenarios/live/run-live.js";
 import { faultGaps } from "../scenarios/scenarios.js";
-import { hasPassed, type RunOutcome, sumOf } from "../verdict.js";
 import { makeParentDir, readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
 import {

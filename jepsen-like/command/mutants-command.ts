@@ -2,13 +2,13 @@
 // test to fail, and prints the results as a table or JSON.
 
 import { appendFileSync, readFileSync } from "node:fs";
-import { labelOf } from "../invariants/guarantees.js";
+import { labelOf } from "../../src/drill/checkers/guarantees.js";
+import { counted } from "../../src/drill/report/verdict.js";
 import { catalogue } from "../mutants/catalogue.js";
+import { killPage } from "../mutants/kill-page.js";
 import { killTable, mutantsJson } from "../mutants/kill-table.js";
 import type { Mutant } from "../mutants/mutant.js";
 import { isClean, type MutantResult, runMutants } from "../mutants/run-mutants.js";
-import { killPage } from "../report/kill-page.js";
-import { counted } from "../verdict.js";
 import { makeParentDir, writeText } from "./files.js";
 import { type Options, UsageError } from "./options.js";
 

@@ -1,9 +1,15 @@
 // Prints the results of a run of seeds: as text, or as one JSON object on one line.
 
-import { guarantees, labelOf } from "../invariants/guarantees.js";
-import { type Quantiles, quantilesOf } from "../scenarios/live/availability.js";
+import { guarantees, labelOf } from "../../src/drill/checkers/guarantees.js";
+import { type Quantiles, quantilesOf } from "../../src/drill/report/gaps.js";
+import {
+  counted,
+  guaranteeResults,
+  type RunOutcome,
+  sumOf,
+  verdictText,
+} from "../../src/drill/report/verdict.js";
 import type { SeedReport } from "../scenarios/seed-report.js";
-import { counted, guaranteeResults, type RunOutcome, sumOf, verdictText } from "../verdict.js";
 import type { Failure, Totals } from "./totals.js";
 
 /** The exit code of a run, its object for `--json`, and the basis of its verdict. */

@@ -1,7 +1,7 @@
 // Classifies the findings of a round as new, expected or inconclusive, and formats them.
 
+import { guarantees } from "../../src/drill/checkers/guarantees.js";
 import { expectedFailures, explains } from "../expected-failures.js";
-import { guarantees } from "../invariants/guarantees.js";
 import { dependsOnSpeed, type Finding } from "../protocols/checkers/finding.js";
 import type { RoundReport } from "../scenarios/live/protocols/protocol-run.js";
 

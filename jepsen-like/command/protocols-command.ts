@@ -1,7 +1,8 @@
 // `npm run chaos -- --scenario protocols`: runs seeds against real processes, one after another,
 // and separates new failures from the expected ones.
 
-import { type CheckCounts, takeCheckCounts } from "../invariants/violation.js";
+import { type CheckCounts, takeCheckCounts } from "../../src/drill/checkers/violation.js";
+import { counted, hasPassed, type RunOutcome, sumOf } from "../../src/drill/report/verdict.js";
 import {
   type FaultName,
   type ProtocolPlan,
@@ -9,7 +10,6 @@ import {
   protocolPlanOf,
 } from "../scenarios/live/protocols/plan.js";
 import { runProtocols } from "../scenarios/live/protocols/protocol-run.js";
-import { counted, hasPassed, type RunOutcome, sumOf } from "../verdict.js";
 import { type Options, seedsFrom, UsageError } from "./options.js";
 import { type CommandResult, faultLines, guaranteeLines, replayLines } from "./print.js";
 import { failuresOf, failureText, type ProtocolFailure } from "./protocol-failures.js";

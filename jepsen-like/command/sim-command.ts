@@ -1,9 +1,10 @@
 // `npm run chaos` in the simulator: runs seeds on all cores, or one saved fault plan, reports
 // failures and coverage, and shrinks the first failure.
 
-import { takeCheckCounts } from "../invariants/violation.js";
+import { takeCheckCounts } from "../../src/drill/checkers/violation.js";
+import { runPage } from "../../src/drill/report/run-page.js";
+import { counted, hasPassed, sumOf } from "../../src/drill/report/verdict.js";
 import { type FinishedJob, runSeeds } from "../pool/seed-pool.js";
-import { runPage } from "../report/run-page.js";
 import { type Plan, planOf } from "../scenarios/plan.js";
 import { planOfScenario } from "../scenarios/registry.js";
 import { runScenario } from "../scenarios/run-scenario.js";
@@ -11,7 +12,6 @@ import { runPlan } from "../scenarios/run-seed.js";
 import { scenarioOf } from "../scenarios/scenarios.js";
 import type { RunWatch, SeedReport } from "../scenarios/seed-report.js";
 import { shrinkPlan } from "../shrink.js";
-import { counted, hasPassed, sumOf } from "../verdict.js";
 import { Recording } from "../world/sim/recording.js";
 import { readPlan, savePlan, writeRun, writeText } from "./files.js";
 import { type Options, seedsFrom } from "./options.js";

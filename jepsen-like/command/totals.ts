@@ -1,6 +1,7 @@
 // Sums the results of all seeds, and lists the required events, such as failovers, that never
 // occurred.
 
+import { addCounts, type RunOutcome, sumOf } from "../../src/drill/report/verdict.js";
 import type { FinishedJob } from "../pool/seed-pool.js";
 import {
   addAvailability,
@@ -10,7 +11,6 @@ import {
 import { addCoverage, type Coverage } from "../scenarios/coverage.js";
 import { faultNames } from "../scenarios/faults.js";
 import { faultGaps } from "../scenarios/scenarios.js";
-import { addCounts, type RunOutcome, sumOf } from "../verdict.js";
 import { possibleOverlaps } from "../world/sim/overlaps.js";
 
 export type Failure = {

@@ -1,9 +1,9 @@
 // `npm run chaos` with a worker scenario: runs its seeds against real processes, one after another.
 
-import { takeCheckCounts } from "../invariants/violation.js";
+import { takeCheckCounts } from "../../src/drill/checkers/violation.js";
+import { counted, hasPassed, type RunOutcome, sumOf } from "../../src/drill/report/verdict.js";
 import { linkedFaultNames, runLinkedSeed } from "../linked/run-seed.js";
 import { linkedScenario } from "../scenarios/scenarios.js";
-import { counted, hasPassed, type RunOutcome, sumOf } from "../verdict.js";
 import type { WorkerScenario } from "../workers/model.js";
 import { faultNamesOf, faultsOfSeed } from "../workers/plan.js";
 import { runWorkerSeed, type SeedOptions, type WorkerReport } from "../workers/run-seed.js";

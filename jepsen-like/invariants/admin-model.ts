@@ -5,13 +5,17 @@
 
 import type { HandOverRecord } from "../../src/core/control/state/operation.js";
 import {
+  checkLinearizable,
+  type Model,
+  type Timed,
+} from "../../src/drill/checkers/linearizability.js";
+import { countCheck, demand, Violation } from "../../src/drill/checkers/violation.js";
+import {
   type AdminHistory,
   type AdminOperation,
   adminText,
   type ObservedNamespace,
 } from "../admin-history.js";
-import { checkLinearizable, type Model, type Timed } from "./linearizability.js";
-import { countCheck, demand, Violation } from "./violation.js";
 
 /** Version 0 means absent. A version that appears in no response is named after its request. */
 type NamespaceState = Omit<ObservedNamespace, "version"> & { readonly version: number | string };

@@ -4,11 +4,11 @@
 
 import type { ControlState } from "../../src/core/control/state/control-state.js";
 import { isCurrent, isEligible } from "../../src/core/control/state/registry.js";
+import { countCheck, Violation } from "../../src/drill/checkers/violation.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";
 import type { Member, Shard } from "../../src/model/shard-map.js";
 import type { SimNetwork } from "../world/sim/sim-network.js";
 import type { SimNode } from "../world/sim/sim-node.js";
-import { countCheck, Violation } from "./violation.js";
 
 /** The parts of the simulated cluster that the checkers of cold starts read. */
 export type ObservedCluster = {

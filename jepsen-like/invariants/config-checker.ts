@@ -1,10 +1,10 @@
 // Checks that once a change of namespace settings is reported as effective, no primary responds
 // under the older settings (invariant I17). Each response is checked as it leaves its node.
 
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { Attempt, SimRequest } from "../world/sim/sim-listener.js";
 import type { RunningNode } from "../world/sim/sim-node.js";
 import type { ControlChecker } from "./control-checker.js";
-import { demand } from "./violation.js";
 
 /** Watches the configs under which primaries reply. */
 export class ConfigChecker {

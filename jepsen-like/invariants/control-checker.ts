@@ -7,11 +7,16 @@ import {
   initialControlState,
 } from "../../src/core/control/state/control-state.js";
 import { stateHash } from "../../src/core/control/state/state-hash.js";
+import {
+  countCheck,
+  demand,
+  type InvariantName,
+  Violation,
+} from "../../src/drill/checkers/violation.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { lastRenumbering } from "../../src/model/shard-map.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { findStateViolation, findViolation } from "./control-state.js";
-import { countCheck, demand, type InvariantName, Violation } from "./violation.js";
 
 export class ControlChecker {
   /** The last state that each node's current process applied. */

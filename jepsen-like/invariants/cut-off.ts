@@ -1,8 +1,8 @@
 // Checks in the clients' history that a partitioned primary stops responding once its lease has
 // expired (invariant I7). The epoch in a response distinguishes it from its successor.
 
-import { type History, operationText } from "../history.js";
-import { demand } from "./violation.js";
+import { demand } from "../../src/drill/checkers/violation.js";
+import { type History, operationText } from "../../src/drill/history/history.js";
 
 /** A primary that could not get a lease between two times. */
 export type CutOff = {

@@ -1,8 +1,8 @@
 // Checks that no item is evicted if its namespace's eviction policy protects it (invariant I42).
 
 import { fromUtf8 } from "../../src/base/bytes.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { DataRecord } from "../../src/model/data-record.js";
-import { demand } from "./violation.js";
 
 /** Workloads write such keys only without a TTL, and only where those are never evicted. */
 export const persistentPrefix = "lasting-";

@@ -1,12 +1,12 @@
 // Checks that a shard starts empty only after a fault that can explain it (invariant I57). Graceful
 // stops and resharding are no such faults, unless a node stays away for `return_wait`.
 
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { ShardId } from "../../src/model/ids.js";
 import type { SlotRange } from "../../src/model/shard-map.js";
 import type { FaultSpan } from "../scenarios/availability.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimNode } from "../world/sim/sim-node.js";
-import { demand } from "./violation.js";
 
 /** These explain a loss only through the kills and damaged checkpoints that come with them. */
 const harmlessFaults = new Set([

@@ -5,11 +5,11 @@ import type { ControlState } from "../../src/core/control/state/control-state.js
 import { hasItemsIn } from "../../src/core/control/state/durable-namespaces.js";
 import { handOverOf } from "../../src/core/control/state/operation.js";
 import { isEligible } from "../../src/core/control/state/registry.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";
 import { hasMember, type Member, type Shard, sameMember } from "../../src/model/shard-map.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { type ObservedCluster, reaches } from "./cold-starts.js";
-import { demand } from "./violation.js";
 
 /** The last backup that left a shard's in-sync set under the current primary. */
 type LastBackup = {

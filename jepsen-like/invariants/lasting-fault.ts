@@ -1,7 +1,7 @@
 // Checks availability while a fault continues, whereas `liveness.ts` checks it after healing. It
 // applies if a quorum and the required replicas remain, and needs steady requests of every kind.
 
-import { demand } from "./violation.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 
 /** One attempt of a request. Times are in milliseconds since the fault began. */
 export type TimedRequest = {

@@ -2,10 +2,10 @@
 // order. The client's map must equal the node's at every version, cover each slot once (invariant
 // I12), and never regress.
 
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { NodeAddress } from "../../src/model/shard-map.js";
 import { slotCount } from "../../src/model/slot.js";
 import type { ShardView } from "../../src/sdk/map/shard-view.js";
-import { demand } from "./violation.js";
 
 /** The checked fields of a shard map, common to clients and nodes. */
 export type WatchedMap = {

@@ -2,10 +2,10 @@
 // command is logged, no process registers, and no shard opens. The nodes have no rules for it.
 
 import { decodeLoggedCommand, versionNeeded } from "../../src/core/control/codec.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { NodeDriver } from "../../src/driver/node.js";
 import { logIndex } from "../../src/model/ids.js";
 import { previousRelease } from "../world/sim/sim-network.js";
-import { demand } from "./violation.js";
 
 const oldest = previousRelease.versions.newest;
 

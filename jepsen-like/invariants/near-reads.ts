@@ -2,9 +2,9 @@
 // deleted or invalidated more than a second ago, or whose invalidation waited for near caches
 // (invariant I23).
 
-import { type History, type Operation, operationText } from "../history.js";
-import { isInvalidated } from "./invalidations.js";
-import { demand } from "./violation.js";
+import { isInvalidated } from "../../src/drill/checkers/invalidations.js";
+import { demand } from "../../src/drill/checkers/violation.js";
+import { type History, type Operation, operationText } from "../../src/drill/history/history.js";
 
 /** A read that a near cache served without contacting a node. */
 export type NearHit = {

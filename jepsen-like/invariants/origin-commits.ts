@@ -1,10 +1,10 @@
 // Checks a table's commit history against the calls that wrote through to it (I16): a call commits
 // at most once, never if it was rejected, and never after it was acknowledged.
 
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { SetResult } from "../../src/sdk/call/operation.js";
 import type { SdkCall } from "../world/sim/sim-sdk.js";
 import type { Commit } from "../world/sim/sim-write-workers.js";
-import { demand } from "./violation.js";
 
 /** A set or delete. No other call has the same key and value, so they identify its commits. */
 export type OriginCall = Omit<Commit, "at"> & { readonly call: SdkCall<SetResult | boolean> };

@@ -4,6 +4,7 @@
 import { byteText } from "../../src/base/bytes.js";
 import type { ItemView } from "../../src/core/cache/store-view.js";
 import type { ControlState } from "../../src/core/control/state/control-state.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import { isLockInUse } from "../../src/model/coordination/coordinate.js";
 import type { DataRecord } from "../../src/model/data-record.js";
@@ -16,7 +17,6 @@ import type { RunningNode } from "../world/sim/sim-node.js";
 import { ItemChanges } from "./item-changes.js";
 import type { RecordLedger } from "./record-ledger.js";
 import { viewOf } from "./store-checks.js";
-import { demand } from "./violation.js";
 
 /** A standby that has begun its first epoch as the primary. */
 type Promotion = {

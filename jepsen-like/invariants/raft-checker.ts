@@ -2,10 +2,10 @@
 // I5).
 
 import { AssertionError } from "../../src/base/assert.js";
+import { type InvariantName, Violation } from "../../src/drill/checkers/violation.js";
 import type { NodeId } from "../../src/model/ids.js";
 import type { SimNode } from "../world/sim/sim-node.js";
 import { GroupChecker } from "./raft-group.js";
-import { type InvariantName, Violation } from "./violation.js";
 
 /** Watches the Raft group, and the new one that an operator starts after its loss. */
 export class RaftChecker {

@@ -5,8 +5,8 @@ import { assert } from "../../src/base/assert.js";
 import { bytesEqual } from "../../src/base/bytes.js";
 import type { LogEntry } from "../../src/core/raft/log-entry.js";
 import type { RaftStatus } from "../../src/core/raft/status.js";
+import { countCheck } from "../../src/drill/checkers/violation.js";
 import { type LogIndex, logIndex, type NodeId, type Term } from "../../src/model/ids.js";
-import { countCheck } from "./violation.js";
 
 /** The part of a node that the group checker needs. `Raft` has this shape. */
 export type ObservedNode = {

@@ -3,9 +3,9 @@
 // duplicated writes (invariants I9, I10, I16, I20).
 
 import type { LossRecord } from "../../src/core/control/state/control-state.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { ordinalOf } from "../../src/model/sequence.js";
-import { demand } from "./violation.js";
 
 /** One record of one shard, known since its primary applied it. */
 export type LedgerRecord = {

@@ -1,8 +1,12 @@
 // A naive model of the Redis workload: a list, a sorted set and a stream with one consumer group,
 // as plain arrays. The history of each group of keys must be linearizable against it.
 
-import { checkLinearizable, type Model, type Timed } from "./linearizability.js";
-import { countCheck, demand } from "./violation.js";
+import {
+  checkLinearizable,
+  type Model,
+  type Timed,
+} from "../../src/drill/checkers/linearizability.js";
+import { countCheck, demand } from "../../src/drill/checkers/violation.js";
 
 /** One command or script. Elements are numbers, each of which is written once in a run. */
 export type RedisAction =

@@ -3,13 +3,13 @@
 // I20).
 
 import { fromUtf8 } from "../../src/base/bytes.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import { type DataReply, type DataRequest, isRead } from "../../src/model/data-request.js";
 import type { Shard } from "../../src/model/shard-map.js";
 import type { Attempt, SimRequest } from "../world/sim/sim-listener.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import type { ControlChecker } from "./control-checker.js";
 import type { RecordLedger } from "./record-ledger.js";
-import { demand } from "./violation.js";
 
 export class ReplyChecker {
   readonly #ledger: RecordLedger;

@@ -2,10 +2,10 @@
 // I7). Each node is evaluated on its own clock, including paused ones, which may be in the middle
 // of a reply.
 
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
-import { demand } from "./violation.js";
 
 /** The shards that a process served when it was last checked, with their epochs. */
 type ServedEpochs = Map<ShardId, number>;

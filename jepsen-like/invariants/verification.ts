@@ -3,12 +3,12 @@
 
 import type { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { VerificationPace } from "../../src/driver/shard/verifier.js";
 import { allReplicasOf } from "../../src/model/shard-map.js";
 import type { ShardVerification } from "../../src/model/verification.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { RunningNode } from "../world/sim/sim-node.js";
-import { demand } from "./violation.js";
 
 const limitMs = 60_000;
 /** Balancing may still move a replica of a healthy cluster. */

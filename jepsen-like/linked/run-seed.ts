@@ -3,8 +3,8 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../../src/base/random.js";
+import { demand, Violation } from "../../src/drill/checkers/violation.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
-import { demand, Violation } from "../invariants/violation.js";
 import type { SeedOptions, WorkerReport } from "../workers/run-seed.js";
 import type { LinkProxy } from "../world/live/link-proxy.js";
 import { Region } from "./regions.js";

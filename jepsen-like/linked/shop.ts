@@ -3,8 +3,8 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Random } from "../../src/base/random.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
-import { demand } from "../invariants/violation.js";
 import type { Region } from "./regions.js";
 
 const pageCount = 10;

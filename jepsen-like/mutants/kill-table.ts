@@ -1,7 +1,7 @@
 // Formats the results of mutation testing as a table or as JSON.
 
 import Table from "cli-table3";
-import { labelOf } from "../invariants/guarantees.js";
+import { labelOf } from "../../src/drill/checkers/guarantees.js";
 import { isClean, type MutantResult, type MutantsReport } from "./run-mutants.js";
 
 export function mutantsJson({ mutants, baseline, remaining }: MutantsReport): Omit<

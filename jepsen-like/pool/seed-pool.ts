@@ -4,8 +4,8 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { RingBuffer } from "../../src/base/ring-buffer.js";
+import type { CheckCounts } from "../../src/drill/checkers/violation.js";
 import { importTypeScript, optimizeLate } from "../../test/support/node-options.js";
-import type { CheckCounts } from "../invariants/violation.js";
 import { noAvailability } from "../scenarios/availability.js";
 import { noCoverage } from "../scenarios/coverage.js";
 import type { Plan } from "../scenarios/plan.js";

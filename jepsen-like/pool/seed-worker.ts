@@ -1,6 +1,6 @@
 // A child process of seed-pool.ts. Runs simulations sequentially and exits with its parent.
 
-import { takeCheckCounts } from "../invariants/violation.js";
+import { takeCheckCounts } from "../../src/drill/checkers/violation.js";
 import { runScenario } from "../scenarios/run-scenario.js";
 import { runPlan } from "../scenarios/run-seed.js";
 import type { FinishedJob, SeedJob } from "./seed-pool.js";

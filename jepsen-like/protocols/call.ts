@@ -1,7 +1,7 @@
 // One command with its reply: the unit of a protocol history.
 
+import type { Timing } from "../../src/drill/history/history.js";
 import { errorTable } from "../../src/model/cache-error.js";
-import type { Timing } from "../history.js";
 import type { Command, Reply, Target } from "./ports.js";
 
 export type Call = Target & {

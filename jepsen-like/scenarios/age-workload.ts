@@ -3,10 +3,10 @@
 
 import { Random } from "../../src/base/random.js";
 import { after } from "../../src/base/time.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { ShardDriver } from "../../src/driver/shard/shard-driver.js";
 import { limits } from "../../src/model/limits.js";
 import { counterOf, counterThresholds } from "../../src/model/sequence.js";
-import { demand } from "../invariants/violation.js";
 import type { ClusterAge } from "../world/sim/old-cluster.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimNode } from "../world/sim/sim-node.js";

@@ -2,9 +2,10 @@
 // fault, and the duration of failovers and handovers, in virtual time.
 
 import { utf8 } from "../../src/base/bytes.js";
+import type { Operation } from "../../src/drill/history/history.js";
+import { aftermathMs, type Gap, gapsOf } from "../../src/drill/report/gaps.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { slotOf } from "../../src/model/slot.js";
-import type { Operation } from "../history.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
 /** The interval in which a fault was active, in virtual milliseconds. */
@@ -35,12 +36,6 @@ export const noAvailability: SeedAvailability = {
   handOverMs: [],
   redirects: 0,
 };
-
-/** An interval in which a shard received requests but did not respond. */
-export type Gap = { readonly from: number; readonly ms: number; readonly epoch: number };
-
-/** Gaps still count for a nemesis this long after it was undone. */
-export const aftermathMs = 1500;
 
 /** Computes the results of a finished run. */
 export function availabilityOf(cluster: SimCluster, spans: readonly FaultSpan[]): SeedAvailability {
@@ -128,35 +123,4 @@ function byShard(cluster: SimCluster): ReadonlyMap<number, readonly Operation[]>
     else ours.push(operation);
   }
   return byShard;
-}
-
-/**
- * Returns the gap before each successful operation.
- * @param operations of one shard, in the order in which they began
- */
-export function gapsOf(operations: readonly Operation[]): Gap[] {
-  const oks = operations.filter(({ ending }) => ending === "ok");
-  oks.sort((a, b) => a.endedAt - b.endedAt);
-  const gaps: Gap[] = [];
-  let next = 0;
-  let before = 0;
-  for (const ok of oks) {
-    while ((operations[next]?.invokedAt ?? Number.POSITIVE_INFINITY) < before) next++;
-    const first = operations[next]?.invokedAt ?? ok.invokedAt;
-    // An operation that began before the last success has waited at least since then.
-    const from = Math.min(first, Math.max(before, ok.invokedAt));
-    gaps.push({ from, ms: Math.max(0, ok.endedAt - from), epoch: ok.answer?.epoch ?? 0 });
-    before = ok.endedAt;
-  }
-  return firstOfEpochs(gaps);
-}
-
-/** Only the first gap of an epoch shows how long its takeover took. */
-function firstOfEpochs(gaps: readonly Gap[]): Gap[] {
-  let epoch = 0;
-  return gaps.map((gap) => {
-    if (gap.epoch <= epoch) return { ...gap, epoch: 0 };
-    epoch = gap.epoch;
-    return gap;
-  });
 }

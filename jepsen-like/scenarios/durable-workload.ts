@@ -4,11 +4,11 @@
 
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import { clientId } from "../../src/model/ids.js";
 import { namespaceTagOf } from "../../src/model/one-slot.js";
 import type { JournalMode } from "../../src/model/settings.js";
 import { slotOf } from "../../src/model/slot.js";
-import { demand } from "../invariants/violation.js";
 import { redisRequest, repliesText } from "../world/sim/redis-requests.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 

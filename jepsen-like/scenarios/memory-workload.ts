@@ -5,9 +5,9 @@
 import { utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";
 import { after } from "../../src/base/time.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import { persistentPrefix } from "../invariants/eviction.js";
-import { demand } from "../invariants/violation.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import { setRequest } from "./directed/fixture/parts.js";
 

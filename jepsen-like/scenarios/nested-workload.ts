@@ -4,6 +4,7 @@
 
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type {
   DataReply,
   FillRequest,
@@ -12,7 +13,6 @@ import type {
 } from "../../src/model/data-request.js";
 import { slotOf } from "../../src/model/slot.js";
 import { LoaderInputs } from "../../src/sdk/load/loader-inputs.js";
-import { demand } from "../invariants/violation.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimRequest } from "../world/sim/sim-listener.js";
 import { fillRequest, loadRequest } from "./directed/loads/load-leases.js";

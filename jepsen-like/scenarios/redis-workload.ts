@@ -4,18 +4,18 @@
 import { createHash } from "node:crypto";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";
+import type { Timed } from "../../src/drill/checkers/linearizability.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { clientId } from "../../src/model/ids.js";
 import { slotOf } from "../../src/model/slot.js";
 import { decodeResult } from "../../src/redis/steps.js";
-import type { Timed } from "../invariants/linearizability.js";
 import {
   checkRedisHistory,
   groupReadCount,
   type RedisAction,
   type RedisOperation,
 } from "../invariants/redis-model.js";
-import { demand } from "../invariants/violation.js";
 import { redisRequest } from "../world/sim/redis-requests.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { Attempt } from "../world/sim/sim-listener.js";

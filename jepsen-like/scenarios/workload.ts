@@ -3,8 +3,8 @@
 // clients collide.
 
 import type { Random } from "../../src/base/random.js";
-import type { Action, Operation } from "../history.js";
-import type { CheckedNamespace } from "../invariants/history-checks.js";
+import type { CheckedNamespace } from "../../src/drill/checkers/history-checks.js";
+import type { Action, Operation } from "../../src/drill/history/history.js";
 import type { Intent, Workload } from "../world/sim/sim-client.js";
 
 /** The namespaces of the workload, as they are created and as they are checked. */

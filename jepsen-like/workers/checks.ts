@@ -1,7 +1,7 @@
 // Applies a model's two checks over time.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { demand } from "../invariants/violation.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { WorkerModel } from "./model.js";
 
 type Checked = Pick<WorkerModel, "checkSafety" | "backlog" | "progressMs">;

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../../src/base/random.js";
-import { Violation } from "../invariants/violation.js";
+import { Violation } from "../../src/drill/checkers/violation.js";
 import { boot, heal } from "../scenarios/live/healing.js";
 import { HarnessFailure } from "../scenarios/live/live-report.js";
 import { LiveCluster } from "../world/live/live-cluster.js";

@@ -1,6 +1,6 @@
 // The worker processes of one run.
 
-import { demand } from "../invariants/violation.js";
+import { demand } from "../../src/drill/checkers/violation.js";
 import type { LiveCluster } from "../world/live/live-cluster.js";
 import { LiveWorker } from "../world/live/live-worker.js";
 import type { WorkerModel } from "./model.js";

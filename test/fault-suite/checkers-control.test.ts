@@ -14,7 +14,7 @@ import {
   mapText,
   type WatchedMap,
 } from "../../jepsen-like/invariants/map-streams.js";
-import { Violation } from "../../jepsen-like/invariants/violation.js";
+import { Violation } from "../../src/drill/checkers/violation.js";
 import { configVersion, epoch, incarnation, nodeId, shardId, slot } from "../../src/model/ids.js";
 
 type Entry = {

@@ -1,16 +1,17 @@
 // The set, counter and asynchronous write checkers reject illegal synthetic histories and accept
 // legal ones.
 import { describe, expect, it } from "vitest";
-import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
+import { checkAsyncLosses, checkEpochs, type Loss } from "../../src/drill/checkers/async-writes.js";
+import { checkCounterBounds } from "../../src/drill/checkers/counter-bounds.js";
+import { checkMember } from "../../src/drill/checkers/members.js";
+import { registerModel } from "../../src/drill/checkers/object-models.js";
+import { Violation } from "../../src/drill/checkers/violation.js";
 import {
-  checkAsyncLosses,
-  checkEpochs,
-  type Loss,
-} from "../../jepsen-like/invariants/async-writes.js";
-import { checkCounterBounds } from "../../jepsen-like/invariants/counter-bounds.js";
-import { checkMember } from "../../jepsen-like/invariants/members.js";
-import { registerModel } from "../../jepsen-like/invariants/object-models.js";
-import { Violation } from "../../jepsen-like/invariants/violation.js";
+  type Action,
+  History,
+  type Operation,
+  type Result,
+} from "../../src/drill/history/history.js";
 import type { Epoch, ShardId } from "../../src/model/ids.js";
 
 type Entry = {

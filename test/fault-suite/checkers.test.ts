@@ -1,19 +1,24 @@
 // The checkers reject illegal synthetic histories and accept legal ones.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
-import { checkHistory } from "../../jepsen-like/invariants/history-checks.js";
-import { checkLinearizable, type Timed } from "../../jepsen-like/invariants/linearizability.js";
+import { RecordLedger } from "../../jepsen-like/invariants/record-ledger.js";
+import { utf8 } from "../../src/base/bytes.js";
+import type { LossRecord } from "../../src/core/control/state/control-state.js";
+import { checkHistory } from "../../src/drill/checkers/history-checks.js";
+import { checkLinearizable, type Timed } from "../../src/drill/checkers/linearizability.js";
 import {
   counterModel,
   type KeyEvent,
   registerModel,
   timedEvents,
-} from "../../jepsen-like/invariants/object-models.js";
-import { RecordLedger } from "../../jepsen-like/invariants/record-ledger.js";
-import { checkVersionOrder } from "../../jepsen-like/invariants/version-order.js";
-import { utf8 } from "../../src/base/bytes.js";
-import type { LossRecord } from "../../src/core/control/state/control-state.js";
+} from "../../src/drill/checkers/object-models.js";
+import { checkVersionOrder } from "../../src/drill/checkers/version-order.js";
+import {
+  type Action,
+  History,
+  type Operation,
+  type Result,
+} from "../../src/drill/history/history.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { clientId, epoch, namespaceId, sequence, shardId } from "../../src/model/ids.js";
 import { firstSequence } from "../../src/model/sequence.js";

@@ -1,11 +1,16 @@
 // Histories round-trip through files in a format that other checkers read, and invalid lines are
 // reported.
 import { describe, expect, it } from "vitest";
-import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
-import { historyText, readHistory } from "../../jepsen-like/history-file.js";
-import { impliedIn } from "../../jepsen-like/implied.js";
-import { checkHistory } from "../../jepsen-like/invariants/history-checks.js";
-import type { RunEvent } from "../../jepsen-like/run-events.js";
+import { checkHistory } from "../../src/drill/checkers/history-checks.js";
+import {
+  type Action,
+  History,
+  type Operation,
+  type Result,
+} from "../../src/drill/history/history.js";
+import { historyText, readHistory } from "../../src/drill/history/history-file.js";
+import { impliedIn } from "../../src/drill/history/implied.js";
+import type { RunEvent } from "../../src/drill/history/run-events.js";
 
 const defaultResult: Result = { version: 5, sequence: 6, shard: 1, epoch: 7 };
 

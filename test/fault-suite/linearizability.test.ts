@@ -2,18 +2,18 @@
 // and indeterminate operations, and is fast on long ones.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { Action } from "../../jepsen-like/history.js";
+import { Random } from "../../src/base/random.js";
 import {
   checkLinearizable,
   type Model,
   type Timed,
-} from "../../jepsen-like/invariants/linearizability.js";
+} from "../../src/drill/checkers/linearizability.js";
 import {
   counterModel,
   type KeyEvent,
   registerModel,
-} from "../../jepsen-like/invariants/object-models.js";
-import { Random } from "../../src/base/random.js";
+} from "../../src/drill/checkers/object-models.js";
+import type { Action } from "../../src/drill/history/history.js";
 import { publishedHistories } from "./published-histories.js";
 
 /** Whether any order of all completed and some indeterminate operations is legal. */

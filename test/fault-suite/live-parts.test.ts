@@ -3,12 +3,12 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Action, History } from "../../jepsen-like/history.js";
 import { checkCutOff } from "../../jepsen-like/invariants/cut-off.js";
-import { Violation } from "../../jepsen-like/invariants/violation.js";
 import { availabilityOf, type Episode } from "../../jepsen-like/scenarios/live/availability.js";
 import { LinkProxy } from "../../jepsen-like/world/live/link-proxy.js";
 import { LivePorts } from "../../jepsen-like/world/live/live-ports.js";
+import { Violation } from "../../src/drill/checkers/violation.js";
+import { type Action, History } from "../../src/drill/history/history.js";
 
 const leaseMs = 1000;
 

@@ -1,7 +1,7 @@
 // The load lease checker accepts legal synthetic histories and rejects illegal ones.
 import { expect, it } from "vitest";
-import { checkLoads } from "../../jepsen-like/invariants/loads.js";
-import { LoadHistory, type LoadRead } from "../../jepsen-like/load-history.js";
+import { checkLoads } from "../../src/drill/checkers/loads.js";
+import { LoadHistory, type LoadRead } from "../../src/drill/history/load-history.js";
 
 /** A history in which the row of `k` went from 1 to 2, which was invalidated from 10 to 20. */
 function historyWithChange(): LoadHistory {

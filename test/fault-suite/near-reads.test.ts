@@ -1,8 +1,8 @@
 // The near cache checker rejects synthetic reads that are too stale or invalidated, and accepts
 // others.
 import { describe, expect, it } from "vitest";
-import { type Action, History, type Result } from "../../jepsen-like/history.js";
 import { checkNearHits } from "../../jepsen-like/invariants/near-reads.js";
+import { type Action, History, type Result } from "../../src/drill/history/history.js";
 
 /** A history of one key, `n/k`, in shard 0. */
 function historyOf(

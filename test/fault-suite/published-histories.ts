@@ -1,8 +1,9 @@
 // Small histories from papers, courses and reports on real systems, each with its source. Each line
 // is one operation with its start and end times.
-import type { Action } from "../../jepsen-like/history.js";
-import type { Timed } from "../../jepsen-like/invariants/linearizability.js";
-import type { KeyEvent } from "../../jepsen-like/invariants/object-models.js";
+
+import type { Timed } from "../../src/drill/checkers/linearizability.js";
+import type { KeyEvent } from "../../src/drill/checkers/object-models.js";
+import type { Action } from "../../src/drill/history/history.js";
 
 /** A history of one key, and whether it is linearizable. */
 export type PublishedHistory = {

@@ -3,17 +3,17 @@
 import { readFileSync } from "node:fs";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
-import { History } from "../../jepsen-like/history.js";
-import { killPage } from "../../jepsen-like/report/kill-page.js";
-import { type ReportInput, type RunData, runData } from "../../jepsen-like/report/run-data.js";
-import { runPage } from "../../jepsen-like/report/run-page.js";
-import type { RunEvent } from "../../jepsen-like/run-events.js";
+import { killPage } from "../../jepsen-like/mutants/kill-page.js";
+import { History } from "../../src/drill/history/history.js";
+import type { RunEvent } from "../../src/drill/history/run-events.js";
+import { type ReportInput, type RunData, runData } from "../../src/drill/report/run-data.js";
+import { runPage } from "../../src/drill/report/run-page.js";
 
 type View = { readonly from: number; readonly to: number; readonly width: number; shard?: number };
 
 /** Draws as the page does in a browser. */
 function draw(data: RunData, view: View): string {
-  const script = readFileSync("jepsen-like/report/timeline.js", "utf8");
+  const script = readFileSync("src/drill/report/timeline.js", "utf8");
   const scope: { timelineSvg?: (data: unknown, view: unknown) => string } = {};
   runInNewContext(`${script}; timelineSvg = globalThis.timelineSvg ?? timelineSvg;`, scope);
   return scope.timelineSvg?.(data, view) ?? "";

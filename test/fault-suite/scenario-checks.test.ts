@@ -3,8 +3,6 @@
 import { describe, expect, it } from "vitest";
 import { type AdminAction, AdminHistory } from "../../jepsen-like/admin-history.js";
 import { checkAdminHistory } from "../../jepsen-like/invariants/admin-model.js";
-import { checkGrowth, type ResourceSample } from "../../jepsen-like/invariants/growth.js";
-import { resourcesSvg } from "../../jepsen-like/report/charts.js";
 import { checkExitCode } from "../../jepsen-like/scenarios/live/change-nemeses.js";
 import { changes, refillsDrainedNode } from "../../jepsen-like/scenarios/live/changes.js";
 import {
@@ -14,6 +12,8 @@ import {
 import { planOfScenario } from "../../jepsen-like/scenarios/registry.js";
 import { faultGaps, isDefining, isLive, scenarios } from "../../jepsen-like/scenarios/scenarios.js";
 import { SlotHistory } from "../../jepsen-like/world/live/slot-history.js";
+import { checkGrowth, type ResourceSample } from "../../src/drill/checkers/growth.js";
+import { resourcesSvg } from "../../src/drill/report/charts.js";
 
 it.each(scenarios)("$name has its defining faults in each world that offers it", (scenario) => {
   for (const seed of [1, 2, 3]) {

@@ -6,7 +6,7 @@ import {
   hasPassed,
   type RunOutcome,
   verdictText,
-} from "../../jepsen-like/verdict.js";
+} from "../../src/drill/report/verdict.js";
 
 const clean: RunOutcome = { operations: 1125, faults: 1, checks: { I7: 9, I10: 2 }, failedBy: [] };
 

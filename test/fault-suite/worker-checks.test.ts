@@ -1,9 +1,9 @@
 // The parts of the worker scenarios that need no processes: fault plans, and the progress check.
 import { expect, it } from "vitest";
-import { Violation } from "../../jepsen-like/invariants/violation.js";
 import { awaitProgress } from "../../jepsen-like/workers/checks.js";
 import type { WorkerScenario } from "../../jepsen-like/workers/model.js";
 import { faultNamesOf, faultsOfSeed } from "../../jepsen-like/workers/plan.js";
+import { Violation } from "../../src/drill/checkers/violation.js";
 
 const checkSafety = async (): Promise<void> => undefined;
 

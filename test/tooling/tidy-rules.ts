@@ -50,6 +50,7 @@ export const layers = {
     "workers/link",
     "workers/kubernetes",
     "console",
+    "drill",
   ],
 } as const;
 

@@ -1,7 +1,7 @@
 // Conservation: an accepted job is still queued or was delivered, once.
 
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import { limits } from "../../../src/model/limits.js";
-import { countCheck } from "../../invariants/violation.js";
 import { type Call, errorOf, succeeded, wasRejected } from "../call.js";
 import type { Reply } from "../ports.js";
 import { sizeOf } from "../values.js";

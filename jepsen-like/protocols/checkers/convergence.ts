@@ -1,7 +1,7 @@
 // Convergence: no tracking client keeps a value that was changed, evicted or expired, and the
 // cluster serves nothing that was removed or invalidated.
 
-import { countCheck } from "../../invariants/violation.js";
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import { type Call, succeeded } from "../call.js";
 import type { Reply } from "../ports.js";
 import { type Finding, finding } from "./finding.js";

@@ -1,6 +1,6 @@
 // The input that all protocol checkers share, and their output.
 
-import type { ProtocolRule } from "../../invariants/violation.js";
+import type { ProtocolRule } from "../../../src/drill/checkers/violation.js";
 import { type Call, callText } from "../call.js";
 import type { Namespace } from "../ports.js";
 

@@ -1,7 +1,7 @@
 // Truthful health: while requests keep failing, `cachectl health` fails and names the cause, and a
 // node does not claim to have loaded data that it cannot serve yet.
 
-import { countCheck } from "../../invariants/violation.js";
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import { type Call, errorOf, succeeded } from "../call.js";
 import { type Finding, finding, type RoundFacts } from "./finding.js";
 

@@ -4,7 +4,7 @@
 // Only successful operations are ordered. One that failed may have taken effect in part, and the
 // others may have seen that.
 
-import { countCheck } from "../../invariants/violation.js";
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import { type Call, errorOf, succeeded, wasRejected } from "../call.js";
 import { type Finding, finding, type RoundFacts } from "./finding.js";
 

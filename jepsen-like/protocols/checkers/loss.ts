@@ -1,6 +1,6 @@
 // No loss without a cause: unevictable items survive, and durable ones are served or kept on disk.
 
-import { countCheck } from "../../invariants/violation.js";
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import type { Call } from "../call.js";
 import { type Finding, finding, type Tolerance } from "./finding.js";
 

@@ -1,7 +1,7 @@
 // Order: a connection's commands on one slot take effect in order and at most once, and WATCH
 // admits no lost update.
 
-import { countCheck } from "../../invariants/violation.js";
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import { type Call, errorOf, succeeded, wasRejected } from "../call.js";
 import type { Command, Reply } from "../ports.js";
 import { labelOf } from "../values.js";

@@ -1,7 +1,7 @@
 // Recovery: a fault causes errors only for a bounded time, success rate and queueing delay return
 // to normal under load, and an overloaded cluster still does useful work.
 
-import { countCheck } from "../../invariants/violation.js";
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import { type Call, succeeded } from "../call.js";
 import { type Finding, finding, type RoundFacts } from "./finding.js";
 

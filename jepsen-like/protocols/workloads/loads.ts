@@ -1,7 +1,7 @@
 // Clients race for a key's load lease with HOLDFAST.LOAD. While the winner loads, the key may be
 // written or invalidated, and its HOLDFAST.FILL then arrives late, over any other connection.
 
-import { countCheck } from "../../invariants/violation.js";
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import { type Call, succeeded } from "../call.js";
 import { type Finding, finding, type RoundFacts } from "../checkers/finding.js";
 import { type Command, type Namespace, sleep } from "../ports.js";

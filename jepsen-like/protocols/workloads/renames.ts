@@ -1,7 +1,7 @@
 // Clients rename one list between slots while another appends to it: to two different names, or in
 // opposite directions.
 
-import { countCheck } from "../../invariants/violation.js";
+import { countCheck } from "../../../src/drill/checkers/violation.js";
 import { type Call, errorOf, succeeded, wasRejected } from "../call.js";
 import { type Finding, finding } from "../checkers/finding.js";
 import { type Command, type Namespace, sleep } from "../ports.js";

@@ -4,8 +4,8 @@
 
 import { Random } from "../../../src/base/random.js";
 import { defaultRaftConfig } from "../../../src/core/raft/config.js";
+import { Violation } from "../../../src/drill/checkers/violation.js";
 import { settingsForLease } from "../../../src/model/settings.js";
-import { Violation } from "../../invariants/violation.js";
 import type { ClusterKnobs } from "../../world/sim/sim-cluster.js";
 import type { RunWatch, SeedReport } from "../seed-report.js";
 import { NotReached, Stage } from "./fixture/stage.js";

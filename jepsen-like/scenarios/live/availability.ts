@@ -1,7 +1,8 @@
 // How long shards were not served, computed from the clients' history for each injected fault
 // (nemesis).
 
-import type { Operation } from "../../history.js";
+import type { Operation } from "../../../src/drill/history/history.js";
+import { type Quantiles, quantilesOf } from "../../../src/drill/report/gaps.js";
 
 /** When a nemesis was active, and its targets. */
 export type Episode = {
@@ -27,14 +28,6 @@ export type NemesisAvailability = {
   readonly longestGapMs: number;
   /** For each affected shard, the time from the fault to the first success in a later epoch. */
   readonly failovers: Quantiles | undefined;
-};
-
-/** Quantiles of durations, in milliseconds. */
-export type Quantiles = {
-  readonly count: number;
-  readonly p50: number;
-  readonly p99: number;
-  readonly max: number;
 };
 
 /** Availability over a run. */
@@ -88,15 +81,6 @@ export function availabilityOf(
 
 function exists(shard: number, { shardCount }: Episode): boolean {
   return shardCount === undefined || shard < shardCount;
-}
-
-/** Nearest-rank quantiles; undefined for an empty list. */
-export function quantilesOf(times: readonly number[]): Quantiles | undefined {
-  const sorted = times.map(Math.round).sort((a, b) => a - b);
-  const at = (share: number): number =>
-    sorted[Math.min(sorted.length - 1, Math.ceil(share * sorted.length) - 1)] ?? 0;
-  if (sorted.length === 0) return undefined;
-  return { count: sorted.length, p50: at(0.5), p99: at(0.99), max: at(1) };
 }
 
 /** Each shard's successful responses, in time order. */

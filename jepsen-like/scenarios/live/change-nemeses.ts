@@ -2,7 +2,7 @@
 // midway. Each change runs as a `cachectl` process, whose exit code must match what happened.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { demand } from "../../invariants/violation.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
 import {
   type Change,
   type ChangeContext,

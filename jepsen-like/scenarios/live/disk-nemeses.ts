@@ -2,7 +2,7 @@
 // while it is stopped.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { demand } from "../../invariants/violation.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
 import type { LiveNode } from "../../world/live/live-node.js";
 import { anyRestartable, type Nemesis, type NemesisContext, type Outcome } from "./nemesis.js";
 

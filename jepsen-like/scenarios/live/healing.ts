@@ -1,8 +1,8 @@
 // Waits until a live cluster is fully replicated, after its start and after each fault.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { demand } from "../../../src/drill/checkers/violation.js";
 import { CacheError } from "../../../src/model/cache-error.js";
-import { demand } from "../../invariants/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 import { HarnessFailure } from "./live-report.js";
 

@@ -1,6 +1,6 @@
 // The results of a fault test against real processes, for the command line and for the report page.
 
-import type { RunEvent } from "../../run-events.js";
+import type { RunEvent } from "../../../src/drill/history/run-events.js";
 import type { Availability } from "./availability.js";
 
 /** A violated guarantee. */

@@ -4,12 +4,12 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../../../src/base/random.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
+import { History } from "../../../src/drill/history/history.js";
+import type { FaultEvent } from "../../../src/drill/history/run-events.js";
+import { addCounts } from "../../../src/drill/report/verdict.js";
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
-import { History } from "../../history.js";
 import type { CutOff } from "../../invariants/cut-off.js";
-import { demand } from "../../invariants/violation.js";
-import type { FaultEvent } from "../../run-events.js";
-import { addCounts } from "../../verdict.js";
 import { ClusterWatch } from "../../world/live/cluster-watch.js";
 import { type ClientWorld, LiveClient, type Routing } from "../../world/live/live-client.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";

@@ -4,10 +4,10 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
+import type { CheckedNamespace } from "../../../src/drill/checkers/history-checks.js";
+import type { Action, Operation } from "../../../src/drill/history/history.js";
 import { slotOf } from "../../../src/model/slot.js";
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
-import type { Action, Operation } from "../../history.js";
-import type { CheckedNamespace } from "../../invariants/history-checks.js";
 import type { Intent, Workload } from "../../world/sim/sim-client.js";
 import { linearizableNamespaces, type MixedWorkload, workloadNamespaces } from "../workload.js";
 

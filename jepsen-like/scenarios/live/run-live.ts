@@ -3,13 +3,13 @@
 
 import { writeFileSync } from "node:fs";
 import { utf8 } from "../../../src/base/bytes.js";
+import { checkHistory } from "../../../src/drill/checkers/history-checks.js";
+import { demand, Violation } from "../../../src/drill/checkers/violation.js";
+import { historyText } from "../../../src/drill/history/history-file.js";
+import { impliedIn } from "../../../src/drill/history/implied.js";
+import { eventsPathOf, eventsText } from "../../../src/drill/history/run-events.js";
 import { slotOf } from "../../../src/model/slot.js";
-import { historyText } from "../../history-file.js";
-import { impliedIn } from "../../implied.js";
 import { checkCutOff } from "../../invariants/cut-off.js";
-import { checkHistory } from "../../invariants/history-checks.js";
-import { demand, Violation } from "../../invariants/violation.js";
-import { eventsPathOf, eventsText } from "../../run-events.js";
 import { LiveCluster } from "../../world/live/live-cluster.js";
 import { linearizableNamespaces, workloadNamespaces } from "../workload.js";
 import { availabilityOf } from "./availability.js";

@@ -1,7 +1,7 @@
 // Compares the replicas of real processes with `cachectl shard verify` (invariant I58).
 
 import { setTimeout as delay } from "node:timers/promises";
-import { countCheck, demand, Violation } from "../../invariants/violation.js";
+import { countCheck, demand, Violation } from "../../../src/drill/checkers/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 import type { Operator } from "../../world/live/operator.js";
 

@@ -1,9 +1,9 @@
 // Faults that concern the fence tables of write-behind.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { demand } from "../../../src/drill/checkers/violation.js";
 import { connect } from "../../../src/sdk/index.js";
 import type { TestPostgres } from "../../../test/workers/origin/own-postgres.js";
-import { demand } from "../../invariants/violation.js";
 import { boot, retryCachectl } from "../../scenarios/live/healing.js";
 import { HarnessFailure } from "../../scenarios/live/live-report.js";
 import { LiveCluster } from "../../world/live/live-cluster.js";

@@ -4,11 +4,11 @@
 import { utf8 } from "../../../src/base/bytes.js";
 import { getOrCreate } from "../../../src/base/maps.js";
 import type { Random } from "../../../src/base/random.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
 import type { SlotRange } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { type CacheClient, CacheError, connect, json } from "../../../src/sdk/index.js";
 import type { TestPostgres } from "../../../test/workers/origin/own-postgres.js";
-import { demand } from "../../invariants/violation.js";
 import type { LiveCluster } from "../../world/live/live-cluster.js";
 import type { WorkerFile } from "../../world/live/live-worker.js";
 import { backlogOf } from "../faults.js";

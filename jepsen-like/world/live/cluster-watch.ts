@@ -2,9 +2,9 @@
 // admin API repeatedly, since the control state keeps only the newest rows.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { coldStartsIn, type EpochEvent } from "../../../src/drill/history/run-events.js";
 import type { cache } from "../../../src/gen/messages.js";
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
-import { coldStartsIn, type EpochEvent } from "../../run-events.js";
 import type { Operator } from "./operator.js";
 import { SlotHistory } from "./slot-history.js";
 

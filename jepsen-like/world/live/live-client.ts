@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
+import type { Ending, History, Operation, Result } from "../../../src/drill/history/history.js";
 import { topologyServiceDefinition } from "../../../src/gen/services.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { slotOf } from "../../../src/model/slot.js";
@@ -12,7 +13,6 @@ import { ChannelPool } from "../../../src/sdk/call/channel-pool.js";
 import { callUnary } from "../../../src/sdk/call/unary-call.js";
 import type { ClusterMap } from "../../../src/sdk/map/shard-view.js";
 import { mapOfReply } from "../../../src/sdk/map/wire-records.js";
-import type { Ending, History, Operation, Result } from "../../history.js";
 import type { Intent, Workload } from "../sim/sim-client.js";
 import { type Identity, send, wantsIdentity } from "./wire-intent.js";
 

@@ -4,6 +4,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Random } from "../../../src/base/random.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
 import { adminServiceDefinition as admin } from "../../../src/gen/services.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import {
@@ -15,7 +16,6 @@ import {
   operatorNamespaces,
 } from "../../admin-history.js";
 import { checkAdminHistory } from "../../invariants/admin-model.js";
-import { demand } from "../../invariants/violation.js";
 import { OperatorWorkload } from "../../scenarios/operators.js";
 import type { LiveCluster } from "./live-cluster.js";
 

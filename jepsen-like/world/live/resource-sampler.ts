@@ -2,7 +2,7 @@
 // Linux's /proc.
 
 import { readdirSync, readFileSync } from "node:fs";
-import type { ResourceSample } from "../../invariants/growth.js";
+import type { ResourceSample } from "../../../src/drill/checkers/growth.js";
 import type { LiveCluster } from "./live-cluster.js";
 
 const mib = 2 ** 20;

@@ -4,10 +4,10 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Random } from "../../../src/base/random.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
+import type { Action, Operation, Result } from "../../../src/drill/history/history.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
-import type { Action, Operation, Result } from "../../history.js";
-import { demand } from "../../invariants/violation.js";
 import type { Intent, Workload } from "../sim/sim-client.js";
 import type { ClientWorld } from "./live-client.js";
 

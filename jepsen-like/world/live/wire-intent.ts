@@ -3,6 +3,8 @@
 
 import { randomUUID } from "node:crypto";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
+import type { Action, Result } from "../../../src/drill/history/history.js";
 import { cache } from "../../../src/gen/messages.js";
 import {
   adminServiceDefinition as admin,
@@ -10,8 +12,6 @@ import {
 } from "../../../src/gen/services.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { type CallTarget, callUnary } from "../../../src/sdk/call/unary-call.js";
-import type { Action, Result } from "../../history.js";
-import { demand } from "../../invariants/violation.js";
 import type { Intent } from "../sim/sim-client.js";
 
 /** The identity that all attempts of a mutation share. */

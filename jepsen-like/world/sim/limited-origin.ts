@@ -1,7 +1,7 @@
 // A simulated backing database that counts concurrent loads, and checks that they never exceed
 // twice the configured limit (invariant I27).
 
-import { demand } from "../../invariants/violation.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimNode } from "./sim-node.js";
 

@@ -2,8 +2,8 @@
 // nodes. It only observes, so recording does not change the run.
 
 import type { ControlState } from "../../../src/core/control/state/control-state.js";
-import { History, type Timing } from "../../history.js";
-import type { FaultEvent, RunEvent, ServingEvent } from "../../run-events.js";
+import { History, type Timing } from "../../../src/drill/history/history.js";
+import type { FaultEvent, RunEvent, ServingEvent } from "../../../src/drill/history/run-events.js";
 import type { SimNode } from "./sim-node.js";
 
 /** How often the serving nodes are sampled, in virtual milliseconds. */

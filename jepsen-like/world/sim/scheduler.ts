@@ -1,7 +1,7 @@
 // Virtual time: a heap of events that run one after the other. Nothing else in the simulated world
 // keeps time, and nothing in it ever waits.
 
-import { Violation } from "../../invariants/violation.js";
+import { Violation } from "../../../src/drill/checkers/violation.js";
 import { MinHeap } from "./min-heap.js";
 
 /** This many events within one virtual millisecond indicate a livelock. */

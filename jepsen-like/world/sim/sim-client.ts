@@ -3,12 +3,18 @@
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
+import type {
+  Action,
+  Ending,
+  History,
+  Operation,
+  Result,
+} from "../../../src/drill/history/history.js";
 import type { DataReply, DataRequest, RequestIdentity } from "../../../src/model/data-request.js";
 import { clientId, type NodeId } from "../../../src/model/ids.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
-import type { Action, Ending, History, Operation, Result } from "../../history.js";
 import type { EventCounts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, SimListener, SimRequest } from "./sim-listener.js";

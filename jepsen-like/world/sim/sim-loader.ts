@@ -3,9 +3,14 @@
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
+import {
+  isEmpty,
+  type LoadHistory,
+  loadedNamespace,
+  type RowChange,
+} from "../../../src/drill/history/load-history.js";
 import type { DataRequest, GetReply } from "../../../src/model/data-request.js";
 import { clientId, type NodeId } from "../../../src/model/ids.js";
-import { isEmpty, type LoadHistory, loadedNamespace, type RowChange } from "../../load-history.js";
 import type { EventCounts } from "./facts.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";

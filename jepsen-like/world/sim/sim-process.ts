@@ -3,8 +3,8 @@
 
 import type { Random } from "../../../src/base/random.js";
 import { RingBuffer } from "../../../src/base/ring-buffer.js";
+import { Violation } from "../../../src/drill/checkers/violation.js";
 import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
-import { Violation } from "../../invariants/violation.js";
 import type { Scheduler } from "./scheduler.js";
 
 /** The cause of a task: a peer's message by its kind, or another event. */

@@ -3,11 +3,11 @@
 
 import { TrackingFeed } from "../../../src/api/resp/push/tracking-feed.js";
 import { fromUtf8 } from "../../../src/base/bytes.js";
+import { demand } from "../../../src/drill/checkers/violation.js";
+import { type Operation, operationText } from "../../../src/drill/history/history.js";
 import type { Slot } from "../../../src/model/ids.js";
 import { slotOfText } from "../../../src/model/slot.js";
 import { nearExpiryMs } from "../../../src/service/invalidation/subscription.js";
-import { type Operation, operationText } from "../../history.js";
-import { demand } from "../../invariants/violation.js";
 import type { SimCluster } from "./sim-cluster.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 

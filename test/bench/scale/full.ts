@@ -3,9 +3,9 @@
 // results do not depend on the machine. Invariants are checked after each phase.
 
 import { table } from "../../../cli/output/table.js";
-import { checkHistory } from "../../../jepsen-like/invariants/history-checks.js";
 import { workloadNamespaces } from "../../../jepsen-like/scenarios/workload.js";
 import type { SimNode } from "../../../jepsen-like/world/sim/sim-node.js";
+import { checkHistory } from "../../../src/drill/checkers/history-checks.js";
 import { defaultShardCount } from "../../../src/model/first-shards.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { type BenchOptions, type BenchResult, log } from "../../support/command-line.js";

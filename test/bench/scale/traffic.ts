@@ -2,10 +2,10 @@
 // cost per node should stay constant. Tag invalidations reach every primary, so their rate is
 // fixed.
 
-import type { Action } from "../../../jepsen-like/history.js";
 import { type Intent, SimClient } from "../../../jepsen-like/world/sim/sim-client.js";
 import type { SimCluster } from "../../../jepsen-like/world/sim/sim-cluster.js";
 import type { Random } from "../../../src/base/random.js";
+import type { Action } from "../../../src/drill/history/history.js";
 
 export const trafficNamespaces: readonly string[] = ["strict", "tagged"];
 

@@ -4,11 +4,11 @@
 
 import { utf8 } from "../../../../src/base/bytes.js";
 import type { LossRecord } from "../../../../src/core/control/state/control-state.js";
+import { checkHistory } from "../../../../src/drill/checkers/history-checks.js";
+import { Violation } from "../../../../src/drill/checkers/violation.js";
 import { settingsForLease } from "../../../../src/model/settings.js";
 import { slotOf } from "../../../../src/model/slot.js";
 import { type CutOff, checkCutOff } from "../../../invariants/cut-off.js";
-import { checkHistory } from "../../../invariants/history-checks.js";
-import { Violation } from "../../../invariants/violation.js";
 import { workloadNamespaces } from "../../workload.js";
 import type { Directed } from "../directed.js";
 import { awaitOldLeases, pickRoles, rolesOffLeader } from "../fixture/parts.js";

@@ -1,7 +1,7 @@
 // Runs one seed of the protocol scenario against real processes: one round for each of its faults.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { Violation } from "../../../invariants/violation.js";
+import { Violation } from "../../../../src/drill/checkers/violation.js";
 import type { Check, Finding } from "../../../protocols/checkers/finding.js";
 import type { Storage } from "../../../protocols/checkers/loss.js";
 import type { Clock, Namespace } from "../../../protocols/ports.js";

@@ -2,7 +2,7 @@
 // before it began, and at most every one that may have taken effect by its end (invariants I10,
 // I16).
 
-import { type Operation, operationText } from "../history.js";
+import { type Operation, operationText } from "../history/history.js";
 import { demand } from "./violation.js";
 
 /** A point at which the sum of requested or acknowledged increments grew. */

@@ -1,8 +1,8 @@
 // Draws a run's faults, latency and throughput as one static SVG with a common time axis. Each kind
 // of fault has its own row, so labels cannot overlap however many faults coincide.
 
-import type { Ending, Timing } from "../history.js";
-import { type Resource, type ResourceSeries, resources } from "../invariants/growth.js";
+import { type Resource, type ResourceSeries, resources } from "../checkers/growth.js";
+import type { Ending, Timing } from "../history/history.js";
 import { escapeHtml } from "./page.js";
 import type { RunData } from "./run-data.js";
 

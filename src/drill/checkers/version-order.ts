@@ -1,8 +1,8 @@
 // Checks that the item versions in responses increase in real-time order, wherever the consistency
 // model promises that. It is fast enough to cover every operation that has a version.
 
-import type { Operation } from "../history.js";
-import { operationText } from "../history.js";
+import type { Operation } from "../history/history.js";
+import { operationText } from "../history/history.js";
 
 /** A response whose version contradicts real-time order. */
 export type OrderViolation = { readonly message: string };

@@ -1,10 +1,10 @@
 // Adds operations to an exported history that may have happened unrequested, such as a shard that
 // restarts empty or a write that is applied twice. External checkers then need no special rules.
 
-import { utf8 } from "../src/base/bytes.js";
-import { slotOf } from "../src/model/slot.js";
+import { utf8 } from "../../base/bytes.js";
+import { slotOf } from "../../model/slot.js";
+import { type Implied, impliedBy } from "../checkers/object-models.js";
 import type { History } from "./history.js";
-import { type Implied, impliedBy } from "./invariants/object-models.js";
 import { coldStartsIn, type RunEvent } from "./run-events.js";
 
 /** An operation of unknown outcome that no client requested, or not a second time. */

@@ -1,7 +1,7 @@
 // Runs all history checkers: linearizability, counter bounds, lost and duplicate set members, lost
 // asynchronous writes, version order, expiry, invalidations, and phantom values.
 
-import { type History, type Operation, operationText } from "../history.js";
+import { type History, type Operation, operationText } from "../history/history.js";
 import { checkAsyncLosses, checkEpochs, type Loss } from "./async-writes.js";
 import { checkCounterBounds } from "./counter-bounds.js";
 import { checkExpiry } from "./expiry.js";

@@ -2,7 +2,7 @@
 // writes stay until their TTL ends. TTLs run on the shard's clock, so some drift from true time is
 // allowed.
 
-import { type Operation, operationText } from "../history.js";
+import { type Operation, operationText } from "../history/history.js";
 import { demand } from "./violation.js";
 
 /** Clocks differ by at most this factor, in either direction. */

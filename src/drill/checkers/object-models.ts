@@ -1,7 +1,7 @@
 // The sequential models for the linearizability checker: a register and a counter, each under one
 // key. Also converts a key's operations to the checker's input.
 
-import type { Action, Operation, Result } from "../history.js";
+import type { Action, Operation, Result } from "../history/history.js";
 import type { Model, Timed } from "./linearizability.js";
 
 /** The relevant fields of an operation, or of an event caused by a fault. */

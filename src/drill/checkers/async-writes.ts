@@ -2,17 +2,20 @@
 // primary they must be linearizable. A failover may lose an acknowledged one, but only if the
 // cluster's data loss record covers it.
 
-import { utf8 } from "../../src/base/bytes.js";
-import type { LossRecord } from "../../src/core/control/state/control-state.js";
-import type { SlotRange } from "../../src/model/shard-map.js";
-import { slotOf } from "../../src/model/slot.js";
-import { type Operation, operationText } from "../history.js";
+import { utf8 } from "../../base/bytes.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import { slotOf } from "../../model/slot.js";
+import { type Operation, operationText } from "../history/history.js";
 import { checkLinearizable, type Model } from "./linearizability.js";
 import { type KeyEvent, lastAttemptAt, mayRepeat, timedEvents } from "./object-models.js";
 import { countCheck, demand, Violation } from "./violation.js";
 
 /** The relevant fields of a loss record. */
-export type Loss = Pick<LossRecord, "shard" | "toEpoch" | "keptThrough"> & {
+export type Loss = {
+  readonly shard: number;
+  readonly toEpoch: number;
+  /** The last sequence that the new epoch kept. */
+  readonly keptThrough: number;
   /** The shard's slots at the time. If absent, the slots of a shard id never change. */
   readonly slots?: SlotRange | undefined;
   /** Namespaces that lost nothing. */

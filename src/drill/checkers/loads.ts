@@ -2,7 +2,7 @@
 // loaded before an invalidation is never read after it, whichever of the two reached the primary
 // last.
 
-import { isEmpty, type LoadHistory, type LoadRead } from "../load-history.js";
+import { isEmpty, type LoadHistory, type LoadRead } from "../history/load-history.js";
 import { demand } from "./violation.js";
 
 export function checkLoads(history: LoadHistory): void {

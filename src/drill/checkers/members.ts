@@ -2,7 +2,7 @@
 // at the end: a missing key is a lost write if it was acknowledged, a value of 2 is a duplicate,
 // and a key whose increment was rejected must not exist.
 
-import { type Operation, operationText } from "../history.js";
+import { type Operation, operationText } from "../history/history.js";
 import { isLossOf, type Loss } from "./async-writes.js";
 import { demand } from "./violation.js";
 

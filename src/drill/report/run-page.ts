@@ -1,11 +1,11 @@
 // The HTML report of one run: the verdict, the offending key, latency and throughput, the timeline
 // of every key, and how long shards were unavailable.
 
-import { guarantees, labelOf } from "../invariants/guarantees.js";
-import { counted, guaranteeResults, hasPassed, verdictText } from "../verdict.js";
+import { guarantees, labelOf } from "../checkers/guarantees.js";
 import { chartsSvg, resourcesSvg } from "./charts.js";
 import { escapeHtml, pageText, tableHtml, verdictHtml } from "./page.js";
 import { availabilityOfRun, type ReportInput, type RunData, runData } from "./run-data.js";
+import { counted, guaranteeResults, hasPassed, verdictText } from "./verdict.js";
 
 const legend = { ok: "ok", fail: "failed", info: "indeterminate", fault: "fault" };
 /** How many operations before a violation are listed. */

@@ -9,7 +9,7 @@
 //   this shortcut, each such operation would double the search.
 // - Among identical indeterminate operations, the earliest is linearized first.
 
-import { cpuMs } from "../cpu-time.js";
+import { cpuMs } from "./cpu-time.js";
 
 export type Model<State, Op> = {
   readonly initial: State;

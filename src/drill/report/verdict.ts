@@ -1,7 +1,7 @@
 // Decides whether a run has passed, and says so in words. The exit code, the terminal and the HTML
 // report share this, so they cannot disagree.
 
-import { guarantees, labelOf } from "./invariants/guarantees.js";
+import { guarantees, labelOf } from "../checkers/guarantees.js";
 
 type Counts = Readonly<Partial<Record<string, number>>>;
 

@@ -1,14 +1,13 @@
 // Prepares the data for a run's HTML report: operations by shard and key, faults and other events,
 // the first consistency violation, and how long shards were unavailable.
 
-import { utf8 } from "../../src/base/bytes.js";
-import { slotOf } from "../../src/model/slot.js";
-import { type History, type Operation, operationText, type Timing } from "../history.js";
-import type { ResourceSeries } from "../invariants/growth.js";
-import type { EpochEvent, FaultEvent, RunEvent, ServingEvent } from "../run-events.js";
-import { aftermathMs, type Gap, gapsOf } from "../scenarios/availability.js";
-import { type Quantiles, quantilesOf } from "../scenarios/live/availability.js";
-import type { RunOutcome } from "../verdict.js";
+import { utf8 } from "../../base/bytes.js";
+import { slotOf } from "../../model/slot.js";
+import type { ResourceSeries } from "../checkers/growth.js";
+import { type History, type Operation, operationText, type Timing } from "../history/history.js";
+import type { EpochEvent, FaultEvent, RunEvent, ServingEvent } from "../history/run-events.js";
+import { aftermathMs, type Gap, gapsOf, type Quantiles, quantilesOf } from "./gaps.js";
+import type { RunOutcome } from "./verdict.js";
 
 export type ReportInput = {
   readonly title: string;

@@ -2,9 +2,9 @@
 // invalidated value, even across failovers (invariant I23). It compares real time, and for tags
 // also sequence numbers.
 
-import { utf8 } from "../../src/base/bytes.js";
-import { slotOf } from "../../src/model/slot.js";
-import { type History, type Operation, operationText, type Result } from "../history.js";
+import { utf8 } from "../../base/bytes.js";
+import { slotOf } from "../../model/slot.js";
+import { type History, type Operation, operationText, type Result } from "../history/history.js";
 import { demand } from "./violation.js";
 
 /** Checks the reads of a namespace whose values begin with their tag: `red:17`. */

@@ -1,9 +1,9 @@
 // The HTML report of mutation testing: which check detected each mutant, and after how many seeds.
 
-import { labelOf } from "../invariants/guarantees.js";
-import { mutantsVerdict } from "../mutants/kill-table.js";
-import { isClean, type MutantsReport } from "../mutants/run-mutants.js";
-import { escapeHtml, pageText, tableHtml, verdictHtml } from "./page.js";
+import { labelOf } from "../../src/drill/checkers/guarantees.js";
+import { escapeHtml, pageText, tableHtml, verdictHtml } from "../../src/drill/report/page.js";
+import { mutantsVerdict } from "./kill-table.js";
+import { isClean, type MutantsReport } from "./run-mutants.js";
 
 export function killPage(report: MutantsReport): string {
   const { mutants, baseline } = report;
