@@ -9,10 +9,10 @@ import { type AgeRequest, ageRequest, ageResponse } from "../core/replication/ag
 import { AgeResponses, unservedPosition } from "../core/replication/age-responses.js";
 import { contactMs } from "../core/replication/contacts.js";
 import {
-  type AgeProof,
-  AgeProofs,
   ageOf,
   type RequestTime,
+  type StalenessBound,
+  StalenessBounds,
 } from "../core/replication/staleness-bounds.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { allReplicasOf, type Member, sameMember } from "../model/shard-map.js";
@@ -42,7 +42,7 @@ const responseTimeoutMs = 5000;
 
 export class AgeDriver {
   readonly #options: AgeDriverOptions;
-  readonly #proofs = new AgeProofs();
+  readonly #proofs = new StalenessBounds();
   readonly #responses: AgeResponses;
   /** Requests received in this turn, awaiting a response. */
   #pendingRequests: {
@@ -111,7 +111,7 @@ export class AgeDriver {
   }
 
   /** The newest proof that the replica of a shard has reached. */
-  proofOf(shard: ShardId): AgeProof | undefined {
+  proofOf(shard: ShardId): StalenessBound | undefined {
     this.#usedAt = this.#options.clock.now();
     const replica = this.#options.shards.get(shard);
     if (replica === undefined) return undefined;
@@ -119,7 +119,7 @@ export class AgeDriver {
   }
 
   /** An upper bound on the current age of a proof's data, in milliseconds. */
-  ageOf(proof: AgeProof): number {
+  ageOf(proof: StalenessBound): number {
     return ageOf(proof, this.#readClocks(), this.#options.state().settings.slackMs);
   }
 

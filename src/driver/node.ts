@@ -258,7 +258,7 @@ export class NodeDriver {
 
   #listen(): void {
     this.calls.serve("age", (call) => this.#process?.ages.onRequest(call));
-    this.calls.serve("end-load", (call) => this.#process?.loadEnds.onLoadEnded(call));
+    this.calls.serve("end-load", (call) => this.#process?.permitRelease.onLoadEnded(call));
     this.calls.serve("present", ({ reply }) => this.#process?.probe.identify(reply));
     this.machine.listen((state, before) => this.#onApplied(state, before));
     stopBesideOldMembers(this.options, this.#raft, (reason) => this.#fail(reason));

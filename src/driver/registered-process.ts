@@ -30,7 +30,7 @@ import { LockGuard } from "./shard/lock-guard.js";
 import { NoteCalls } from "./shard/note-calls.js";
 import type { OpenRounds } from "./shard/open-rounds.js";
 import { OutcomeExpiry } from "./shard/outcome-expiry.js";
-import { LoadEnds } from "./shard/permit-release.js";
+import { PermitRelease } from "./shard/permit-release.js";
 import { ResultTransfer } from "./shard/result-transfer.js";
 import { ShardTable } from "./shard/shard-table.js";
 import { StandbyPromotions } from "./shard/standby-promotions.js";
@@ -51,7 +51,7 @@ export type RegisteredProcess = {
   readonly ages: AgeDriver;
   readonly regions: RegionWatch;
   readonly origins: Origins;
-  readonly loadEnds: LoadEnds;
+  readonly permitRelease: PermitRelease;
   readonly probe: IndirectProbeDriver;
 };
 
@@ -81,7 +81,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const { options, calls, hotKeys, state, leader, raftTerm, voters, submit, send, wake } = node;
   const { clock, timers, transport, logger, metrics } = options.ports;
   const origins = new Origins(new Random(options.seed));
-  const loadEnds = new LoadEnds({ self: member.node, calls, clock, origins, wake });
+  const permitRelease = new PermitRelease({ self: member.node, calls, clock, origins, wake });
   const trustsOutages = options.trustsOutages === true;
   const tuning = options.replicationTuning;
   const notes = new NoteCalls({ self: member, calls, clock, state, tuning });
@@ -91,7 +91,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     warnings: node.warnings,
     background: node.background,
     origins,
-    loadEnds,
+    permitRelease,
     locks: new LockGuard({ clock, timers, logger, state, submit }),
     journal: {
       files: node.disk.journalFiles,
@@ -193,7 +193,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     ages,
     regions,
     origins,
-    loadEnds,
+    permitRelease,
     probe,
   };
 }

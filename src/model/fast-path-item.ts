@@ -18,7 +18,7 @@ const noCondition = { kind: "none" } as const;
 export const noClient = "" as ClientId;
 
 /** Listeners reuse the object, so it is valid only during the call that it is passed to. */
-export class PlainItem implements SetRecord, Dedupe {
+export class FastPathItem implements SetRecord, Dedupe {
   view: DataView = emptyView;
   keyAt = 0;
   keyEnd = 0;

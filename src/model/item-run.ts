@@ -17,7 +17,7 @@ import {
   tagsBit,
   transferredItem,
 } from "./data-record.js";
-import { PlainItem } from "./fast-path-item.js";
+import { FastPathItem } from "./fast-path-item.js";
 import type { NamespaceId, Sequence, ShardTime } from "./ids.js";
 import { hasInvalidTags } from "./invalid-items.js";
 import { limits } from "./limits.js";
@@ -68,7 +68,7 @@ export class ItemCursor {
    * Its `sequence` is the item's version. It has the same type as a set, so that both can share
    * code.
    */
-  readonly item = new PlainItem();
+  readonly item = new FastPathItem();
   writtenAt = 0 as ShardTime;
   frequency = 0;
   /**

@@ -19,7 +19,7 @@ import type { JournalFiles, SetAsideJournal } from "../ports/journal-files.js";
 import type { StoreError } from "../ports/log-store.js";
 import { freeBytesIn } from "./free-space.js";
 import { SetAsideFolder } from "./set-aside-folder.js";
-import { DurableMark, decodeMark } from "./sync-counter.js";
+import { decodeMark, SyncCounter } from "./sync-counter.js";
 import { syncPath } from "./sync-path.js";
 
 /** Disk space reserved for the Raft log; the node stops if that cannot be written. */
@@ -31,7 +31,7 @@ const namePattern = /^(\d{12})\.journal$/;
 
 type OpenFile = {
   readonly descriptor: number;
-  readonly mark: DurableMark;
+  readonly mark: SyncCounter;
   bytes: number;
   syncs: number;
   isEntrySynced: boolean;
@@ -77,7 +77,7 @@ export class JournalDirectory implements JournalFiles {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
     this.#requireSpace(0);
     const file = ++this.#newest;
-    const mark = new DurableMark(this.markPathOf(file));
+    const mark = new SyncCounter(this.markPathOf(file));
     try {
       // An earlier file with this number may have left its mark.
       mark.write(0);

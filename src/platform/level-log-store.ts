@@ -27,7 +27,7 @@ import { checkLevelFiles, hasLevelFiles } from "./level-files.js";
 import { makeDirectory } from "./make-directory.js";
 import { randomIdentity } from "./random-identity.js";
 import { changeFormat, markPath, readFormat } from "./store-format.js";
-import { DurableMark } from "./sync-counter.js";
+import { SyncCounter } from "./sync-counter.js";
 import { renameDurably } from "./sync-path.js";
 import { requireFinished } from "./unfinished-recovery.js";
 
@@ -62,7 +62,7 @@ type OpenOptions = {
 /** The open database, and what it contained at that time. */
 type Contents = {
   readonly database: Database;
-  readonly mark: DurableMark;
+  readonly mark: SyncCounter;
   readonly version: ClusterVersion;
   readonly batch: number;
   readonly stored: StoredLog;
@@ -122,7 +122,7 @@ async function createStore(directory: string): Promise<StoreId> {
 }
 
 async function makeStore(directory: string): Promise<StoreId> {
-  const mark = new DurableMark(markPath(directory));
+  const mark = new SyncCounter(markPath(directory));
   mark.write(0);
   mark.close();
   const id = storeId(randomIdentity.unique());
@@ -183,7 +183,7 @@ async function openContents(directory: string, syncedBatch: number): Promise<Con
     const id = await readStoreId(database, directory);
     const stored = await readLog(database);
     const batch = await readBatchNumber(database);
-    const mark = new DurableMark(markPath(directory));
+    const mark = new SyncCounter(markPath(directory));
     const durable = Math.max(syncedBatch, mark.read());
     if (batch < durable) {
       mark.close();
@@ -226,7 +226,7 @@ class LevelLogStore implements LogStore {
   readonly #guard: Level | undefined;
   #database: Database;
   /** Undefined from a change of format until the next write. */
-  #mark: DurableMark | undefined;
+  #mark: SyncCounter | undefined;
   /** The cluster version that is needed to read the directory. */
   #version: ClusterVersion = 1;
   readonly #waiting = new RingBuffer<{
@@ -335,7 +335,7 @@ class LevelLogStore implements LogStore {
     await this.#database.batch(operations, { sync: true });
     this.#batchNumber++;
     if (version < this.#version) this.#changeVersion(version);
-    this.#mark ??= new DurableMark(markPath(this.#directory));
+    this.#mark ??= new SyncCounter(markPath(this.#directory));
     this.#mark.write(this.#batchNumber);
   }
 

@@ -9,7 +9,7 @@ import { crc32c } from "../base/checksum.js";
 const markBytes = 12;
 
 /** The number of the last batch known to be durable. */
-export class DurableMark {
+export class SyncCounter {
   readonly #file: number;
 
   /** Opens the mark. Creates an empty one if there is none. */

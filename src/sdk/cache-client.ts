@@ -14,7 +14,7 @@ import { InFlightWrites } from "./call/in-flight-writes.js";
 import { NodeHealth } from "./call/node-health.js";
 import { NodeStreams } from "./call/node-streams.js";
 import { ClusterReachability, runUnlessDown } from "./call/reachability.js";
-import { Detours } from "./call/relay-routes.js";
+import { RelayRoutes } from "./call/relay-routes.js";
 import { dataBackoff, RetryBudget, slowBackoff } from "./call/retry-policy.js";
 import { SecureChannels } from "./call/secure-channel.js";
 import { Turn } from "./call/turn.js";
@@ -191,8 +191,8 @@ export class CacheClient implements AsyncDisposable {
     this.#near = settings.near && nearCacheOf(settings.near, settings.name, pool, router);
     this.#hot = this.#hotKeysOf(pool, router);
     this.#watches = keyWatchesOf(settings.name, pool, router);
-    const detours = new Detours({ now, ping: this.#ping });
-    const reachability = this.#reachabilityOf(detours);
+    const relays = new RelayRoutes({ now, ping: this.#ping });
+    const reachability = this.#reachabilityOf(relays);
     this.#reachability = reachability;
     this.#outages = this.#outagesOf(telemetry);
     const onRegion = (region: string) => router.setRegion(region);
@@ -216,7 +216,7 @@ export class CacheClient implements AsyncDisposable {
       watch: new CallWatch(this.#events, telemetry),
       budget: new RetryBudget({ now: now() }),
       reachability,
-      detours,
+      relays,
       own: this.#ownWrites,
       backoff: dataBackoff,
       fallback: this.#fallback,
@@ -226,7 +226,7 @@ export class CacheClient implements AsyncDisposable {
         ...shared,
         streams: this.#streams,
         trace: telemetry && (() => telemetry.current?.trace),
-        detours,
+        relays,
         backoff: slowBackoff,
       }),
       keys: new KeyScanner({ ...shared, backoff: slowBackoff }),
@@ -240,7 +240,7 @@ export class CacheClient implements AsyncDisposable {
   readonly #ping = async (address: string): Promise<boolean> =>
     (await pingMs({ pool: this.#pool, now }, address, responseMsMax)) !== undefined;
 
-  #reachabilityOf(detours: Detours): ClusterReachability {
+  #reachabilityOf(relays: RelayRoutes): ClusterReachability {
     return new ClusterReachability({
       health: this.#health,
       nodes: this.#router,
@@ -248,7 +248,7 @@ export class CacheClient implements AsyncDisposable {
       onChange: () => this.#outages.refresh(),
       now,
       ping: this.#ping,
-      detours,
+      relays,
     });
   }
 

@@ -13,7 +13,7 @@ import { tagLogSlotOf } from "../model/tag-skips.js";
 import type { TraceContext } from "../model/trace-context.js";
 import { failureOf } from "./call/call-failure.js";
 import { type GuardParts, isPatient, runUnlessDown } from "./call/reachability.js";
-import type { Detours } from "./call/relay-routes.js";
+import type { RelayRoutes } from "./call/relay-routes.js";
 import { type BackoffOptions, nextDelay } from "./call/retry-policy.js";
 import { type InvalidationStreams, invalidateOnStream } from "./call/stream-invalidation.js";
 import { type CallPool, type CallTarget, callUnary } from "./call/unary-call.js";
@@ -31,7 +31,7 @@ export type InvalidatorParts = GuardParts & {
   readonly pool: CallPool;
   readonly router: Router;
   readonly backoff: BackoffOptions;
-  readonly detours?: Pick<Detours, "relayFor" | "anyRelay" | "removeRelay">;
+  readonly relays?: Pick<RelayRoutes, "relayFor" | "anyRelay" | "removeRelay">;
   readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };
 };
 
@@ -224,13 +224,13 @@ export class Invalidator {
    * used.
    */
   #addressFor({ namespace, keys: [key], tags }: Request, tried: ReadonlySet<string>): string {
-    const { router, now, reachability, detours } = this.#parts;
+    const { router, now, reachability, relays } = this.#parts;
     if (tried.size === 0 && reachability.entry !== undefined) return reachability.entry;
     const primary = key && router.primaryAddress(router.shardOf(slotOf(key)));
     const isPrimary = (address: string): boolean =>
       router.map.shards.some((shard) => router.primaryAddress(shard) === address);
-    const detour = key === undefined ? detours?.anyRelay(isPrimary) : detours?.relayFor(primary);
-    if (detour !== undefined && !tried.has(detour)) return detour;
+    const relay = key === undefined ? relays?.anyRelay(isPrimary) : relays?.relayFor(primary);
+    if (relay !== undefined && !tried.has(relay)) return relay;
     if (tried.size > 0 || (!key && tags.length === 0)) return router.pickAny(tried, now());
     if (key) return router.route(slotOf(key), [], now()).address;
     return router.coordinatorOf(tagLogSlotOf(namespace), now());
@@ -269,7 +269,7 @@ export class Invalidator {
     deadline: number,
     sleep: InvalidatorParts["sleep"],
   ): Promise<Receipt> {
-    const { pool, now, settings, backoff, reachability, detours } = this.#parts;
+    const { pool, now, settings, backoff, reachability, relays } = this.#parts;
     const shared = (options as SharedOptions)[sharedRound];
     const message = this.#messageOf(request, options);
     const batches = Math.max(
@@ -298,7 +298,7 @@ export class Invalidator {
         return receiptOf(response);
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
-        if (error.retryable) detours?.removeRelay(address);
+        if (error.retryable) relays?.removeRelay(address);
         if (error.outcome === "indeterminate") isUncertain = true;
         const { isCutOff, isUnavailable, shard, unreached = [] } = failureOf(error) ?? {};
         if (unreached.length > 0) partial = error;

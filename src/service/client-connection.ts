@@ -6,7 +6,7 @@ import type { NearPolicy } from "../model/data-request.js";
 import type { DelayMeter } from "./admin/delay-meter.js";
 import type { CacheService } from "./cache-service.js";
 import type { HeldLease } from "./release-lease.js";
-import type { OneSlots } from "./single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "./single-slot-namespaces.js";
 
 /** The interval at which the load rate is sent to a client that has only hits. */
 const rateIntervalMs: Duration = 5000;
@@ -17,10 +17,10 @@ export class ClientConnection {
   /** Measures the queueing time of requests, for the health report. */
   readonly delays: Pick<DelayMeter, "recordQueueTime" | "shed">;
   readonly #cache: CacheService;
-  readonly #slots: OneSlots;
+  readonly #slots: SingleSlotNamespaces;
   readonly #rateDueAt = new Map<string, Instant>();
 
-  constructor(cache: CacheService, slots: OneSlots, delays: DelayMeter) {
+  constructor(cache: CacheService, slots: SingleSlotNamespaces, delays: DelayMeter) {
     this.delays = delays;
     this.#cache = cache;
     this.#slots = slots;

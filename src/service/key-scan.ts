@@ -16,7 +16,7 @@ import { slotCount } from "../model/slot.js";
 import type { Clock } from "../ports/clock.js";
 import type { CacheService } from "./cache-service.js";
 import type { ExecuteOptions } from "./request-context.js";
-import type { OneSlots } from "./single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "./single-slot-namespaces.js";
 
 export type KeyScanRequest = {
   readonly namespace: string;
@@ -52,7 +52,7 @@ export type ScannedKeys = {
 export type KeyScanOptions = {
   readonly cache: Pick<CacheService, "execute">;
   /** Omit if there are no single-slot namespaces. */
-  readonly slots?: Pick<OneSlots, "homeOf">;
+  readonly slots?: Pick<SingleSlotNamespaces, "homeOf">;
   readonly clock: Clock;
   readonly map: () => ShardMap;
 };

@@ -38,7 +38,7 @@ import { OrderedRequests } from "./ordered-requests.js";
 import { Flushes } from "./origin/flushes.js";
 import { OriginCache } from "./origin/origin-cache.js";
 import { OriginWorkers, type WorkerView } from "./origin/origin-workers.js";
-import { OneSlots } from "./single-slot-namespaces.js";
+import { SingleSlotNamespaces } from "./single-slot-namespaces.js";
 import { MeteredCache, meteredInvalidations } from "./traffic/metered-cache.js";
 import { RequestMeter } from "./traffic/request-meter.js";
 
@@ -68,7 +68,7 @@ export function createNodeServices<Worker extends WorkerView>(
   const dataNode = dataNodeOf(node);
   const namespaces = () => node.state.namespaces;
   const map = () => node.map();
-  const slots = new OneSlots(namespaces);
+  const slots = new SingleSlotNamespaces(namespaces);
   const linkHealth = (): LinkHealth[] => [
     ...outgoingLinks.localStatus().map((link) => ({ isIncoming: false, ...link })),
     ...incomingLinks.health(),

@@ -6,13 +6,13 @@ import type { DataRequest } from "../model/data-request.js";
 import { withNamespaceTag } from "../model/one-slot.js";
 import type { ClientCache } from "./client-cache.js";
 import type { ExecuteOptions } from "./request-context.js";
-import type { OneSlots } from "./single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "./single-slot-namespaces.js";
 
 export class OneSlotCache implements ClientCache {
   readonly #cache: ClientCache;
-  readonly #slots: OneSlots;
+  readonly #slots: SingleSlotNamespaces;
 
-  constructor(cache: ClientCache, slots: OneSlots) {
+  constructor(cache: ClientCache, slots: SingleSlotNamespaces) {
     this.#cache = cache;
     this.#slots = slots;
   }

@@ -19,7 +19,7 @@ type Namespaces = ReadonlyMap<
 /** The location of a single-slot namespace's keys. */
 type Home = { readonly tag: Uint8Array; readonly slot: Slot; readonly slotOf: () => Slot };
 
-export class OneSlots {
+export class SingleSlotNamespaces {
   readonly #namespaces: () => Namespaces;
   /** The namespace state for which the home slots were computed. */
   #snapshot: Namespaces | undefined;

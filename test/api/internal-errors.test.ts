@@ -4,7 +4,7 @@ import { connect as dial } from "node:net";
 import { afterEach, expect, it, vi } from "vitest";
 import { assert } from "../../src/base/assert.js";
 import { Random } from "../../src/base/random.js";
-import { Decision } from "../../src/core/cache/write/write-context.js";
+import { WriteContext } from "../../src/core/cache/write/write-context.js";
 import { Primary } from "../../src/core/replication/primary.js";
 import { cache as messages } from "../../src/gen/messages.js";
 import { RequestParser } from "../../src/protocol/resp/request-parser.js";
@@ -57,7 +57,7 @@ const writes: Record<string, (node: RedisNode) => Promise<string>> = {
 it("fails only the request if an assertion fails in evaluation or parsing", async () => {
   await using node = await startRedisNode();
   const logged = vi.spyOn(node.running.logger, "error");
-  const spies = [vi.spyOn(Decision.prototype, "target"), vi.spyOn(Items.prototype, "text")];
+  const spies = [vi.spyOn(WriteContext.prototype, "target"), vi.spyOn(Items.prototype, "text")];
   for (const spy of spies) spy.mockImplementation(broken);
   for (const [name, write] of Object.entries(writes)) {
     const before = await errorCount(node);

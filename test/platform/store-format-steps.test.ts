@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { openLogStore } from "../../src/platform/level-log-store.js";
 import { changeFormat, readFormat } from "../../src/platform/store-format.js";
-import { DurableMark } from "../../src/platform/sync-counter.js";
+import { SyncCounter } from "../../src/platform/sync-counter.js";
 
 /** Runs `work`, letting only `steps` disk changes succeed. Returns whether it completed. */
 function withSteps(steps: number, work: () => void): boolean {
@@ -52,7 +52,7 @@ it.each([
 it("closes the durable mark before replacing it, and only once if that fails", async () => {
   const directory = mkdtempSync(join(tmpdir(), "holdfast-steps-"));
   const opened = await openLogStore(directory);
-  const close = vi.spyOn(DurableMark.prototype, "close");
+  const close = vi.spyOn(SyncCounter.prototype, "close");
   onTestFinished(() => {
     close.mockRestore();
     rmSync(directory, { recursive: true });

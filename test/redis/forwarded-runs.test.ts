@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vite
 import { TurnBudget } from "../../src/api/admission/turn-budget.js";
 import { BatchExecutor } from "../../src/api/resp/batch/batch-executor.js";
 import { Backoff } from "../../src/api/resp/batch/operation.js";
-import { Data } from "../../src/api/resp/command-dispatch.js";
+import { CommandDispatcher } from "../../src/api/resp/command-dispatch.js";
 import { ReplyQueue } from "../../src/api/resp/reply-queue.js";
 import { SlotQueues } from "../../src/api/resp/slot-queues.js";
 import { utf8 } from "../../src/base/bytes.js";
@@ -107,13 +107,13 @@ it("reads the large values of an MGET in rounds, before later writes", async () 
   const keys = [local[0] ?? "", ...new Map(remote.map((key) => [slotOf(utf8(key)), key])).values()];
   const values = keys.map((key, at) => (at % 3 === 0 ? key : key.padEnd(33_000)));
   await client.pipeline(keys.map((key, at) => ["SET", key, values[at] ?? ""]));
-  const { run } = Data.prototype;
+  const { run } = CommandDispatcher.prototype;
   let [running, peak] = [0, 0];
-  async function countingRun(this: Data, ...args: Parameters<typeof run>) {
+  async function countingRun(this: CommandDispatcher, ...args: Parameters<typeof run>) {
     peak = Math.max(peak, ++running);
     return Promise.resolve(run.apply(this, args)).finally(() => running--);
   }
-  vi.spyOn(Data.prototype, "run").mockImplementation(countingRun);
+  vi.spyOn(CommandDispatcher.prototype, "run").mockImplementation(countingRun);
   const writes = keys.slice(-3).map((key) => ["SET", key, "later"]);
   const [read] = await client.pipeline([["MGET", ...keys], ...writes]);
   expect(read).toEqual(values);

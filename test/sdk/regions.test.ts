@@ -22,7 +22,7 @@ import { errorOfMessage } from "../../src/sdk/call/call-failure.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { OperationRun } from "../../src/sdk/call/operation-run.js";
 import { alwaysReachable, ClusterReachability } from "../../src/sdk/call/reachability.js";
-import { Detours } from "../../src/sdk/call/relay-routes.js";
+import { RelayRoutes } from "../../src/sdk/call/relay-routes.js";
 import { dataBackoff, RetryBudget } from "../../src/sdk/call/retry-policy.js";
 import { Events } from "../../src/sdk/events.js";
 import { type ReadMode, text } from "../../src/sdk/index.js";
@@ -80,7 +80,7 @@ class World {
     const parts = { clusterId: "c", mapVersion: mapVersion(7), shards: [shard], nodes };
     router.updateMap(clusterMapOf({ ...parts, readPolicies }), 0);
     const now = () => this.now;
-    const detours = new Detours({ now, ping: async () => this.hasRecovered });
+    const relays = new RelayRoutes({ now, ping: async () => this.hasRecovered });
     const ping = async (address: string) => this.reachable.includes(address);
     this.items = new NamespaceClient("users", text, {
       router,
@@ -93,9 +93,9 @@ class World {
         nodes: router,
         pingAny,
         ping,
-        detours,
+        relays,
       }),
-      detours,
+      relays,
       own: new SlotSequences(),
       backoff: dataBackoff,
       fallback,
@@ -299,7 +299,7 @@ it("routes around a dead link until the primary responds again", async () => {
   expect(world.destinations().at(-1)).toBe("eu1:1");
 });
 
-it("keeps the detour for infrequent calls, and drops it once the link is back", async () => {
+it("keeps the relay for infrequent calls, and drops it once the link is back", async () => {
   const world = new World("bounded", { ap1: "ap" });
   world.reachable = ["ap1:1"];
   world.respond = ({ at, operation }) => {

@@ -17,7 +17,7 @@ import type {
   FillRequest,
   LoadRequest,
 } from "../../src/model/data-request.js";
-import { PlainItem } from "../../src/model/fast-path-item.js";
+import { FastPathItem } from "../../src/model/fast-path-item.js";
 import { clientId, type Sequence, shardId } from "../../src/model/ids.js";
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
 import { ReadResult } from "../../src/model/shard-store.js";
@@ -45,8 +45,8 @@ function twin(config: Partial<NamespaceConfig>, origins = new Origins(new Random
   const driver = standaloneDriver({ store, origins });
   const alone = shard(5, [self], { backups: [] });
   driver.configure(alone, { ...state, namespaces, clusterVersion }, instant(0));
-  const itemOf = (key: Uint8Array, value: Uint8Array): PlainItem => {
-    const item = Object.assign(new PlainItem(), { namespace: record.id });
+  const itemOf = (key: Uint8Array, value: Uint8Array): FastPathItem => {
+    const item = Object.assign(new FastPathItem(), { namespace: record.id });
     item.setKeyRange(viewOf(concatBytes([key, value])), 0, key.length);
     return Object.assign(item, { valueAt: key.length, valueEnd: key.length + value.length });
   };

@@ -4,7 +4,7 @@ import { EventEmitter } from "node:events";
 import { openGuard } from "../../../src/api/admission/guard.js";
 import { RateLimiters } from "../../../src/api/admission/rate-limiter.js";
 import { RedisListener } from "../../../src/api/resp/listener.js";
-import type { Wire } from "../../../src/api/resp/transport.js";
+import type { Transport } from "../../../src/api/resp/transport.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type {
   Connection,
@@ -113,7 +113,7 @@ function listenerOf(
 }
 
 /** The node's end of a TCP connection. Its buffers have no limit. */
-class SimSocket extends EventEmitter implements Wire {
+class SimSocket extends EventEmitter implements Transport {
   readonly writableLength = 0;
   destroyed = false;
   readonly #cluster: SimCluster;

@@ -4,7 +4,7 @@
 import { EventEmitter } from "node:events";
 import type { ServerResponse } from "node:http";
 import { runInSlices } from "../../platform/time-slicer.js";
-import type { Wire } from "../resp/transport.js";
+import type { Transport } from "../resp/transport.js";
 import type { ResponseForm } from "./command-request.js";
 import { JsonReplies, type JsonToken } from "./json-replies.js";
 
@@ -40,7 +40,7 @@ const httpStatuses: Readonly<Record<string, number>> = {
   TRYAGAIN: 503,
 };
 
-export class CommandResponse extends EventEmitter implements Wire {
+export class CommandResponse extends EventEmitter implements Transport {
   destroyed = false;
   readonly #options: ResponseOptions;
   #replies = 0;

@@ -16,7 +16,7 @@ import { itemCommand } from "../../redis/commands/item-commands.js";
 import { lastIdIndexes } from "../../redis/commands/stream-reads.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import { DisconnectSignal } from "../../service/request-context.js";
-import type { BlockingAttempt, Data, DataClient } from "./command-dispatch.js";
+import type { BlockingAttempt, CommandDispatcher, DispatchClient } from "./command-dispatch.js";
 
 /** The interval at which a blocked request is resent to the primary. */
 const renewalMs = 30_000;
@@ -82,8 +82,8 @@ export class BlockingState {
 
   /** Runs a command until it has a result or times out. A timeout of 0 blocks indefinitely. */
   async run(
-    data: Data,
-    client: DataClient,
+    data: CommandDispatcher,
+    client: DispatchClient,
     requested: { readonly command: ItemCommand; readonly args: Args; readonly ms: number },
   ): Promise<Reply> {
     const { command, ms } = requested;
@@ -130,8 +130,8 @@ export class BlockingState {
 
 /** XREAD waits for entries added after it starts, so `$` must be resolved to an id up front. */
 async function withLastIds(
-  data: Data,
-  client: DataClient,
+  data: CommandDispatcher,
+  client: DispatchClient,
   { command, args }: { readonly command: ItemCommand; readonly args: Args },
 ): Promise<Args | ErrorReply> {
   const indexes = command.name === "xread" ? lastIdIndexes(args) : new Map<number, number>();

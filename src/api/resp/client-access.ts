@@ -9,7 +9,7 @@ import { noAuthReply } from "./admission.js";
 import { ClientState } from "./client-state.js";
 import { errorOf } from "./command-dispatch.js";
 import type { ConnectionOptions, SharedDeps } from "./connection-options.js";
-import { authenticateSocket, type Wire } from "./transport.js";
+import { authenticateSocket, type Transport } from "./transport.js";
 
 export abstract class ClientAccess extends ClientState {
   caller: Caller | undefined;
@@ -18,9 +18,9 @@ export abstract class ClientAccess extends ClientState {
   #readable: AllowedNamespaces | undefined;
   protected rateLimiter: RateLimiter | undefined;
   readonly #options: SharedDeps;
-  readonly #socket: Wire;
+  readonly #socket: Transport;
 
-  constructor(socket: Wire, { tunnel }: ConnectionOptions, shared: SharedDeps) {
+  constructor(socket: Transport, { tunnel }: ConnectionOptions, shared: SharedDeps) {
     super();
     this.#options = shared;
     this.#socket = socket;

@@ -22,7 +22,7 @@ import type { ConnectedClients } from "../admission/connected-clients.js";
 import type { Caller } from "../admission/guard.js";
 import type { BlockingState } from "./blocking.js";
 import type { ClusterView } from "./cluster-view.js";
-import type { Data } from "./command-dispatch.js";
+import type { CommandDispatcher } from "./command-dispatch.js";
 import type { CommandStats } from "./command-stats.js";
 import type { Completion } from "./completion.js";
 import type { Database, Databases } from "./databases.js";
@@ -57,7 +57,7 @@ export type WatchedKey = Watched & {
 
 /** The services shared by all clients of a node. */
 export type Services = {
-  readonly data: Data;
+  readonly data: CommandDispatcher;
   readonly fastPath: FastPath;
   readonly completion: Completion;
   readonly databases: Databases;

@@ -41,7 +41,7 @@ import {
   type ExecuteOptions,
   redisTimeoutMs,
 } from "../../service/request-context.js";
-import type { OneSlots } from "../../service/single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "../../service/single-slot-namespaces.js";
 import type { Completion, SentRequest, Writer } from "./completion.js";
 import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
 import type { Databases } from "./databases.js";
@@ -55,7 +55,7 @@ import { relayStep } from "./relayed-steps.js";
 import { checkChangedKeys } from "./step-limits.js";
 
 /** The client state that data commands need. */
-export type DataClient = Writer & {
+export type DispatchClient = Writer & {
   readonly version: RespVersion;
   readonly namespace: string;
   /** A `cluster` client routes its own requests, and is redirected if it picks the wrong node. */
@@ -86,13 +86,13 @@ export type DataClient = Writer & {
   readonly isAborted?: boolean;
 };
 
-export type DataOptions = {
+export type DispatcherOptions = {
   readonly engine: UnusedDatabaseParts["engine"];
   readonly tracking: Pick<Tracking, "beginRequest" | "prepareRead">;
   readonly completion: Completion;
   readonly cache: Pick<CacheService, "execute">;
   readonly databases: Pick<Databases, "create" | "isUnused" | "configOf">;
-  readonly slots: OneSlots;
+  readonly slots: SingleSlotNamespaces;
   readonly imports: ImportGate;
   readonly holds: HoldRequests;
   readonly clock: Clock;
@@ -161,7 +161,7 @@ export type StepResponse =
   | (ErrorReply & Partial<Rejection>);
 
 type SentStep = SentRequest & {
-  readonly client: DataClient;
+  readonly client: DispatchClient;
   readonly options: StepOptions;
   readonly call: LocalCall;
 };
@@ -173,11 +173,11 @@ type Routing = Pick<
 
 const noWatches: readonly Watched[] = [];
 
-export class Data {
-  readonly options: DataOptions;
+export class CommandDispatcher {
+  readonly options: DispatcherOptions;
   #holdOwners = 0;
 
-  constructor(options: DataOptions) {
+  constructor(options: DispatcherOptions) {
     this.options = options;
   }
 
@@ -190,7 +190,7 @@ export class Data {
    * @param isForReplicas whether replicas may serve the request
    */
   checkRedirect(
-    { kind, readsReplicas, namespace }: DataClient,
+    { kind, readsReplicas, namespace }: DispatchClient,
     key: Uint8Array,
     isForReplicas = false,
   ): ErrorReply | undefined {
@@ -210,7 +210,7 @@ export class Data {
 
   /** Runs one command whose keys are in one slot. */
   run(
-    client: DataClient,
+    client: DispatchClient,
     command: ItemCommand,
     args: Args,
     { turn, repeats, onApplied, isTracked = cachesReads(client) }: RunOptions = {},
@@ -263,7 +263,7 @@ export class Data {
   }
 
   #load(
-    client: DataClient,
+    client: DispatchClient,
     key: Uint8Array,
     readMode: ReadMode,
   ): MaybeAsync<DataReply | CacheError> {
@@ -276,7 +276,7 @@ export class Data {
   }
 
   /** Runs a step on the slot of a key. */
-  step(client: DataClient, key: Uint8Array, options: StepOptions): MaybeAsync<StepResponse> {
+  step(client: DispatchClient, key: Uint8Array, options: StepOptions): MaybeAsync<StepResponse> {
     if (isRelayed(client, this.options.meta.of(client.namespace))) {
       return this.#relay(client, key, options);
     }
@@ -295,7 +295,11 @@ export class Data {
   }
 
   /** Relays a step to an import's source server. */
-  async #relay(client: DataClient, key: Uint8Array, options: StepOptions): Promise<StepResponse> {
+  async #relay(
+    client: DispatchClient,
+    key: Uint8Array,
+    options: StepOptions,
+  ): Promise<StepResponse> {
     const { imports, clock, tracking, completion } = this.options;
     const { version, namespace, tracker } = client;
     const { work, isRead, watched = [], isCached, turn, defer } = options;
@@ -332,7 +336,7 @@ export class Data {
   }
 
   #stepInCluster(
-    client: DataClient,
+    client: DispatchClient,
     key: Uint8Array,
     options: StepOptions,
   ): MaybeAsync<StepResponse> {
@@ -518,12 +522,16 @@ export class Data {
 }
 
 /** A read in a weaker mode loads no miss, but it does complete a partial row. */
-function mayNeedOrigin(client: DataClient, { name }: ItemCommand, meta: NamespaceMeta): boolean {
+function mayNeedOrigin(
+  client: DispatchClient,
+  { name }: ItemCommand,
+  meta: NamespaceMeta,
+): boolean {
   if (client.isExecuting || !readsThrough(name)) return false;
   return client.readMode === "linearizable" || (meta.hasPartialRows && needsWholeRow(name));
 }
 
-function isRelayed({ isImporter }: DataClient, meta: NamespaceMeta): boolean {
+function isRelayed({ isImporter }: DispatchClient, meta: NamespaceMeta): boolean {
   return isImporter !== true && meta.isRelayed;
 }
 
@@ -532,7 +540,7 @@ function encodedReply(bytes: Uint8Array): Reply {
 }
 
 function callOf(
-  client: DataClient,
+  client: DispatchClient,
   { work, isRead, watched = noWatches, isNoTouch = client.isNoTouch }: StepOptions,
   meta: NamespaceMeta,
   isTracked: boolean,
@@ -551,7 +559,7 @@ function callOf(
 }
 
 function requestOf(
-  client: DataClient,
+  client: DispatchClient,
   key: Uint8Array,
   { isRead, turn, repeats, isForReplicas, hold = client.hold }: StepOptions,
   call: LocalCall,
@@ -576,7 +584,7 @@ function requestOf(
 }
 
 /** Whether the client caches what its current command reads. */
-export function cachesReads({ tracker }: DataClient): boolean {
+export function cachesReads({ tracker }: DispatchClient): boolean {
   return tracker?.cachesReads === true;
 }
 

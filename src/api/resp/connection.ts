@@ -35,7 +35,7 @@ import { type ReplyEntry, ReplyQueue } from "./reply-queue.js";
 import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
 import { enqueue } from "./transaction-check.js";
 import { recordFailedWatch } from "./transaction-watch.js";
-import { canReadAhead, closeGracefully, type Wire } from "./transport.js";
+import { canReadAhead, closeGracefully, type Transport } from "./transport.js";
 
 /** A turn's replies are sent in chunks of about this size. */
 const chunkBytes = 256 * 1024;
@@ -68,7 +68,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
   readonly isOrdered: boolean;
   readonly #isTunneled: boolean;
   readonly #options: SharedDeps;
-  readonly #socket: Wire;
+  readonly #socket: Transport;
   readonly #firstUse = new FirstUse(() => this.#wake());
   readonly #parser = new RequestParser();
   readonly #output = new ReplyQueue(() => this.#wake());
@@ -105,7 +105,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
   /** The bytes that arrived while reading was stopped. */
   readonly #backlog: Uint8Array[] = [];
 
-  constructor(socket: Wire, options: ConnectionOptions, shared: SharedDeps) {
+  constructor(socket: Transport, options: ConnectionOptions, shared: SharedDeps) {
     super(socket, options, shared);
     const { id, kind, localAddress, services, tunnel } = options;
     this.#options = shared;
@@ -647,7 +647,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     this.#options.traffic.bytesOut += writer.length;
     countTraffic(writer.length);
     if (writer.length > 0 && socket.writeNow !== undefined)
-      writer.flushTo(socket as Required<Wire>);
+      writer.flushTo(socket as Required<Transport>);
     if (writer.length > 0) this.#isFull = !socket.write(writer.take());
     if (this.#isEnding && this.#output.length === 0 && !this.#hasEnded) {
       this.#hasEnded = true;

@@ -7,16 +7,16 @@ import { idleDescriptor, tryWrite } from "../../protocol/stream/descriptor.js";
 import { borrowedEvent } from "../../protocol/stream/frame-stream.js";
 import { takeOver } from "../../protocol/stream/read-buffer.js";
 import type { DeferredReplies, WriteTarget } from "./batch/deferred-replies.js";
-import type { Wire } from "./transport.js";
+import type { Transport } from "./transport.js";
 
 /** Takes over a connection that has not been read from. If that fails, it is left unchanged. */
-export function directSocket(accepted: Socket, deferred: DeferredReplies): Wire {
+export function directSocket(accepted: Socket, deferred: DeferredReplies): Transport {
   const descriptor = idleDescriptor(accepted);
   const socket = descriptor < 0 ? undefined : takeOver(accepted, true);
   return socket === undefined ? accepted.resume() : new DirectSocket(socket, descriptor, deferred);
 }
 
-class DirectSocket implements Wire, WriteTarget {
+class DirectSocket implements Transport, WriteTarget {
   readonly #socket: Socket;
   readonly #descriptor: number;
   readonly #deferred: DeferredReplies;

@@ -10,8 +10,8 @@ import { type ParsedReply, parseReply, ServerError } from "../../protocol/resp/r
 import { bytesOf } from "../../redis/types/args.js";
 import { type CollectionKind, kindOf, type ValueKind } from "../../redis/types/collections.js";
 import type { ClientCache } from "../../service/client-cache.js";
-import type { OneSlots } from "../../service/single-slot-namespaces.js";
-import { commandsOf, type Data } from "./command-dispatch.js";
+import type { SingleSlotNamespaces } from "../../service/single-slot-namespaces.js";
+import { type CommandDispatcher, commandsOf } from "./command-dispatch.js";
 
 export type ItemQuery = {
   readonly namespace: string;
@@ -40,8 +40,8 @@ export type ItemDescription = Contents & {
 
 type Parts = {
   readonly shards: ClientCache;
-  readonly slots: Pick<OneSlots, "storedKey">;
-  readonly data: Pick<Data, "step">;
+  readonly slots: Pick<SingleSlotNamespaces, "storedKey">;
+  readonly data: Pick<CommandDispatcher, "step">;
 };
 
 /** The commands, without their key, that return the length and the first `count` elements. */

@@ -24,7 +24,7 @@ import type {
 } from "../../service/invalidation/invalidation.js";
 import type { KeyScan, ScannedKeys } from "../../service/key-scan.js";
 import type { ClusterView } from "./cluster-view.js";
-import type { DataClient } from "./command-dispatch.js";
+import type { DispatchClient } from "./command-dispatch.js";
 import type { Databases } from "./databases.js";
 
 export type KeyFilter = {
@@ -94,7 +94,7 @@ export class Keyspace {
 
   /** Lists about `count` keys from a cursor on; see {@link KeyScan}. */
   async scan(
-    client: DataClient,
+    client: DispatchClient,
     cursor: number,
     count: number,
     { kind, hasTypes = false, shardOf, ...filter }: KeyFilter,
@@ -130,7 +130,7 @@ export class Keyspace {
   }
 
   /** Returns all keys that match the filter. */
-  async all(client: DataClient, filter: KeyFilter): Promise<Uint8Array[] | CacheError> {
+  async all(client: DispatchClient, filter: KeyFilter): Promise<Uint8Array[] | CacheError> {
     const keys: Uint8Array[] = [];
     let cursor = 0;
     let bytes = 0;
@@ -151,7 +151,7 @@ export class Keyspace {
 
   /** The number of this node's keys in a slot. Shards have no index by slot, so this scans one. */
   async countInSlot(
-    client: DataClient,
+    client: DispatchClient,
     slot: number,
     shardOf: number,
   ): Promise<number | CacheError> {
@@ -170,7 +170,7 @@ export class Keyspace {
   }
 
   /** The number of keys. Large counts may include expired or invalidated items. */
-  async count(client: DataClient): Promise<number | CacheError> {
+  async count(client: DispatchClient): Promise<number | CacheError> {
     const { namespace } = client;
     if (this.#options.databases.isUnused(namespace)) return 0;
     const recovering = recoveringNamespaces(this.#options.node.state);

@@ -27,7 +27,7 @@ import { saturatedError } from "../../service/forward-pacer.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import type { KeyScan } from "../../service/key-scan.js";
-import type { OneSlots } from "../../service/single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "../../service/single-slot-namespaces.js";
 import { ClientMemory } from "../admission/client-memory.js";
 import { ConnectedClients } from "../admission/connected-clients.js";
 import type { AccessGuard } from "../admission/guard.js";
@@ -41,7 +41,7 @@ import { JoinedWrites } from "./batch/joined-writes.js";
 import type { Client, Services } from "./client.js";
 import { clientLines } from "./client-list.js";
 import { ClusterView } from "./cluster-view.js";
-import { Data } from "./command-dispatch.js";
+import { CommandDispatcher } from "./command-dispatch.js";
 import { CommandStats } from "./command-stats.js";
 import { Completion } from "./completion.js";
 import { Connection } from "./connection.js";
@@ -63,7 +63,7 @@ import { Readiness } from "./readiness.js";
 import { Rejections } from "./rejections.js";
 import { type BackgroundCheck, ScriptStore } from "./script-store.js";
 import { liveSettings, Settings } from "./settings.js";
-import type { TunneledClient, Wire } from "./transport.js";
+import type { Transport, TunneledClient } from "./transport.js";
 
 export type RedisListenerOptions = {
   readonly node: NodeDriver;
@@ -73,7 +73,7 @@ export type RedisListenerOptions = {
   readonly invalidations: Pick<InvalidationService, "invalidate" | "polls">;
   readonly keys: Pick<KeyScan, "scan">;
   readonly imports: ImportGate;
-  readonly slots: OneSlots;
+  readonly slots: SingleSlotNamespaces;
   readonly statistics: Pick<NamespaceStatistics, "query">;
   readonly admin: Pick<AdminService, "change" | "read">;
   readonly guard: AccessGuard;
@@ -261,7 +261,7 @@ export class RedisListener {
    * Serves a client of another listener, which supplies RESP requests and receives the replies.
    * Returns the error text if the client is rejected.
    */
-  open(wire: Wire, localAddress: string, tunnel: TunneledClient): Connection | string {
+  open(wire: Transport, localAddress: string, tunnel: TunneledClient): Connection | string {
     if (this.#isClosing) return "LOADING this node is stopping";
     if (this.#clients.size >= this.#clientsMax) return "ERR max number of clients reached";
     const id = ++this.#lastId;
@@ -283,13 +283,13 @@ export class RedisListener {
   }
 
   /** Serves a client that has connected to one of the ports. */
-  serve(wire: Wire, kind: PortKind, address: string): void {
+  serve(wire: Transport, kind: PortKind, address: string): void {
     this.#openPorts.add(kind);
     const options = { id: ++this.#lastId, kind, localAddress: address, services: this.#services };
     this.#register(wire, new Connection(wire, options, this.#shared));
   }
 
-  #register(wire: Wire, connection: Connection): Connection {
+  #register(wire: Transport, connection: Connection): Connection {
     this.#connections.accepted++;
     this.#clients.set(connection.id, connection);
     wire.once("close", () => {
@@ -344,7 +344,7 @@ export class RedisListener {
     const stats = new CommandStats(this.#rejections);
     const publish = (message: PubSubMessage): void => void pubsub.send([message]);
     const completion = new Completion({ stats, meter: plain.meter, notifications, publish });
-    const data = new Data({
+    const data = new CommandDispatcher({
       completion,
       ...shared,
       engine: node.options.engine,

@@ -7,7 +7,7 @@ import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { SlotOf } from "../../redis/commands/command.js";
 import { hasCommandEvents } from "../../redis/key-events.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
-import type { OneSlots } from "../../service/single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "../../service/single-slot-namespaces.js";
 import type { Databases } from "./databases.js";
 
 export type NamespaceMeta = {
@@ -39,7 +39,7 @@ export type NamespaceMetaOptions = {
   readonly state: () => ControlState;
   readonly databases: Pick<Databases, "configOf" | "isUnused">;
   readonly imports: Pick<ImportGate, "phaseOf" | "relays">;
-  readonly slots: OneSlots;
+  readonly slots: SingleSlotNamespaces;
   readonly hasEventSubscribers: () => boolean;
 };
 

@@ -14,7 +14,7 @@ import { kindOf } from "../../redis/types/collections.js";
 import { boundedTtl } from "../../redis/types/items.js";
 import { deleteLocally } from "./batch/local-deletes.js";
 import type { Client } from "./client.js";
-import { type DataClient, errorOf } from "./command-dispatch.js";
+import { type DispatchClient, errorOf } from "./command-dispatch.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
 import { filtersOwnWrites } from "./push/tracking.js";
@@ -122,7 +122,7 @@ function incrementRequest(namespace: string, key: Uint8Array, by: bigint): DataR
 function nativeRequest(
   name: string,
   args: Args,
-  client: Pick<DataClient, "namespace" | "readMode">,
+  client: Pick<DispatchClient, "namespace" | "readMode">,
 ): DataRequest | undefined {
   const { namespace } = client;
   const key = args[1] ?? emptyBytes;

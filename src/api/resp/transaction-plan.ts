@@ -6,7 +6,7 @@ import type { Slot } from "../../model/ids.js";
 import { slotCount } from "../../model/slot.js";
 import { errorReply, ok, type Reply } from "../../protocol/resp/reply.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
-import type { OneSlots } from "../../service/single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "../../service/single-slot-namespaces.js";
 import type { WatchedKey } from "./client.js";
 import { type Client, type Command, isClientCommand, type QueuedCommand } from "./client.js";
 import { isScript, noScript, parseScriptCall, type ScriptCall } from "./commands/scripting.js";
@@ -88,7 +88,7 @@ export function planTransaction(
 
 class Planner {
   readonly #client: Client;
-  readonly #slots: OneSlots;
+  readonly #slots: SingleSlotNamespaces;
   readonly #stages: Stage[] = [];
   /** The steps that later commands may join, by database and slot. */
   readonly #openSteps = new Map<number, SlotStep>();

@@ -5,7 +5,7 @@ import type { AccessGuard, Caller } from "../admission/guard.js";
 import { certificateOf } from "../admission/presented-credentials.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";
 
-export type Wire = {
+export type Transport = {
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
   readonly destroyed: boolean;
@@ -60,7 +60,7 @@ const lastReplyMs = 10_000;
 const lingerMs = 1000;
 
 /** Closes a connection gracefully, or forcibly if the client does not close its side. */
-export function closeGracefully(socket: Wire): void {
+export function closeGracefully(socket: Transport): void {
   const destroyAfter = (ms: number) => setTimeout(() => socket.destroy(), ms);
   let timer = destroyAfter(lastReplyMs);
   socket.end(() => {
@@ -75,7 +75,7 @@ export function closeGracefully(socket: Wire): void {
 /**
  * Authenticates by client certificate, or anonymously if allowed; undefined if AUTH is required.
  */
-export function authenticateSocket(socket: Wire, guard: AccessGuard): Caller | undefined {
+export function authenticateSocket(socket: Transport, guard: AccessGuard): Caller | undefined {
   try {
     const certificate = certificateOf(socket);
     return guard.authenticate({ address: socket.remoteAddress ?? "", certificate });

@@ -9,7 +9,7 @@ import { noSequence, ordinalOf } from "../../model/sequence.js";
 import { isShardIdReused, lastRenumbering, type Shard } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import { PreparedCall } from "../../redis/steps.js";
-import type { Data } from "./command-dispatch.js";
+import type { CommandDispatcher } from "./command-dispatch.js";
 
 /** The polling interval while too few replicas are in sync. */
 const pollMs = 100;
@@ -45,7 +45,7 @@ export class WrittenShards {
    * have confirmed them.
    */
   async countReplicas(
-    data: Data,
+    data: CommandDispatcher,
     wait: { readonly wanted: number; readonly signal: AbortSignal },
   ): Promise<number> {
     const { wanted, signal } = wait;
@@ -78,7 +78,7 @@ export class WrittenShards {
   }
 
   /** Counts a shard's replicas that have the client's writes; undefined if there were none. */
-  async #count(data: Data, shard: Shard): Promise<number | undefined> {
+  async #count(data: CommandDispatcher, shard: Shard): Promise<number | undefined> {
     const last = (this.#last[shard.id] ?? noSequence) as Sequence;
     if (last === noSequence) return undefined;
     // The slots of writes before a merge are no longer known.
@@ -108,7 +108,10 @@ export class WrittenShards {
   }
 
   /** Finds any key in the shard, since requests are routed by key. */
-  #findKeyIn(data: Data, { slots }: Shard): { namespace: string; key: Uint8Array } | undefined {
+  #findKeyIn(
+    data: CommandDispatcher,
+    { slots }: Shard,
+  ): { namespace: string; key: Uint8Array } | undefined {
     for (const namespace of this.#namespaces) {
       const slotOf = data.options.slots.slotsOf(namespace);
       const tries = data.options.slots.homeOf(namespace) === undefined ? 16 * slotCount : 1;

@@ -8,7 +8,7 @@ import { itemsFraction } from "../../model/memory/room.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import { type Amount, subtract, unlimited, zeroAmount } from "./budget/shared-budget.js";
-import type { WaitingItems } from "./item-migration.js";
+import type { ItemMigration } from "./item-migration.js";
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";
 import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
@@ -44,7 +44,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
   const retired = new RetiredCounters();
   const shared = { limits, memory, rules, holders, past: retired, steps: options.steps };
   /** The items of split and merged stores that have yet to move, oldest first. */
-  const waiting: WaitingItems[] = [];
+  const waiting: ItemMigration[] = [];
   let empty: ShardStore | undefined;
   const open = (shard: ShardId): CacheShardStore => {
     assert(!stores.has(shard), () => `shard ${shard} has no store yet`);

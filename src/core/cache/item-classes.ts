@@ -51,8 +51,8 @@ export function isEvictable(state: ShardState, namespace: Namespace, item: Handl
   return owner !== none && state.items.expiresAt(owner) !== 0;
 }
 
-function hasUnevictable({ dirty, namespaces, waitingItems }: ShardState): boolean {
-  if (!dirty.isEmpty || waitingItems !== undefined) return true;
+function hasUnevictable({ dirty, namespaces, migration }: ShardState): boolean {
+  if (!dirty.isEmpty || migration !== undefined) return true;
   return [...namespaces.values()].some(({ mayRefuse, owner }) => mayRefuse && owner !== 0);
 }
 

@@ -22,7 +22,7 @@ type Successor = { readonly state: ShardState; readonly part: number };
 const coldestMax = 1024;
 
 /** The items that new shards have yet to receive. */
-export class WaitingItems implements ItemSupply {
+export class ItemMigration implements ItemSupply {
   readonly #sources: readonly ItemSource[];
   readonly #successors: readonly Successor[];
   readonly #range: Handle[] = [];
@@ -33,7 +33,7 @@ export class WaitingItems implements ItemSupply {
     this.#sources = sources;
     this.#successors = successors;
     for (const { state, part } of successors) {
-      state.waitingItems = this;
+      state.migration = this;
       state.chooseBudgets();
       for (const namespace of state.namespaces.values()) {
         const among = sources.flatMap((source) => source.state.namespaces.get(namespace.id) ?? []);
@@ -46,12 +46,12 @@ export class WaitingItems implements ItemSupply {
   static ofSplit(
     parent: ShardState,
     children: readonly { readonly state: ShardState; readonly slots: SlotRange }[],
-  ): WaitingItems {
+  ): ItemMigration {
     parent.successorFor = (item) => {
       const slot = slotOf(parent.items.key(item));
       const child = children.find(({ slots }) => slots.lo <= slot && slot <= slots.hi)?.state;
       // A child that was emptied in the meantime gets no more items.
-      return child?.waitingItems === undefined ? undefined : child;
+      return child?.migration === undefined ? undefined : child;
     };
     const transfer = (item: Handle): ShardState | undefined => {
       const child = parent.successorFor?.(item);
@@ -61,7 +61,7 @@ export class WaitingItems implements ItemSupply {
     };
     const all = children.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
     const successors = children.map(({ state, slots }) => ({ state, part: sizeOf(slots) / all }));
-    return new WaitingItems([{ state: parent, transfer }], successors);
+    return new ItemMigration([{ state: parent, transfer }], successors);
   }
 
   /** Moves a key's item to the requesting shard. Returns `none` if the key is absent. */
@@ -134,8 +134,8 @@ export class WaitingItems implements ItemSupply {
 
   #finish(): void {
     for (const { state } of this.#successors) {
-      if (state.waitingItems !== this) continue;
-      state.waitingItems = undefined;
+      if (state.migration !== this) continue;
+      state.migration = undefined;
       for (const namespace of state.namespaces.values()) namespace.setPending(undefined);
       state.pages.settle(state.last);
       state.chooseBudgets();

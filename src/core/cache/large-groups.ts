@@ -61,7 +61,7 @@ export function mayDefer(
   sets: readonly NewItem[],
 ): boolean {
   // The reserved sizes depend on whether the epoch has a code, so that must not change meanwhile.
-  if (state.waitingItems !== undefined || !state.items.hasEpochCode(state.last)) return false;
+  if (state.migration !== undefined || !state.items.hasEpochCode(state.last)) return false;
   const bytes = totalFootprint(sets);
   if (countChanges(record) <= groupSlice.items && bytes <= groupSlice.bytes) return false;
   // Deferred items are not counted yet, and eviction cannot correct an excess here.

@@ -8,7 +8,7 @@ import { DedupeTable } from "./dedupe.js";
 import { DirtyItems } from "./dirty-items.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { neverFresh } from "./expiry/expirations.js";
-import { WaitingItems } from "./item-migration.js";
+import { ItemMigration } from "./item-migration.js";
 import { reloadableDeleteLimits } from "./limits.js";
 import { MergeHistory } from "./merge-history.js";
 import type { Namespace } from "./namespace.js";
@@ -26,7 +26,7 @@ export function mergeInto(
   merged: ShardState,
   parts: readonly MergedState[],
   at: { readonly last: Sequence; readonly time: ShardTime },
-): WaitingItems {
+): ItemMigration {
   const { last, time } = at;
   merged.last = last;
   mergeNamespaces(merged, parts, last);
@@ -46,11 +46,11 @@ export function mergeInto(
     last,
   );
   const sources = parts.map((part) => {
-    part.state.successorFor = () => (merged.waitingItems === undefined ? undefined : merged);
+    part.state.successorFor = () => (merged.migration === undefined ? undefined : merged);
     const transfer = (item: Handle) => (moveItem(item, part, merged) ? merged : undefined);
     return { state: part.state, transfer };
   });
-  return new WaitingItems(sources, [{ state: merged, part: 1 }]);
+  return new ItemMigration(sources, [{ state: merged, part: 1 }]);
 }
 
 /**
@@ -105,7 +105,7 @@ function moveItem(item: Handle, { state, behindMs }: MergedState, merged: ShardS
   // A page follows its item, which may have moved already.
   const isPage = state.isPage(namespace, item);
   const expiresAt = isPage ? state.items.expiresAt(item) : expiryOf(state, namespace, item);
-  if (expiresAt === undefined || merged.waitingItems === undefined) {
+  if (expiresAt === undefined || merged.migration === undefined) {
     state.remove(item, false);
     return false;
   }

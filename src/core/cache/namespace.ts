@@ -5,7 +5,7 @@ import { hashIn } from "../../base/hash.js";
 import type { ValueOf } from "../../base/schema.js";
 import { isLockInUse, isRateLimit } from "../../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../../model/data-record.js";
-import type { PlainItem } from "../../model/fast-path-item.js";
+import type { FastPathItem } from "../../model/fast-path-item.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import type { MemoryAccount } from "../../model/memory/room.js";
 import {
@@ -337,7 +337,7 @@ export class Namespace {
   }
 
   /** Computes the hash of a key in a frame. */
-  hash(item: PlainItem): void {
+  hash(item: FastPathItem): void {
     item.hash = hashIn(item.view, item.keyAt, item.keyEnd, this.seed);
   }
 

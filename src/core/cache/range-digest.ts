@@ -27,7 +27,7 @@ const fieldsWriter = new Writer(fields);
  * stored or migrated, since a scan would have to do that work first.
  */
 export function digestRange(state: ShardState, request: DigestRequest): RangeDigest | undefined {
-  if (state.deferred !== undefined || state.waitingItems !== undefined) return undefined;
+  if (state.deferred !== undefined || state.migration !== undefined) return undefined;
   const { to, seed, itemsMax } = request;
   const items: ItemDigest[] = [];
   const range: Handle[] = [];

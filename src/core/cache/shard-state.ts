@@ -5,7 +5,7 @@ import { assert } from "../../base/assert.js";
 import { bytesEqual } from "../../base/bytes.js";
 import { hash32 } from "../../base/hash.js";
 import type { PageRef } from "../../model/data-record.js";
-import type { PlainItem } from "../../model/fast-path-item.js";
+import type { FastPathItem } from "../../model/fast-path-item.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import type { ItemCursor } from "../../model/item-run.js";
 import type { MemoryAccount } from "../../model/memory/room.js";
@@ -112,7 +112,7 @@ export class ShardState {
   /** History inherited from the shards that were merged into this one. */
   mergeHistory = new MergeHistory();
   deferred: DeferredWrites | undefined = undefined;
-  waitingItems: ItemSupply | undefined = undefined;
+  migration: ItemSupply | undefined = undefined;
   /** After a split or merge, returns the shard to which an item will move. */
   successorFor: ((item: Handle) => ShardState | undefined) | undefined = undefined;
   /** Where {@link withdrawSome} continues. */
@@ -199,8 +199,8 @@ export class ShardState {
     if (last !== none && items.matches(last, owner, key, hash)) return last;
     let item = index.seek(hash);
     while (item !== none && !items.matches(item, owner, key, hash)) item = index.next();
-    if (item !== none || this.waitingItems === undefined) return item;
-    return this.waitingItems.claim(this, { namespace: namespace.id, key, hash });
+    if (item !== none || this.migration === undefined) return item;
+    return this.migration.claim(this, { namespace: namespace.id, key, hash });
   }
 
   /** Whether an item is fresh: not invalidated, stale or expired. */
@@ -290,7 +290,7 @@ export class ShardState {
   }
 
   /** Like {@link put}, for a record that changes none of the current item's lengths. */
-  overwrite(namespace: Namespace, present: Handle, plain: PlainItem): void {
+  overwrite(namespace: Namespace, present: Handle, plain: FastPathItem): void {
     const { items } = this;
     const { sequence, time, expiresAt } = plain;
     this.#timesOf(sequence, present).record(sequence, time);
@@ -372,7 +372,7 @@ export class ShardState {
   }
 
   /** Returns the write time of a plain item with this version. */
-  writtenAtOf(item: PlainItem, version: Sequence): ShardTime {
+  writtenAtOf(item: FastPathItem, version: Sequence): ShardTime {
     const isMerged = version <= this.mergeHistory.tables.through;
     return (isMerged ? this.#timesOf(version, item.key) : this.#writeTimes).at(version);
   }
@@ -552,14 +552,14 @@ export class ShardState {
     this.mergeHistory = new MergeHistory();
     this.dirty = new DirtyItems();
     this.durable = [];
-    this.waitingItems = undefined;
+    this.migration = undefined;
   }
 
   /** A step of a scan over all items; see {@link HashIndex.range}. */
   range(from: number, out: Handle[], max?: number): number {
     // ⚑ scan-stores-deferred
     this.deferred?.finish();
-    const end = this.waitingItems?.claimFrom(from) ?? scanEnd;
+    const end = this.migration?.claimFrom(from) ?? scanEnd;
     const to = this.index.range(from, out, max);
     this.items.prefetch(out);
     if (to <= end) return to;

@@ -31,7 +31,7 @@ export class StoreView {
 
   /** Whether items are still arriving from a split or merge. Listing the items moves them all. */
   get isMigrating(): boolean {
-    return this.#state.waitingItems !== undefined;
+    return this.#state.migration !== undefined;
   }
 
   get hasPages(): boolean {

@@ -5,7 +5,7 @@
 import { DecodeError, Reader, Writer } from "../../base/binary.js";
 import { bytesIn, viewOf } from "../../base/byte-ranges.js";
 import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../../base/large-buffers.js";
-import type { PlainItem } from "../../model/fast-path-item.js";
+import type { FastPathItem } from "../../model/fast-path-item.js";
 import { epoch, type Incarnation, incarnation, shardId, shardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { streamSequence } from "../../model/sequence.js";
@@ -120,7 +120,7 @@ export function cloneMessage<Message extends ReplicationMessage>(message: Messag
  * @param items objects from earlier frames, reused for plain sets
  * @throws {DecodeError} when the bytes are not a valid frame
  */
-export function decodeFrame(payload: Uint8Array, items: PlainItem[] = []): ReplicationFrame {
+export function decodeFrame(payload: Uint8Array, items: FastPathItem[] = []): ReplicationFrame {
   const view = viewOf(payload);
   // Callers copy what they retain with `slice`, which would not copy if this were a Buffer.
   const bytes = bytesIn(view, 0, payload.length);

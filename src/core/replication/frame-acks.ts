@@ -14,7 +14,7 @@ const entriesMax = 32_768;
 const noExceptions: readonly number[] = [];
 
 /** The sender's side: the appends in unacknowledged frames. */
-export class Ledger {
+export class UnackedFrames {
   readonly #entries = new NumberQueue();
   /** The number of the frame that is being written. */
   #frame = 1;

@@ -37,7 +37,7 @@ const relayMsMax = 1000;
 /** How long the primary then streams to the replica directly. */
 const directMs = 10_000;
 
-export type FeederOptions = {
+export type LogSenderOptions = {
   readonly data: ReplicaData;
   readonly outbox: Outbox;
   readonly settings: () => ResolvedSettings;
@@ -50,7 +50,7 @@ export type FeederOptions = {
 };
 
 /** Streams records to the replicas for one epoch. */
-export class Feeder {
+export class LogSender {
   /** The backups and read replicas. Unlike joining replicas, they are expected to be complete. */
   verifiable: readonly ReplicaProgress[] = [];
   /** Rises when those change, and when a replica begins to rewind or resynchronize. */
@@ -61,7 +61,7 @@ export class Feeder {
   readonly #pacer: CatchUpPacer;
   readonly #contacts: Contacts;
   readonly #acked: () => Sequence;
-  readonly #regionOf: FeederOptions["regionOf"];
+  readonly #regionOf: LogSenderOptions["regionOf"];
   /** The lowest position of replicas that have not reported yet but may be promoted. */
   readonly #inherited: Sequence;
   #replicas: readonly ReplicaProgress[] = [];
@@ -69,7 +69,7 @@ export class Feeder {
   #isAckAwaited = false;
   #checks = 0;
 
-  constructor(shard: Shard, options: FeederOptions) {
+  constructor(shard: Shard, options: LogSenderOptions) {
     this.#shard = shard;
     this.#data = options.data;
     this.#inherited = options.data.sweepable;

@@ -4,7 +4,7 @@
 import { assert } from "../../base/assert.js";
 import { after, type Duration, distantPast, type Instant, later } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
-import type { PlainItem } from "../../model/fast-path-item.js";
+import type { FastPathItem } from "../../model/fast-path-item.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { firstSequence, nextSequence, noSequence } from "../../model/sequence.js";
 import { congestedTimeoutMs } from "../../model/settings.js";
@@ -23,7 +23,7 @@ import { EarlyResumes } from "./early-resumes.js";
 import { InSyncSet } from "./in-sync.js";
 import { assertNotReleased, assertSameProcess } from "./invariants.js";
 import { LagWatch, slowLagMs } from "./lag-watch.js";
-import { Feeder, type FeederOptions } from "./log-sender.js";
+import { LogSender, type LogSenderOptions } from "./log-sender.js";
 import { lostChangesAfter, neededInvalidations } from "./lost-changes.js";
 import type { Ack, LostChanges, PartAck, Resume, RetainedList, RewindFetch } from "./message.js";
 import type { Outbox } from "./outbox.js";
@@ -62,7 +62,7 @@ export type PrimaryOptions = {
   readonly settings: () => ResolvedSettings;
   readonly pacer: CatchUpPacer;
   readonly contacts: Contacts;
-  readonly regionOf: FeederOptions["regionOf"];
+  readonly regionOf: LogSenderOptions["regionOf"];
   readonly simulatedAge: SimulatedAge | undefined;
   /** What this replica prepared as a standby, if anything. */
   readonly takeover: Takeover | undefined;
@@ -79,7 +79,7 @@ export class Primary {
   readonly #settings: () => ResolvedSettings;
   readonly #inSync: InSyncSet;
   readonly #contacts: Contacts;
-  readonly #feeder: Feeder;
+  readonly #sender: LogSender;
   /**
    * The sequence of this epoch's EPOCH record. Invariant: it exceeds every inherited sequence, so
    * no sequence names two records (I9). Acks below it do not count, because they do not show that
@@ -143,9 +143,9 @@ export class Primary {
     data.led.add(shard.epoch);
     this.#inSync = new InSyncSet(data.self, shard, settings().retryMs);
     const acked = () => this.#acked;
-    const feederOptions = { data, outbox, settings, pacer, contacts, regionOf, acked };
-    this.#feeder = new Feeder(shard, feederOptions);
-    this.#feeder.configure(shard, now);
+    const senderOptions = { data, outbox, settings, pacer, contacts, regionOf, acked };
+    this.#sender = new LogSender(shard, senderOptions);
+    this.#sender.configure(shard, now);
     this.#followStandby(now);
     this.#log({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
     if (data.beganAsStandby) {
@@ -172,7 +172,7 @@ export class Primary {
 
   /** The sequence up to which no replica needs the log. */
   get trimPoint(): Sequence {
-    return this.#feeder.trimPoint();
+    return this.#sender.trimPoint();
   }
 
   /** Every in-sync set that may be committed by now: a proposal's outcome may be unknown. */
@@ -203,18 +203,18 @@ export class Primary {
 
   /** Whether there is data to send to any replica. */
   get isFeeding(): boolean {
-    return this.#feeder.isFeeding || this.#notes?.isCaughtUp === false;
+    return this.#sender.isFeeding || this.#notes?.isCaughtUp === false;
   }
 
   /** Whether all replicas are caught up and no change to the in-sync set is pending. */
   get isIdle(): boolean {
     if (this.#notes?.isCaughtUp === false) return false;
-    return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.areAllCaughtUp;
+    return this.#releasing === undefined && this.#inSync.isSettled && this.#sender.areAllCaughtUp;
   }
 
   get isSteady(): boolean {
     if (this.#releasing !== undefined || this.lag.lagMs > deferredAckMsMax) return false;
-    return this.#inSync.isSettled && this.#feeder.hasSentAll;
+    return this.#inSync.isSettled && this.#sender.hasSentAll;
   }
 
   /** Applies a newer shard record of the same epoch. */
@@ -224,11 +224,11 @@ export class Primary {
     this.#followStandby(now);
     this.#inSync.configure(shard);
     this.sealing.configure(shard.inSync);
-    for (const member of this.#feeder.configure(shard, now)) this.#inSync.dropCandidate(member);
+    for (const member of this.#sender.configure(shard, now)) this.#inSync.dropCandidate(member);
     this.#updateAcked();
     // Writes wait for this proposal.
     if (departedMembersOf(shard).length > 0) this.#maintainInSync(now);
-    const isReplica = (member: Member) => this.#feeder.progressOf(member) !== undefined;
+    const isReplica = (member: Member) => this.#sender.progressOf(member) !== undefined;
     // ⚑ early-resume-gets-a-response
     for (const one of this.#earlyResumes.take(isReplica, now))
       this.receiveResume(one.from, one.resume, now);
@@ -254,7 +254,7 @@ export class Primary {
   }
 
   /** Appends a plain set that has been evaluated as the next record. */
-  appendPlain(item: PlainItem, now: Instant): void {
+  appendPlain(item: FastPathItem, now: Instant): void {
     assert(this.#releasing === undefined, "I13: append after the release began");
     const before = this.#data.last;
     assert(item.sequence === nextSequence(before), "I9: a plain set follows the last record");
@@ -267,7 +267,7 @@ export class Primary {
     // ⚑ source-waits-for-leader
     this.#discountOwnPause(now);
     if (this.#releasing === undefined) this.#logTime(now);
-    this.#feeder.sendHeartbeats(now);
+    this.#sender.sendHeartbeats(now);
     this.lag.tick(this.#data.last, this.replicated, now);
     if (now - this.#maintainedAt >= maintenanceMs) this.#maintainInSync(now);
     // ⚑ late-keeper-ends-standby
@@ -285,7 +285,7 @@ export class Primary {
   beginRelease(operation: number): void {
     if (this.#releasing !== undefined) return;
     this.#releasing = operation;
-    this.#feeder.requestAcks();
+    this.#sender.requestAcks();
     this.#updateAcked();
   }
 
@@ -298,7 +298,7 @@ export class Primary {
 
   /** Removes the backups that cause the {@link lag} from the in-sync set, until they keep up. */
   dropSlowest(now: Instant): void {
-    for (const progress of this.#feeder.all()) {
+    for (const progress of this.#sender.all()) {
       if (!this.#inSync.requiresAck(progress.member) || progress.acked >= this.lag.oldestUnacked)
         continue;
       this.#droppedAsSlow.set(progress, { last: this.#data.last, at: now });
@@ -306,37 +306,37 @@ export class Primary {
     }
   }
 
-  /** See {@link Feeder.replicaChanges}. */
+  /** See {@link LogSender.replicaChanges}. */
   get replicaChanges(): number {
-    return this.#feeder.replicaChanges;
+    return this.#sender.replicaChanges;
   }
 
   beginPass(options: PassOptions): Pass {
-    this.pass = new Pass(this.#data, this.#feeder, options);
+    this.pass = new Pass(this.#data, this.#sender, options);
     return this.pass;
   }
 
-  /** See {@link Feeder.requestRebuild}. */
+  /** See {@link LogSender.requestRebuild}. */
   requestRebuild(member: Member): void {
-    this.#feeder.requestRebuild(member);
+    this.#sender.requestRebuild(member);
   }
 
-  /** See {@link Feeder.requestAcks}. */
+  /** See {@link LogSender.requestAcks}. */
   requestAcks(): void {
-    this.#feeder.requestAcks();
+    this.#sender.requestAcks();
   }
 
   /** The number of replicas that have this sequence, including the primary. */
   achieved(sequence: Sequence): number {
     let count = this.#data.last >= sequence ? 1 : 0;
-    for (const { isFollower, complete, acked } of this.#feeder.all()) {
+    for (const { isFollower, complete, acked } of this.#sender.all()) {
       if (!isFollower && complete && acked >= sequence) count++;
     }
     return count;
   }
 
   receiveAck(from: Member, ack: Ack, now: Instant): void {
-    const progress = this.#feeder.progressOf(from);
+    const progress = this.#sender.progressOf(from);
     const problem = this.#rejectionOf(ack, progress);
     if (progress === undefined || problem !== undefined) {
       this.#outbox.drop(from, ack, problem ?? "not-a-copy");
@@ -367,18 +367,18 @@ export class Primary {
 
   /** Sends the last sequence behind its records. No client write may be acknowledged afterwards. */
   sendFinal(to: readonly Member[], now: Instant): void {
-    this.#feeder.flush(now);
+    this.#sender.flush(now);
     const { id: shard, epoch } = this.#shard;
     const { last } = this.#data;
     for (const member of to) {
-      const round = this.#feeder.progressOf(member)?.round;
+      const round = this.#sender.progressOf(member)?.round;
       if (round) this.#outbox.send(member, { kind: "final", shard, epoch, round, last });
     }
   }
 
   /** Responds to a replica that reports its position. */
   receiveResume(from: Member, resume: Resume, now: Instant): void {
-    const progress = this.#feeder.progressOf(from);
+    const progress = this.#sender.progressOf(from);
     if (progress === undefined) {
       const isRetained = this.#earlyResumes.hold(from, resume, now, this.#settings().retryMs);
       if (!isRetained) this.#outbox.drop(from, resume, "not-a-copy");
@@ -386,10 +386,10 @@ export class Primary {
     }
     if (resume.round === progress.round && progress.tables !== undefined) {
       progress.recordContact(now, false);
-      progress.tables.probe(this.#feeder.contextOf(progress, now));
+      progress.tables.probe(this.#sender.contextOf(progress, now));
       return;
     }
-    if (resume.round < progress.round || this.#feeder.hasResponded(progress, resume, now)) {
+    if (resume.round < progress.round || this.#sender.hasResponded(progress, resume, now)) {
       this.#outbox.drop(from, resume, "stale-round");
       return;
     }
@@ -403,7 +403,7 @@ export class Primary {
     progress.respondedAt = now;
     // ⚑ lost-changes-are-named
     if (this.#requestLostChanges(progress, resume)) return;
-    if (this.#feeder.tryResume(progress, resume)) {
+    if (this.#sender.tryResume(progress, resume)) {
       this.#considerCandidate(progress);
       // Its first report may have gone to an earlier primary.
       if (resume.round === 1 || this.#data.last === this.#start) this.#endOutage(now);
@@ -436,7 +436,7 @@ export class Primary {
 
   /** Logs the invalidations that only a returning replica had. */
   receiveLost(from: Member, message: LostChanges, now: Instant): void {
-    const progress = this.#feeder.progressOf(from);
+    const progress = this.#sender.progressOf(from);
     if (progress === undefined || message.round !== progress.round || progress.hasListedLost) {
       this.#outbox.drop(from, message, progress === undefined ? "not-a-copy" : "stale-round");
       return;
@@ -453,7 +453,7 @@ export class Primary {
 
   /** Receives the list of items that a replica already has, during a full resynchronization. */
   receiveRetained(from: Member, message: RetainedList, now: Instant): void {
-    const progress = this.#feeder.progressOf(from);
+    const progress = this.#sender.progressOf(from);
     if (progress?.retained === undefined || message.round !== progress.round) {
       this.#outbox.drop(from, message, progress === undefined ? "not-a-copy" : "stale-round");
       return;
@@ -463,7 +463,7 @@ export class Primary {
   }
 
   receivePartAck(from: Member, { round, sequence, received }: PartAck, now: Instant): void {
-    const progress = this.#feeder.progressOf(from);
+    const progress = this.#sender.progressOf(from);
     if (progress?.round !== round) return;
     const outgoing = progress.tables?.parts ?? progress.outgoing;
     // The last acknowledgements arrive when all parts have been sent.
@@ -477,13 +477,13 @@ export class Primary {
 
   /** Responds to a rewinding replica. */
   receiveFetch(from: Member, fetch: RewindFetch, now: Instant): void {
-    const progress = this.#feeder.progressOf(from);
+    const progress = this.#sender.progressOf(from);
     if (progress?.state !== "rewinding" || fetch.round !== progress.round) {
       this.#outbox.drop(from, fetch, progress === undefined ? "not-a-copy" : "stale-round");
       return;
     }
     progress.confirmed = true;
-    const context = this.#feeder.contextOf(progress, now);
+    const context = this.#sender.contextOf(progress, now);
     if (fetch.names.length === 0) {
       sendRewindTables(progress, context, this.#settings().rewindBytesMax);
       progress.recordContact(now, true);
@@ -511,13 +511,13 @@ export class Primary {
     // Fast path sets and journaled writes defer recomputing `acked` to the end of the turn.
     const isDeferred = this.#inSync.hasNoBackups || this.#data.store.durable.length > 0;
     if (this.#acked < this.#data.last && isDeferred) this.#updateAcked();
-    this.#feeder.flush(now);
+    this.#sender.flush(now);
     const notes = this.#notes?.take(this.#settings(), now);
     if (notes !== undefined) this.#outbox.sendNotes(notes);
   }
 
   replicaStatuses(): readonly ReplicaProgressStatus[] {
-    return this.#feeder.all().map((progress) => {
+    return this.#sender.all().map((progress) => {
       const { member, acked, state, inFlightBytes, itemsScanned, bytesScanned } = progress;
       const inSync = hasMember(this.#inSync.committed, member);
       const scan = { itemsScanned, bytesScanned, awaitsJournal: !progress.isJournalReady };
@@ -544,7 +544,7 @@ export class Primary {
   }
 
   #onLogged(before: Sequence, now: Instant): void {
-    for (const progress of this.#feeder.all()) {
+    for (const progress of this.#sender.all()) {
       if (progress.acked >= before) progress.recordBehind(now);
     }
   }
@@ -560,7 +560,7 @@ export class Primary {
   #startFullSync(progress: ReplicaProgress, { cursor, last }: Resume, now: Instant): void {
     this.#inSync.dropCandidate(progress.member);
     if (!this.#inSync.mayBePromoted(progress.member)) {
-      this.#feeder.beginFullSync(progress, cursor === scanEnd && last > noSequence, now);
+      this.#sender.beginFullSync(progress, cursor === scanEnd && last > noSequence, now);
       return;
     }
     progress.state = "waiting-for-removal";
@@ -604,7 +604,7 @@ export class Primary {
     const proposal = this.#inSync.propose(now, {
       ackedBy: this.#ackedBy,
       isLagging: (member) => {
-        const progress = this.#feeder.progressOf(member);
+        const progress = this.#sender.progressOf(member);
         if (progress === undefined || progress.state === "waiting-for-removal") return true;
         return this.#isLagging(progress, expected, now);
       },
@@ -646,7 +646,7 @@ export class Primary {
 
   #hasTimelyBackup(expected: Sequence, timeout: Duration, now: Instant): boolean {
     return this.#inSync.staying.some((member) => {
-      const progress = this.#feeder.progressOf(member);
+      const progress = this.#sender.progressOf(member);
       if (progress?.state !== "streaming" || progress.hasExtension) return false;
       return !progress.isOverdue(expected, timeout, now);
     });
@@ -662,7 +662,7 @@ export class Primary {
 
   /** A replica's acked sequence, which counts only once it includes this epoch's EPOCH record. */
   readonly #ackedBy = (member: Member): Sequence => {
-    const progress = this.#feeder.progressOf(member);
+    const progress = this.#sender.progressOf(member);
     if (progress === undefined || !progress.complete) return noSequence;
     return progress.acked >= this.#start ? progress.acked : noSequence;
   };
@@ -704,7 +704,7 @@ export class Primary {
     const gap = now - this.#tickedAt - pauseMsMin;
     this.#tickedAt = now;
     if (gap <= 0) return;
-    for (const progress of this.#feeder.all()) progress.discountPause(gap);
+    for (const progress of this.#sender.all()) progress.discountPause(gap);
     this.#notes?.postponeTimeout(now);
   }
 }

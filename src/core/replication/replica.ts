@@ -11,7 +11,7 @@
 import { assert } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
-import type { PlainItem } from "../../model/fast-path-item.js";
+import type { FastPathItem } from "../../model/fast-path-item.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import {
@@ -246,7 +246,7 @@ export class Replica {
   }
 
   /** Appends a plain set whose sequence and time are already assigned. */
-  appendPlain(item: PlainItem, now: Instant): void {
+  appendPlain(item: FastPathItem, now: Instant): void {
     assert(this.#primary !== undefined, "a plain set is appended by the primary");
     this.#now = now;
     this.#primary.appendPlain(item, now);

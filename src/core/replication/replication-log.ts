@@ -9,7 +9,7 @@ import { bytesIn, emptyView } from "../../base/byte-ranges.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { RingBuffer } from "../../base/ring-buffer.js";
 import type { DataRecord } from "../../model/data-record.js";
-import { PlainItem } from "../../model/fast-path-item.js";
+import { FastPathItem } from "../../model/fast-path-item.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { bufferBytesMax, type LogMemory } from "./log-memory.js";
 import type { StreamRecord } from "./message.js";
@@ -212,7 +212,7 @@ export class ReplicationLog {
     if (previous !== this.last || sequence <= previous) this.#failOutOfOrder(sequence, previous);
     const held = this.#usedBytes;
     if (this.length === this.#capacity) this.#resize(2 * this.length);
-    const length = entry instanceof PlainItem ? this.#writePlain(entry) : this.#write(entry);
+    const length = entry instanceof FastPathItem ? this.#writePlain(entry) : this.#write(entry);
     const entries = this.#entries;
     const base = this.#entryOf(this.#end++);
     entries[base + sequenceField] = sequence;
@@ -368,7 +368,7 @@ export class ReplicationLog {
     return length;
   }
 
-  #writePlain(item: PlainItem): number {
+  #writePlain(item: FastPathItem): number {
     const needed = plainSizeMax(item);
     if (this.#used + needed > this.#usable) this.#newBuffer(needed);
     return writePlain(this.#view, this.#used, item) - this.#used;

@@ -9,7 +9,7 @@ import type { AgeRequest, AgeResponse, ShardPosition } from "./age-message.js";
 export type RequestTime = { readonly now: Instant; readonly wall: number };
 
 /** A replica that has reached the primary's position is current as of the time of the request. */
-export type AgeProof = {
+export type StalenessBound = {
   readonly epoch: Epoch;
   readonly requestedAt: RequestTime;
   /** A lower bound on the shard time when the response arrived. */
@@ -28,7 +28,7 @@ type Source = {
 };
 
 type TimedPosition = ShardPosition & { readonly at: number };
-type PastProof = AgeProof & { readonly last: Sequence };
+type PastProof = StalenessBound & { readonly last: Sequence };
 type ShardProofs = {
   readonly source: Source;
   readonly position: TimedPosition;
@@ -43,7 +43,7 @@ const olderMax = 16;
 const none: readonly PastProof[] = [];
 
 /** The proofs of all replicas of one process. */
-export class AgeProofs {
+export class StalenessBounds {
   readonly #sources = new Map<NodeId, Source>();
   readonly #byShard = new Map<ShardId, ShardProofs>();
 
@@ -78,7 +78,7 @@ export class AgeProofs {
   latestProof(
     shard: ShardId,
     hasReached: (epoch: Epoch, last: Sequence) => boolean,
-  ): AgeProof | undefined {
+  ): StalenessBound | undefined {
     const row = this.#byShard.get(shard);
     if (row === undefined) return undefined;
     const { position, source, older } = row;
@@ -109,7 +109,7 @@ export class AgeProofs {
   }
 }
 
-function proofOf(position: TimedPosition, source: Source): AgeProof {
+function proofOf(position: TimedPosition, source: Source): StalenessBound {
   const { requestedAt, lastContactAt, at } = source;
   const time = position.time + Math.floor(at - position.at);
   return { epoch: position.epoch, requestedAt, time, lastContactAt };
@@ -127,7 +127,11 @@ function freezeProofs({ position, source, older }: ShardProofs): readonly PastPr
  * its wall clock advances ⚑.
  * @param slackMs by how much the two clocks may differ without a suspension
  */
-export function ageOf({ requestedAt }: AgeProof, current: RequestTime, slackMs: number): number {
+export function ageOf(
+  { requestedAt }: StalenessBound,
+  current: RequestTime,
+  slackMs: number,
+): number {
   // ⚑ age-by-both-clocks
   return Math.max(current.now - requestedAt.now, current.wall - requestedAt.wall - slackMs);
 }

@@ -4,7 +4,7 @@
 import { Reader, Writer } from "../../base/binary.js";
 import { countChanges, type DataRecord, groupSlice } from "../../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord, peekChanges } from "../../model/data-record-codec.js";
-import { PlainItem } from "../../model/fast-path-item.js";
+import { FastPathItem } from "../../model/fast-path-item.js";
 import { shardTime } from "../../model/ids.js";
 import { countInvalidItems, withoutInvalidItems } from "../../model/invalid-items.js";
 import { streamSequence } from "../../model/sequence.js";
@@ -20,7 +20,7 @@ const largeGroupBytesMin = 64 * 1024;
 
 /** Estimates a record's size, so that its writer need not grow and copy. */
 export function estimatedSize(entry: StreamRecord): number {
-  if (entry instanceof PlainItem) return plainSizeMax(entry);
+  if (entry instanceof FastPathItem) return plainSizeMax(entry);
   if (entry.encoded !== undefined) return entry.encoded.length;
   const { record } = entry;
   if (record.kind === "set" || record.kind === "dirty") {

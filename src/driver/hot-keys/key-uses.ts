@@ -1,7 +1,7 @@
 // Counts the reads and writes of keys in one shard replica.
 
 import { type HotHint, valueBytesOf } from "../../model/data-request.js";
-import type { PlainItem } from "../../model/fast-path-item.js";
+import type { FastPathItem } from "../../model/fast-path-item.js";
 import type {
   Evaluation,
   MutationRequest,
@@ -31,13 +31,13 @@ export class KeyUses {
   }
 
   /** Counts a sampled fast path request with a value of this many bytes. */
-  recordFastPath(item: PlainItem, use: "read" | "write", bytes: number): void {
+  recordFastPath(item: FastPathItem, use: "read" | "write", bytes: number): void {
     const namespace = this.#store.configOf(item.namespace);
     if (namespace !== undefined) this.#hotKeys.sampler[use](namespace, item.key, bytes);
   }
 
   /** The hot key hint for a fast path read. */
-  hint(item: PlainItem): HotHint | undefined {
+  hint(item: FastPathItem): HotHint | undefined {
     if (this.#hotKeys.list.length === 0) return undefined;
     const namespace = this.#store.configOf(item.namespace);
     return namespace && this.#hotKeys.hint(namespace, item.key);
@@ -62,7 +62,7 @@ export class KeyUses {
   }
 
   /** Counts the reply to a fast path read of a large collection, whose item has no elements. */
-  recordPagedReply(item: PlainItem, bytes: number): void {
+  recordPagedReply(item: FastPathItem, bytes: number): void {
     if (bytes < pagedReplyBytesMin) return;
     const namespace = this.#store.configOf(item.namespace);
     if (namespace !== undefined) this.#hotKeys.sampler.addBytes(namespace, item.key, bytes);

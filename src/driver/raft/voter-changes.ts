@@ -23,7 +23,7 @@ import type { Clock } from "../../ports/clock.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
 import { lostVoters } from "./voter-absences.js";
-import { HomeVotes } from "./voter-placement.js";
+import { VoterPlacement } from "./voter-placement.js";
 
 export type VoterChangesOptions = {
   readonly self: NodeId;
@@ -71,13 +71,13 @@ const unresponsiveMs = 1000;
 
 export class VoterChanges {
   /** Voter placement during a change of home region. */
-  readonly home: HomeVotes;
+  readonly home: VoterPlacement;
   readonly #options: VoterChangesOptions;
   #nextProposalAt: Instant = distantPast;
 
   constructor(options: VoterChangesOptions) {
     this.#options = options;
-    this.home = new HomeVotes(options);
+    this.home = new VoterPlacement(options);
     options.calls.serve("voters", ({ payload, reply }) =>
       reply(voterResponse.encode(this.#startChange(controlPlaneRequest.decode(payload)))),
     );

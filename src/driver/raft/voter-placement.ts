@@ -11,7 +11,7 @@ import type { NodeId } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
 import type { PeerCalls } from "../peer-calls.js";
 
-export type HomeVotesOptions = {
+export type VoterPlacementOptions = {
   readonly self: NodeId;
   readonly raft: Raft;
   readonly calls: PeerCalls;
@@ -28,11 +28,11 @@ const responseFormat = message(struct({ missing: text() }));
 /** How long a placement request lasts unless it is renewed. */
 const requestTtlMs: Duration = 3000;
 
-export class HomeVotes {
-  readonly #options: HomeVotesOptions;
+export class VoterPlacement {
+  readonly #options: VoterPlacementOptions;
   #requested = { home: "", until: distantPast };
 
-  constructor(options: HomeVotesOptions) {
+  constructor(options: VoterPlacementOptions) {
     this.#options = options;
     options.calls.serve("home-votes", ({ payload, reply }) => {
       reply(

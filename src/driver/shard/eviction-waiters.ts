@@ -23,7 +23,7 @@ type WaitingWrite = {
 };
 
 /** All writes of a process that wait for memory. The least recently attempted come first. */
-export class RoomWaits {
+export class EvictionWaiters {
   #reclaimsUntil: Instant = distantPast;
   readonly #waiting = new WaitQueue<WaitingWrite>(({ bytes }) => bytes);
 

@@ -5,7 +5,7 @@ import { after, type Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";
 import type { CacheEngine } from "../../model/shard-store.js";
 import type { MemoryDriver } from "../memory/memory-driver.js";
-import { RoomWaits } from "./eviction-waiters.js";
+import { EvictionWaiters } from "./eviction-waiters.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 /** The maximum evictions per tick after a budget shrinks; they take a few milliseconds. */
@@ -26,7 +26,7 @@ const overdraftMs = 30_000;
 export class Evictor {
   /** The remaining eviction quota of this tick, shared by all shards. */
   readonly trims = { left: trimsPerTick };
-  readonly waits = new RoomWaits();
+  readonly waits = new EvictionWaiters();
   readonly #engine: CacheEngine;
   readonly #memory: MemoryDriver;
   /** Queues the records that were logged so far for the backups. */

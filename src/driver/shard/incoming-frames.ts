@@ -4,7 +4,7 @@
 import type { Instant } from "../../base/time.js";
 import { decodeFrame } from "../../core/replication/codec.js";
 import type { ReplicationMessage } from "../../core/replication/message.js";
-import type { PlainItem } from "../../model/fast-path-item.js";
+import type { FastPathItem } from "../../model/fast-path-item.js";
 import type { Incarnation, NodeId, ShardId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
@@ -25,7 +25,7 @@ export type IncomingFramesDeps = {
 
 export class IncomingFrames {
   readonly #deps: IncomingFramesDeps;
-  readonly #plainItems: PlainItem[] = [];
+  readonly #plainItems: FastPathItem[] = [];
   readonly #snapshots: IncomingSnapshots<ShardDriver>;
 
   constructor(deps: IncomingFramesDeps) {

@@ -18,7 +18,7 @@ import {
   valueBytesOf,
 } from "../../model/data-request.js";
 import { errorFor } from "../../model/error-reason.js";
-import { PlainItem } from "../../model/fast-path-item.js";
+import { FastPathItem } from "../../model/fast-path-item.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { holdMs, type KeyHold } from "../../model/key-hold.js";
 import { limits } from "../../model/limits.js";
@@ -54,7 +54,7 @@ type Hold = {
 type Target = Pick<StepRequest, "namespace" | "key">;
 /** A handover that waits for the transactions on its shard. */
 type Drain = { readonly until: Instant; readonly proceed: () => void };
-type Change = PlainItem | readonly DataRecord[];
+type Change = FastPathItem | readonly DataRecord[];
 type Source = {
   readonly request: MutationRequest;
   readonly call: ShardCall;
@@ -300,7 +300,7 @@ export class KeyHolds {
 }
 
 function recordsOf(change: Change): readonly DataRecord[] {
-  return change instanceof PlainItem ? [change] : change.flatMap(flattenRecord);
+  return change instanceof FastPathItem ? [change] : change.flatMap(flattenRecord);
 }
 
 function nameOf(namespace: NamespaceId | undefined, key: Uint8Array): string {

@@ -2,7 +2,7 @@
 // one frame per peer and gets one acknowledgement. Hot path: `npm run bench -- sdk`.
 
 import { FrameEncoder } from "../../core/replication/codec.js";
-import { Ledger, PendingAck } from "../../core/replication/frame-acks.js";
+import { PendingAck, UnackedFrames } from "../../core/replication/frame-acks.js";
 import type { Ack, FrameAck, ReplicationMessage } from "../../core/replication/message.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
@@ -16,7 +16,7 @@ const framesRetainedMax = 8;
 /** Both streams between this process and another. */
 type Pair = {
   readonly peer: Member;
-  readonly ledger: Ledger;
+  readonly unacked: UnackedFrames;
   readonly pendingAcks: PendingAck;
   /** The frame to send at the end of this turn. */
   frame: FrameEncoder | undefined;
@@ -42,13 +42,13 @@ export class PairFrames {
     const pair = this.#pairWith(to);
     const frame = pair.frame ?? this.#beginFrame(pair);
     frame.add(message);
-    if (message.kind === "append") pair.ledger.record(message);
+    if (message.kind === "append") pair.unacked.record(message);
     if (frame.length >= frameBytes) this.#send(pair, frame);
   };
 
   /** Expands a frame acknowledgement into per-shard acks. */
   expandAck(from: Member, response: FrameAck, onAck: (ack: Ack) => void): void {
-    this.#pairWith(from).ledger.expandAck(response, onAck);
+    this.#pairWith(from).unacked.expandAck(response, onAck);
   }
 
   /**
@@ -93,7 +93,12 @@ export class PairFrames {
     const latest = this.#pairs.get(peer.node);
     // ⚑ ledger-is-of-one-process
     if (latest?.peer.incarnation === peer.incarnation) return latest;
-    const pair = { peer, ledger: new Ledger(), pendingAcks: new PendingAck(), frame: undefined };
+    const pair = {
+      peer,
+      unacked: new UnackedFrames(),
+      pendingAcks: new PendingAck(),
+      frame: undefined,
+    };
     const isLater = latest === undefined || latest.peer.incarnation < peer.incarnation;
     if (isLater) this.#pairs.set(peer.node, pair);
     return pair;
@@ -105,12 +110,12 @@ export class PairFrames {
     return pair.frame;
   }
 
-  #send({ peer, ledger, pendingAcks }: Pair, frame: FrameEncoder): void {
+  #send({ peer, unacked, pendingAcks }: Pair, frame: FrameEncoder): void {
     const payload = frame.finish({
       from: this.#self.incarnation,
       to: peer.incarnation,
       allowance: 1,
-      number: ledger.endFrame(),
+      number: unacked.endFrame(),
       answer: pendingAcks.take(),
     });
     this.#transport.send(peer.node, "bulk", { kind: "replication", payload });

@@ -26,7 +26,7 @@ const callTimeoutMs = 1000;
 
 const ignore = (): void => undefined;
 
-export type LoadEndsOptions = {
+export type PermitReleaseOptions = {
   readonly self: NodeId;
   readonly calls: PeerCalls;
   readonly clock: Clock;
@@ -34,11 +34,11 @@ export type LoadEndsOptions = {
   readonly wake: () => void;
 };
 
-export class LoadEnds {
-  readonly #options: LoadEndsOptions;
+export class PermitRelease {
+  readonly #options: PermitReleaseOptions;
   readonly #formerPrimaries = new FormerPrimaries();
 
-  constructor(options: LoadEndsOptions) {
+  constructor(options: PermitReleaseOptions) {
     this.#options = options;
   }
 

@@ -31,7 +31,7 @@ import type { DerivedFills } from "./derived-fills.js";
 import { LeaseRenewals, leaseRenewalVersion } from "./lease-renewals.js";
 import type { LoadWaiters } from "./load-waiters.js";
 import { nearTerms } from "./near-cache-leases.js";
-import type { LoadEnds } from "./permit-release.js";
+import type { PermitRelease } from "./permit-release.js";
 import { type PermitOutcome, type PermitWait, PermitWaits } from "./permit-waits.js";
 import { primaryChangedError, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
@@ -41,7 +41,7 @@ export type ShardLoadsOptions = {
   readonly settings: Settings;
   /** The budgets of the namespaces' origins, shared by all shards of the process. */
   readonly origins: Origins;
-  readonly loadEnds: Pick<LoadEnds, "report">;
+  readonly permitRelease: Pick<PermitRelease, "report">;
   readonly derived: Pick<DerivedFills, "onLease" | "closedAt">;
   readonly store: StoreNamespaces & StoreReads & StoreWrites & StoreLoads & StoreDirtyItems;
   readonly replica: Replica;
@@ -144,7 +144,7 @@ export class ShardLoads {
   }
 
   #changePermit(request: LoadRequest, { action, lease }: PermitChange, call: ShardCall): boolean {
-    const { store, origins, loadEnds, waiters, settings } = this.#options;
+    const { store, origins, permitRelease, waiters, settings } = this.#options;
     const namespace = store.resolve(request.namespace)?.id;
     const origin = namespace && origins.get(namespace);
     if (!namespace || !origin) return this.#respondWithout(request, call, "MISS");
@@ -153,7 +153,7 @@ export class ShardLoads {
     const endsAt = after(call.now, Math.max(request.waitMs, loadMsMax(leaseMs, settings)) + tickMs);
     // A former primary may still count the load.
     if (!origin.knows(load))
-      loadEnds.report({ namespace, load, how: "unused" }, slotOf(request.key));
+      permitRelease.report({ namespace, load, how: "unused" }, slotOf(request.key));
     if (action === "pause") {
       origin.pause(load);
       return this.#respondWithout(request, call, "MISS");
@@ -165,7 +165,7 @@ export class ShardLoads {
   }
 
   #renew(request: LoadRequest, stamp: number, call: ShardCall): boolean {
-    const { store, replica, loadEnds, settings, mayServe } = this.#options;
+    const { store, replica, permitRelease, settings, mayServe } = this.#options;
     const { key, leaseMs } = request;
     const { now } = call;
     const namespace = store.resolve(request.namespace)?.id;
@@ -178,7 +178,7 @@ export class ShardLoads {
     const until = after(now, loadMsMax(leaseMs, settings) + tickMs);
     // After a handover, the permit would expire at the former primary while the load runs.
     if (isHeld && origin?.knows(load) === false) {
-      loadEnds.report({ namespace, load, how: "unused" }, slotOf(key));
+      permitRelease.report({ namespace, load, how: "unused" }, slotOf(key));
       origin.begin(load, this.#addressOf(request), until, now);
     }
     // ⚑ renewal-keeps-permit
@@ -196,7 +196,7 @@ export class ShardLoads {
 
   /** Handles the completion of a load, whether or not its value can be stored. */
   onLoadDone(fill: FillRequest, now: Instant): void {
-    const { store, origins, loadEnds } = this.#options;
+    const { store, origins, permitRelease } = this.#options;
     const namespace = store.resolve(fill.namespace)?.id;
     if (namespace === undefined || origins.get(namespace) === undefined) {
       // ⚑ open-round-pauses-waiters
@@ -209,7 +209,7 @@ export class ShardLoads {
       how: outcomeOf(fill.loaded),
     };
     // ⚑ permit-returns-with-load
-    loadEnds.report(ended, slotOf(fill.key));
+    permitRelease.report(ended, slotOf(fill.key));
   }
 
   /**

@@ -14,7 +14,7 @@ import {
   valueBytesOf,
 } from "../../model/data-request.js";
 import { errorFor, hasReason } from "../../model/error-reason.js";
-import { PlainItem } from "../../model/fast-path-item.js";
+import { FastPathItem } from "../../model/fast-path-item.js";
 import type { Sequence } from "../../model/ids.js";
 import { isUnevictable } from "../../model/namespace-config.js";
 import { counterOf, counterThresholds } from "../../model/sequence.js";
@@ -28,7 +28,7 @@ import type {
 } from "../../model/shard-store.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { NodeWarnings } from "../node-warnings.js";
-import type { RoomWaits } from "./eviction-waiters.js";
+import type { EvictionWaiters } from "./eviction-waiters.js";
 import type { AckRequirement } from "./held-replies.js";
 import type { KeyHolds } from "./key-holds.js";
 import type { WriteCause } from "./link-records.js";
@@ -67,7 +67,7 @@ type ShardWritesDeps = {
     readonly longSteps: LongSteps;
     readonly holds: KeyHolds;
     readonly warnings: Pick<NodeWarnings, "raise">;
-    readonly roomWaits: RoomWaits;
+    readonly evictionWaiters: EvictionWaiters;
     readonly throttles: WriteThrottles;
     readonly retained: RetainedResults;
   };
@@ -170,7 +170,8 @@ export class ShardWrites {
     if (evaluation.awaitsEviction) {
       markDirty();
       const retry = (retried: ShardCall): boolean => driver.execute(request, retried);
-      if (node.roomWaits.add({ call, bytes: valueBytesOf(request), error, retry })) return true;
+      if (node.evictionWaiters.add({ call, bytes: valueBytesOf(request), error, retry }))
+        return true;
     }
     const isFull = error.code === "OUT_OF_MEMORY" && !evaluation.isDiskFull;
     if (isFull) this.#warnIfUnevictable(request.namespace, call.now);
@@ -193,7 +194,7 @@ export class ShardWrites {
    * @param source absent in a batch, whose requests cannot wait
    */
   commit(
-    change: PlainItem | readonly DataRecord[],
+    change: FastPathItem | readonly DataRecord[],
     evictions: readonly Eviction[] | undefined,
     minInSync: number,
     now: Instant,
@@ -205,7 +206,7 @@ export class ShardWrites {
     const blocked = source === undefined ? "declined" : "queued";
     // ⚑ long-step-locks-keys
     const isLocked =
-      source === undefined || change instanceof PlainItem
+      source === undefined || change instanceof FastPathItem
         ? longSteps.isRunningOn(driver.store)
         : longSteps.blocks(driver, source.request, change, source.call);
     if (isLocked) return blocked;
@@ -225,7 +226,7 @@ export class ShardWrites {
         return blocked;
     }
     if (evictions !== undefined && evictions.length > 0) this.#deps.evict(evictions, now);
-    if (!(change instanceof PlainItem)) return this.#deps.append(change, now, source);
+    if (!(change instanceof FastPathItem)) return this.#deps.append(change, now, source);
     try {
       driver.replica.appendPlain(change, now);
       if (driver.fastPath.mayHaveWaiters || !driver.isListed) this.#deps.onAppended([change], now);

@@ -2,7 +2,7 @@
 // encode them. It compares several bytes at a time, and leaves everything else, including errors,
 // to the general parser. Hot path: `npm run bench -- mix`.
 
-import type { PlainItem } from "../../model/fast-path-item.js";
+import type { FastPathItem } from "../../model/fast-path-item.js";
 
 const wordOf = (text: string): number =>
   [...text].reduceRight((word, letter) => (word << 8) | letter.charCodeAt(0), 0);
@@ -30,7 +30,7 @@ export class PlainCommands {
    * Fills the item with the command at `at`. Returns false if no complete plain command is
    * buffered.
    */
-  find(view: DataView, at: number, limit: number, item: PlainItem): boolean {
+  find(view: DataView, at: number, limit: number, item: FastPathItem): boolean {
     if (at + nameBytes > limit || view.getInt32(at + 4, true) !== threeLetters) return false;
     const args = view.getInt32(at, true);
     const name = view.getInt32(at + 8, true) | 0x202020;
@@ -74,7 +74,7 @@ export class PlainCommands {
   }
 
   /** Reads `EX seconds` or `PX milliseconds`. Returns as {@link #readString}. */
-  #readTtl(view: DataView, at: number, limit: number, item: PlainItem): number {
+  #readTtl(view: DataView, at: number, limit: number, item: FastPathItem): number {
     if (at + 8 > limit || view.getInt32(at, true) !== twoLetters) return -1;
     const unit = view.getInt32(at + 4, true) | 0x2020;
     if (unit !== seconds && unit !== milliseconds) return -1;

@@ -1,4 +1,4 @@
-// Chooses the destination of an operation's next attempt: a nearby replica, a detour around a
+// Chooses the destination of an operation's next attempt: a nearby replica, a relay around a
 // broken link, the client's own region during a partition, or the router's choice.
 
 import { epoch } from "../../model/ids.js";
@@ -6,13 +6,13 @@ import type { FailedAttempt, Route, Router } from "../map/router.js";
 import type { NodeStreams } from "./node-streams.js";
 import type { Operation } from "./operation.js";
 import type { Reachability } from "./reachability.js";
-import type { Detours } from "./relay-routes.js";
+import type { RelayRoutes } from "./relay-routes.js";
 
 export type RouteDeps = {
   readonly router: Router;
   readonly streams: Partial<Pick<NodeStreams, "openAt">>;
   readonly reachability: Reachability;
-  readonly detours?: Pick<Detours, "isEmpty" | "relayFor" | "recordDetour" | "removeRelay">;
+  readonly relays?: Pick<RelayRoutes, "isEmpty" | "relayFor" | "recordRelay" | "removeRelay">;
 };
 
 /** Routing information from an operation's earlier attempts. */
@@ -37,22 +37,22 @@ export function nextRoute(
   const { slot } = operation;
   const near = operation.anyReplica ? replicaRoute(deps, operation, history, at) : undefined;
   if (near !== undefined) return near;
-  const address = detourOf(deps, operation, history) ?? entryNodeOf(deps, history);
+  const address = relayOf(deps, operation, history) ?? entryNodeOf(deps, history);
   if (address === undefined) return router.route(slot, history.tried, at);
   return { address, epoch: epoch(0), latestEpoch: router.epochOf(slot), settled: false };
 }
 
 /** The relay node for the primary, unless this operation has already failed there. */
-export function detourOf(
+export function relayOf(
   deps: RouteDeps,
   { slot }: Operation,
   history: RouteHistory,
 ): string | undefined {
-  const { router, detours } = deps;
-  if (detours === undefined || detours.isEmpty) return undefined;
-  const address = detours.relayFor(router.primaryAddress(router.shardOf(slot)));
+  const { router, relays } = deps;
+  if (relays === undefined || relays.isEmpty) return undefined;
+  const address = relays.relayFor(router.primaryAddress(router.shardOf(slot)));
   if (address === undefined || !wasTried(address, history)) return address;
-  detours.removeRelay(address);
+  relays.removeRelay(address);
   return undefined;
 }
 

@@ -110,16 +110,16 @@ export class OperationRun<Result> implements AttemptOwner, GatedRun {
   }
 
   onResponse({ address }: Attempt, result: unknown): void {
-    const { router, budget, reachability, detours } = this.parts;
+    const { router, budget, reachability, relays } = this.parts;
     const { slot, anyReplica } = this.operation;
     this.span?.recordServer(address);
     // Only a primary's response proves that the region is not partitioned.
     if (reachability.entry !== undefined && !anyReplica) reachability.endPartition();
     router.markSettled(slot);
     this.retries?.onResponse(address);
-    // Replica reads take no detour, but must clear an obsolete one before the next partition.
-    if (anyReplica && detours?.isEmpty === false) {
-      detours.relayFor(router.primaryAddress(router.shardOf(slot)));
+    // Replica reads take no relay, but must clear an obsolete one before the next partition.
+    if (anyReplica && relays?.isEmpty === false) {
+      relays.relayFor(router.primaryAddress(router.shardOf(slot)));
     }
     this.end();
     budget.recordSuccess();

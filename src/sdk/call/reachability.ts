@@ -5,7 +5,7 @@
 import { limits } from "../../model/limits.js";
 import { failureOf, outageError } from "./call-failure.js";
 import type { NodeHealth } from "./node-health.js";
-import type { Detours } from "./relay-routes.js";
+import type { RelayRoutes } from "./relay-routes.js";
 
 export type ReachabilityDeps = {
   readonly health: Pick<NodeHealth, "respondedAt" | "isSuspect" | "recordTimeout">;
@@ -23,7 +23,7 @@ export type ReachabilityDeps = {
   /** Whether this node responds. Resolves within about a second. */
   readonly ping: (address: string) => Promise<boolean>;
   /** Records a responsive remote node as the relay for the unresponsive ones. */
-  readonly detours?: Pick<Detours, "recordDetour">;
+  readonly relays?: Pick<RelayRoutes, "recordRelay">;
   /** Called when an outage or a partition may have begun or ended. */
   readonly onChange?: () => void;
 };
@@ -188,7 +188,7 @@ export class ClusterReachability {
     const silent = others.filter((one) => !this.#hasReported(one, now()));
     const next = silent[this.#roundRobin++ % Math.max(1, silent.length)];
     if (next === undefined || !(await ping(next)) || this.#entry === undefined) return;
-    this.#recordDetours(next);
+    this.#recordRelays(next);
     this.#onRemoteReached();
   }
 
@@ -205,16 +205,16 @@ export class ClusterReachability {
           via ??= address;
           this.#onRemoteReached();
         } else health.recordTimeout(address, at, now());
-        if (via !== undefined) this.#recordDetours(via);
+        if (via !== undefined) this.#recordRelays(via);
       });
     }
   }
 
   /** The next request may come much later, and must not have to find the route again. */
-  #recordDetours(via: string): void {
-    const { nodes, health, detours, now } = this.#deps;
+  #recordRelays(via: string): void {
+    const { nodes, health, relays, now } = this.#deps;
     for (const one of nodes.elsewhere) {
-      if (one !== via && health.isSuspect(one, now())) detours?.recordDetour(one, via);
+      if (one !== via && health.isSuspect(one, now())) relays?.recordRelay(one, via);
     }
   }
 

@@ -1,7 +1,7 @@
 // Routes around a partial network partition. If the client cannot reach a primary but another node
 // can, requests go through that node instead of each timing out at the primary first.
 
-export type DetourDeps = {
+export type RelayRoutesDeps = {
   /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** Pings a node. Resolves within about a second. */
@@ -11,57 +11,57 @@ export type DetourDeps = {
 /** Milliseconds between pings of a bypassed primary. */
 const probeIntervalMs = 1000;
 
-type Detour = { readonly via: string; requestedAt: number };
+type RelayRoute = { readonly via: string; requestedAt: number };
 
-export class Detours {
-  readonly #deps: DetourDeps;
+export class RelayRoutes {
+  readonly #deps: RelayRoutesDeps;
   /** Keyed by the address of the unreachable primary. */
-  readonly #detours = new Map<string, Detour>();
+  readonly #relays = new Map<string, RelayRoute>();
 
-  constructor(deps: DetourDeps) {
+  constructor(deps: RelayRoutesDeps) {
     this.#deps = deps;
   }
 
   get isEmpty(): boolean {
-    return this.#detours.size === 0;
+    return this.#relays.size === 0;
   }
 
   /** The node that relays requests to this primary; undefined means connect directly. */
   relayFor(primary: string | undefined): string | undefined {
-    const detour = primary === undefined ? undefined : this.#detours.get(primary);
-    if (primary === undefined || detour === undefined) return undefined;
-    this.#probe(primary, detour);
-    return detour.via;
+    const relay = primary === undefined ? undefined : this.#relays.get(primary);
+    if (primary === undefined || relay === undefined) return undefined;
+    this.#probe(primary, relay);
+    return relay.via;
   }
 
   /**
-   * Any detour node, for requests to several shards.
-   * @param isPrimary whether a node is still a primary; detours around dead nodes are ignored
+   * Any relay, for requests to several shards.
+   * @param isPrimary whether a node is still a primary; relays around dead nodes are ignored
    */
   anyRelay(isPrimary: (address: string) => boolean): string | undefined {
-    for (const primary of this.#detours.keys())
+    for (const primary of this.#relays.keys())
       if (isPrimary(primary)) return this.relayFor(primary);
     return undefined;
   }
 
   /** Records that `via` served a request for an unresponsive primary. */
-  recordDetour(primary: string, via: string): void {
-    this.#detours.set(primary, { via, requestedAt: this.#deps.now() });
+  recordRelay(primary: string, via: string): void {
+    this.#relays.set(primary, { via, requestedAt: this.#deps.now() });
   }
 
-  /** Removes the detours through a node that failed. */
+  /** Removes the relays through a node that failed. */
   removeRelay(via: string): void {
-    for (const [primary, detour] of this.#detours)
-      if (detour.via === via) this.#detours.delete(primary);
+    for (const [primary, relay] of this.#relays)
+      if (relay.via === via) this.#relays.delete(primary);
   }
 
-  /** Pings the primary in the background, and removes the detour once it responds. */
-  #probe(primary: string, detour: Detour): void {
+  /** Pings the primary in the background, and removes the relay once it responds. */
+  #probe(primary: string, relay: RelayRoute): void {
     const { now, ping } = this.#deps;
-    if (now() - detour.requestedAt < probeIntervalMs) return;
-    detour.requestedAt = now();
+    if (now() - relay.requestedAt < probeIntervalMs) return;
+    relay.requestedAt = now();
     void ping(primary).then((isReachable) => {
-      if (isReachable && this.#detours.get(primary) === detour) this.#detours.delete(primary);
+      if (isReachable && this.#relays.get(primary) === relay) this.#relays.delete(primary);
     });
   }
 }

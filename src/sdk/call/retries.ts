@@ -11,7 +11,7 @@ import type { ShardView } from "../map/shard-view.js";
 import type { Attempt } from "./attempt.js";
 import { failureOf, noResponseError, outageError } from "./call-failure.js";
 import { finalError } from "./final-error.js";
-import { detourOf, nextRoute, type RouteHistory } from "./next-route.js";
+import { nextRoute, type RouteHistory, relayOf } from "./next-route.js";
 import { isMutation, type Operation } from "./operation.js";
 import { isPatient, outageWaitMs } from "./reachability.js";
 import { nextDelay } from "./retry-policy.js";
@@ -79,14 +79,14 @@ export class Retries implements RouteHistory {
     );
   }
 
-  /** Records a detour through a node that served a request for an unresponsive primary. */
+  /** Records a relay through a node that served a request for an unresponsive primary. */
   onResponse(address: string): void {
     if (this.#attempts < 2 || this.#operation.anyReplica) return;
-    const { router, detours } = this.#parts;
+    const { router, relays } = this.#parts;
     const primary = router.primaryAddress(router.shardOf(this.#operation.slot));
     const wasTried = this.tried.some((one) => one.address === primary);
     if (primary !== undefined && primary !== address && wasTried)
-      detours?.recordDetour(primary, address);
+      relays?.recordRelay(primary, address);
   }
 
   /** Starts another attempt elsewhere. This one stays open. */
@@ -117,7 +117,7 @@ export class Retries implements RouteHistory {
     if (indicatesClusterFailure(failure)) this.#refusal = failure;
     const isRedirected = details?.shard !== undefined && this.#updateShard(details.shard);
     this.wasPartitioned = details?.isCutOff === true;
-    const isFinal = this.wasPartitioned && !this.#hasDetour() && this.#isIsolatedAt(attempt);
+    const isFinal = this.wasPartitioned && !this.#hasRelay() && this.#isIsolatedAt(attempt);
     if (!failure.retryable || details === undefined || isFinal) {
       this.#run.fail(failure);
       return;
@@ -200,8 +200,8 @@ export class Retries implements RouteHistory {
     this.#submit({ address: next, epoch: epoch(0), latestEpoch, settled: false }, now());
   }
 
-  #hasDetour(): boolean {
-    return detourOf(this.#parts, this.#operation, this) !== undefined;
+  #hasRelay(): boolean {
+    return relayOf(this.#parts, this.#operation, this) !== undefined;
   }
 
   /** Whether no other node can help, after one has reported that it is partitioned. */

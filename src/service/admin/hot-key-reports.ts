@@ -14,7 +14,7 @@ import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { type NodeId, nodeName, type ShardId } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
-import { OneSlots } from "../single-slot-namespaces.js";
+import { SingleSlotNamespaces } from "../single-slot-namespaces.js";
 import type { AdminService } from "./admin-service.js";
 import type { StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
@@ -104,7 +104,7 @@ export class HotKeyReports {
     const { self, hotKeys, options } = this.#node;
     const now = options.ports.clock.now();
     const map = this.#node.map();
-    const slots = new OneSlots(() => this.#node.state.namespaces);
+    const slots = new SingleSlotNamespaces(() => this.#node.state.namespaces);
     return (isBusiest ? hotKeys.busiest(now) : hotKeys.list).map((one) => ({
       namespace: one.namespace,
       key: slots.clientKey(one.namespace, one.key),

@@ -15,7 +15,7 @@ import type { AdminService } from "../admin/admin-service.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import type { Sender, WaitOptions } from "../request-context.js";
-import { OneSlots } from "../single-slot-namespaces.js";
+import { SingleSlotNamespaces } from "../single-slot-namespaces.js";
 import { DeliveryObserver } from "./delivery-status.js";
 import { FanOut } from "./fan-out.js";
 import { forEachNamespace, hasFailed, latestParts } from "./namespace-lists.js";
@@ -99,7 +99,7 @@ export class InvalidationService {
    */
   readonly #slowRounds: Rounds<Invalidation, InvalidationResult>;
   #isStopped = false;
-  readonly #slots: OneSlots;
+  readonly #slots: SingleSlotNamespaces;
   /** The near caches that subscribe to this node's shards. */
   readonly subscriptions: Subscriptions;
   readonly polls: PeerPolls;
@@ -109,7 +109,7 @@ export class InvalidationService {
   constructor(node: DataNode, cache: CacheService, control: Pick<AdminService, "read">) {
     this.#node = node;
     this.#cache = cache;
-    this.#slots = new OneSlots(() => node.state.namespaces);
+    this.#slots = new SingleSlotNamespaces(() => node.state.namespaces);
     this.subscriptions = new Subscriptions(node);
     this.polls = new PeerPolls(node);
     const observer = new DeliveryObserver(node, this.subscriptions);

@@ -19,7 +19,7 @@ import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { type SampleQuota, type Steps, sampledItem } from "../../model/statistics/item-sample.js";
 import { curveCounts } from "../../model/statistics/miss-curve.js";
-import { OneSlots } from "../single-slot-namespaces.js";
+import { SingleSlotNamespaces } from "../single-slot-namespaces.js";
 import { PacedWork } from "./paced-work.js";
 
 const requestShape = struct({
@@ -149,7 +149,7 @@ export class NodeSurvey {
   *#sample(request: SurveyRequest): Steps<readonly Uint8Array[]> {
     const { state, options } = this.#node;
     const rates = this.#samplingRates(request);
-    const slots = new OneSlots(() => state.namespaces);
+    const slots = new SingleSlotNamespaces(() => state.namespaces);
     const primaries = this.#primaries();
     const visitsMax = (request.sampleSize * visitsPerItem) / primaries.length;
     const parts: Uint8Array[] = [];

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { Data } from "../../../src/api/resp/command-dispatch.js";
+import { CommandDispatcher } from "../../../src/api/resp/command-dispatch.js";
 import { parseFill } from "../../../src/api/resp/commands/load-requests.js";
 import { CacheShardStore } from "../../../src/core/cache/shard-store.js";
 import { bytesOf } from "../../../src/redis/types/args.js";
@@ -202,9 +202,9 @@ function holdRequests(): Disposable & {
   readonly take: (count: number) => Promise<(() => void)[]>;
 } {
   const held: (() => void)[] = [];
-  const { execute } = Data.prototype;
-  const spy = vi.spyOn(Data.prototype, "execute").mockImplementation(function (
-    this: Data,
+  const { execute } = CommandDispatcher.prototype;
+  const spy = vi.spyOn(CommandDispatcher.prototype, "execute").mockImplementation(function (
+    this: CommandDispatcher,
     ...args
   ) {
     return new Promise((resolve) => held.push(() => resolve(execute.apply(this, args))));

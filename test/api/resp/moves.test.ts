@@ -1,7 +1,7 @@
 // RENAME between slots, with another client or a lost hold between its steps.
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
-import { Data } from "../../../src/api/resp/command-dispatch.js";
+import { CommandDispatcher } from "../../../src/api/resp/command-dispatch.js";
 import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
 import { ReplicaRequirements } from "../../../src/driver/shard/replica-requirements.js";
 import { CacheError } from "../../../src/model/cache-error.js";
@@ -25,8 +25,11 @@ afterAll(() => node[Symbol.asyncDispose]());
 
 /** Renames the key, and runs `work` before the first step with this event. */
 function renameWith(event: string, work: () => Promise<unknown>): Promise<PlainReply> {
-  const { step } = Data.prototype;
-  const steps = vi.spyOn(Data.prototype, "step").mockImplementation(function (this: Data, ...args) {
+  const { step } = CommandDispatcher.prototype;
+  const steps = vi.spyOn(CommandDispatcher.prototype, "step").mockImplementation(function (
+    this: CommandDispatcher,
+    ...args
+  ) {
     if (!("event" in args[2].work) || args[2].work.event !== event) return step.apply(this, args);
     steps.mockRestore();
     return work().then(() => step.apply(this, args));

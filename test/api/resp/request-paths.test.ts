@@ -4,7 +4,7 @@
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import { TurnBudget } from "../../../src/api/admission/turn-budget.js";
-import { Data } from "../../../src/api/resp/command-dispatch.js";
+import { CommandDispatcher } from "../../../src/api/resp/command-dispatch.js";
 import { CommandStats } from "../../../src/api/resp/command-stats.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
@@ -259,7 +259,7 @@ it.each([
 
 it("meters a rejected rename across slots as a failure", async () => {
   using client = open(nodes[0] as RedisNode);
-  vi.spyOn(Data.prototype, "execute").mockReturnValueOnce(
+  vi.spyOn(CommandDispatcher.prototype, "execute").mockReturnValueOnce(
     new CacheError("NO_PRIMARY", "no primary"),
   );
   const labels = await meteredLabels(async () => {
@@ -270,7 +270,7 @@ it("meters a rejected rename across slots as a failure", async () => {
 
 it("meters a rejected transaction as one failure", async () => {
   using client = open(nodes[0] as RedisNode);
-  vi.spyOn(Data.prototype, "execute").mockReturnValueOnce(
+  vi.spyOn(CommandDispatcher.prototype, "execute").mockReturnValueOnce(
     new CacheError("NO_PRIMARY", "no primary"),
   );
   const requests = [["MULTI"], ["INCR", "{t}a"], ["INCR", "{t}b"], ["EXEC"]];
@@ -288,7 +288,7 @@ it("times XREAD unless it has the BLOCK option", async () => {
 
 it("logs slow commands without taking them out of their batch", async () => {
   vi.spyOn(CommandStats.prototype, "isSlow").mockReturnValue(true);
-  const steps = vi.spyOn(Data.prototype, "step");
+  const steps = vi.spyOn(CommandDispatcher.prototype, "step");
   for (const node of nodes) {
     using client = open(node);
     await client.call("CONFIG", "SET", "slowlog-log-slower-than", 1000);
@@ -304,7 +304,7 @@ it("logs slow commands without taking them out of their batch", async () => {
 
 it("runs writes in batches while nobody subscribes to keyspace events", async () => {
   using client = open(nodesOf("quiet")[0]);
-  const steps = vi.spyOn(Data.prototype, "step");
+  const steps = vi.spyOn(CommandDispatcher.prototype, "step");
   await eventually(async () => {
     steps.mockClear();
     expect(await client.call("SET", "quiet", 1)).toBe("OK");
@@ -414,7 +414,7 @@ it("renames across slots, and keeps the source until the destination is replicat
   await observer.call("SUBSCRIBE", "__keyspace@0__:to");
   const held = vi.spyOn(ShardResponses.prototype, "hold");
   const settle = vi.spyOn(ShardResponses.prototype, "settle").mockReturnValue();
-  const steps = vi.spyOn(Data.prototype, "step");
+  const steps = vi.spyOn(CommandDispatcher.prototype, "step");
   const replies = client.pipeline([
     ["RENAME", "from", "to"],
     ["EXISTS", "from"],

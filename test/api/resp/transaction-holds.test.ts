@@ -2,7 +2,7 @@
 // `redis-transactions` races them on three nodes.
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
-import { commandsOf, Data, errorOf } from "../../../src/api/resp/command-dispatch.js";
+import { CommandDispatcher, commandsOf, errorOf } from "../../../src/api/resp/command-dispatch.js";
 import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
 import { CacheError, type ErrorCode } from "../../../src/model/cache-error.js";
 import { limits } from "../../../src/model/limits.js";
@@ -11,7 +11,7 @@ import { eventually } from "../../eventually.js";
 import { PlainClient, type PlainReply, type Request } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
-type StepArgs = Parameters<Data["step"]>;
+type StepArgs = Parameters<CommandDispatcher["step"]>;
 
 let node: RedisNode;
 let client: PlainClient;
@@ -25,7 +25,7 @@ beforeEach(() => client.pipeline([["FLUSHDB"], ["MSET", "a", 10, "b", 10]]));
 afterEach(() => void vi.restoreAllMocks());
 afterAll(() => node[Symbol.asyncDispose]());
 
-const { step } = Data.prototype;
+const { step } = CommandDispatcher.prototype;
 const transfer: Request[] = [
   ["DECR", "a"],
   ["INCR", "b"],
@@ -38,8 +38,14 @@ async function exec(on: PlainClient, commands: readonly Request[]): Promise<Plai
 }
 
 /** Replaces the next step on a key. */
-function onStep(key: string, run: (data: Data, args: StepArgs) => ReturnType<Data["step"]>): void {
-  const steps = vi.spyOn(Data.prototype, "step").mockImplementation(function (this: Data, ...args) {
+function onStep(
+  key: string,
+  run: (data: CommandDispatcher, args: StepArgs) => ReturnType<CommandDispatcher["step"]>,
+): void {
+  const steps = vi.spyOn(CommandDispatcher.prototype, "step").mockImplementation(function (
+    this: CommandDispatcher,
+    ...args
+  ) {
     if (String(Buffer.from(args[1])) !== key) return step.apply(this, args);
     steps.mockRestore();
     return run(this, args);
@@ -47,7 +53,7 @@ function onStep(key: string, run: (data: Data, args: StepArgs) => ReturnType<Dat
 }
 
 /** Runs `work` when a transaction has reached the key `b`. */
-function halfway(work: (data: Data, args: StepArgs) => Promise<unknown>): void {
+function halfway(work: (data: CommandDispatcher, args: StepArgs) => Promise<unknown>): void {
   onStep("b", (data, args) => work(data, args).then(() => step.apply(data, args)));
 }
 

@@ -1,7 +1,7 @@
 // WATCH fails closed: a transaction either checks and writes atomically, or has no effect.
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
-import { Data } from "../../../src/api/resp/command-dispatch.js";
+import { CommandDispatcher } from "../../../src/api/resp/command-dispatch.js";
 import { errorReply } from "../../../src/protocol/resp/reply.js";
 import { PlainClient, type Request } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
@@ -69,7 +69,7 @@ it.each<[string, Request[], Request, RegExp]>([
   "after WATCH fails with %s, and %j, EXEC of %j returns %s",
   async (error, next, command, reply) => {
     using client = open();
-    vi.spyOn(Data.prototype, "step").mockReturnValueOnce(errorReply(error));
+    vi.spyOn(CommandDispatcher.prototype, "step").mockReturnValueOnce(errorReply(error));
     await client.pipeline([["WATCH", key], ...next]);
     expect(String(await client.transaction([command]))).toMatch(reply);
   },

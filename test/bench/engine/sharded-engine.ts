@@ -7,7 +7,7 @@ import { Background } from "../../../src/driver/background.js";
 import { Reclaimer } from "../../../src/driver/shard/reclaimer.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import type { SetRequest } from "../../../src/model/data-request.js";
-import { PlainItem } from "../../../src/model/fast-path-item.js";
+import { FastPathItem } from "../../../src/model/fast-path-item.js";
 import {
   type ClientId,
   epoch,
@@ -97,7 +97,7 @@ export class ShardedEngine {
   });
   readonly #timeLoggedAt = new Float64Array(shardCount);
   #configVersion = 0;
-  readonly #set = new PlainItem();
+  readonly #set = new FastPathItem();
   /** Simulates the frame in which a set arrives. */
   readonly #frame = new Uint8Array(4096);
   readonly #view = viewOf(this.#frame);

@@ -6,7 +6,7 @@ import { PlainReader } from "../../../src/core/replication/plain-record.js";
 import { bytesOfRecord } from "../../../src/core/replication/stream-record.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import type { FillRequest, SetRequest } from "../../../src/model/data-request.js";
-import { noClient, PlainItem } from "../../../src/model/fast-path-item.js";
+import { FastPathItem, noClient } from "../../../src/model/fast-path-item.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../../src/model/ids.js";
 import type {
   EvaluationContext,
@@ -28,7 +28,7 @@ export function decideOnFastPath(
   request: MutationRequest,
   { now, last }: EvaluationContext,
 ): DataRecord[] | undefined {
-  const item = new PlainItem();
+  const item = new FastPathItem();
   const namespace = store.resolve(request.namespace)?.id;
   if (namespace === undefined || !fillPlainSet(item, request)) return undefined;
   const evictions = store.evaluatePlain(Object.assign(item, { namespace, time: now, stamp: last }));
@@ -43,13 +43,13 @@ export function readOnFastPath(
   { namespace, key, time }: { namespace: NamespaceId; key: Uint8Array; time: ShardTime },
   out: ReadResult,
 ): boolean {
-  const item = Object.assign(new PlainItem(), { namespace, time });
+  const item = Object.assign(new FastPathItem(), { namespace, time });
   item.setKeyRange(viewOf(key), 0, key.length);
   return store.readPlain(item, out) ? out.isHit : store.read(namespace, key, time, out);
 }
 
 /** Fills the item from a set or fill. Returns false for other requests or uncommon fields. */
-function fillPlainSet(item: PlainItem, request: MutationRequest): boolean {
+function fillPlainSet(item: FastPathItem, request: MutationRequest): boolean {
   if (request.kind !== "set" && request.kind !== "fill") return false;
   const { key, tags, graceMs, identity } = request;
   const value = plainValueOf(request);

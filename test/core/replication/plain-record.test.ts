@@ -10,7 +10,7 @@ import {
   writePlain,
 } from "../../../src/core/replication/plain-record.js";
 import { bytesOfRecord, decodeStreamRecord } from "../../../src/core/replication/stream-record.js";
-import { PlainItem } from "../../../src/model/fast-path-item.js";
+import { FastPathItem } from "../../../src/model/fast-path-item.js";
 
 const number = fc.oneof(
   fc.nat(300),
@@ -36,7 +36,7 @@ const anyItem = fc
     replyCode: number,
   })
   .map(({ key, value, ...fields }) => {
-    const item = Object.assign(new PlainItem(), fields);
+    const item = Object.assign(new FastPathItem(), fields);
     const frame = concatBytes([value, key, utf8(fields.clientId)]);
     item.setKeyRange(viewOf(frame), value.length, value.length + key.length);
     item.clientAt = item.keyEnd;
@@ -45,13 +45,13 @@ const anyItem = fc
     return item;
   });
 
-function encodeFast(item: PlainItem): Uint8Array {
+function encodeFast(item: FastPathItem): Uint8Array {
   const buffer = new Uint8Array(plainSizeMax(item)).fill(0xee);
   return buffer.subarray(0, writePlain(viewOf(buffer), 0, item));
 }
 
 const read = (bytes: Uint8Array) => new PlainReader(bytes, viewOf(bytes)).read(0);
-const encodeGeneric = ({ sequence, time, record }: PlainItem) =>
+const encodeGeneric = ({ sequence, time, record }: FastPathItem) =>
   bytesOfRecord({ sequence, time, record });
 
 it("includes the client id, so that a backup recognizes a retry", () => {
@@ -65,7 +65,7 @@ it("encodes like the general codec and round-trips", () => {
     fc.property(anyItem, (item) => {
       const bytes = encodeFast(item);
       expect(bytes).toEqual(encodeGeneric(item));
-      const reread = read(bytes) as PlainItem;
+      const reread = read(bytes) as FastPathItem;
       expect([encodeGeneric(reread), encodeFast(reread)]).toEqual([bytes, bytes]);
     }),
     { numRuns: 200 },

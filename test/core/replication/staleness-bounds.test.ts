@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
 import { AgeResponses, unservedPosition } from "../../../src/core/replication/age-responses.js";
-import { AgeProofs, ageOf } from "../../../src/core/replication/staleness-bounds.js";
+import { ageOf, StalenessBounds } from "../../../src/core/replication/staleness-bounds.js";
 import {
   epoch,
   incarnation,
@@ -27,7 +27,7 @@ function positionOf(shard: number, last: number, epochNumber = 7) {
 /** Two connected nodes, and their replicas' last sequence. */
 function pair(process = 5) {
   const responder = new AgeResponses(incarnation(process));
-  const proofs = new AgeProofs();
+  const proofs = new StalenessBounds();
   let now = 0;
   let applied = 0;
   const requestTime = () => ({ now: instant(now), wall: now });
@@ -97,7 +97,7 @@ it("proves nothing new about a shard that the node no longer serves", () => {
 });
 
 it("ignores reordered responses and those of a previous incarnation", () => {
-  const proofs = new AgeProofs();
+  const proofs = new StalenessBounds();
   const timeAt = (ms: number) => ({ now: instant(ms), wall: ms });
   const response = (from: number, number: number, last: number) => ({
     from: incarnation(from),

@@ -1,11 +1,11 @@
 // Writes that wait for eviction.
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
-import { RoomWaits } from "../../../src/driver/shard/eviction-waiters.js";
+import { EvictionWaiters } from "../../../src/driver/shard/eviction-waiters.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 
 it("retries a few hundred writes per batch, in order", () => {
-  const waits = new RoomWaits();
+  const waits = new EvictionWaiters();
   const tried: number[] = [];
   const error = new CacheError("OVERLOADED", "room is being made");
   const wait = (name: number): void => {

@@ -61,7 +61,7 @@ describe("a cumulative acknowledgement", () => {
     expect(acksOf(receiver, ack)).toEqual([]);
   });
 
-  it("finds no ledger once its node was removed", () => {
+  it("finds no unacked once its node was removed", () => {
     const { frames, sent, acksOf } = createEndpoint(sender);
     const other = process("n3", 1);
     for (const to of [receiver, other]) frames.add(to, heartbeat(0, 5));

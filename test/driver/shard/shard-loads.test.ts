@@ -7,7 +7,7 @@ import { instant } from "../../../src/base/time.js";
 import { Origins } from "../../../src/core/control/origin/origins.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/data-request.js";
-import { PlainItem } from "../../../src/model/fast-path-item.js";
+import { FastPathItem } from "../../../src/model/fast-path-item.js";
 import { epoch, namespaceId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
@@ -89,7 +89,7 @@ it("grants one lease and serves all waiters from its fill, sharing one buffer", 
 it("serves a fresh hit immediately and counts each read once", () => {
   const { driver, send, responses, outcomes } = singlePrimary();
   const seen: string[] = [];
-  const [item, out] = [new PlainItem(), new ReadResult()];
+  const [item, out] = [new FastPathItem(), new ReadResult()];
   item.namespace = namespaceId(2);
   item.setKeyRange(viewOf(utf8("k")), 0, 1);
   const at = (now: number) => {

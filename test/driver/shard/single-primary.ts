@@ -19,7 +19,7 @@ import {
   ShardJournal,
 } from "../../../src/driver/journal/shard-journal.js";
 import { CdcTargets } from "../../../src/driver/shard/cdc-targets.js";
-import { RoomWaits } from "../../../src/driver/shard/eviction-waiters.js";
+import { EvictionWaiters } from "../../../src/driver/shard/eviction-waiters.js";
 import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
 import { LoadWaiters } from "../../../src/driver/shard/load-waiters.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
@@ -120,7 +120,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     trims: { left: 2000 },
     throttles: new WriteThrottles(),
     retained: new RetainedResults(),
-    roomWaits: new RoomWaits(),
+    evictionWaiters: new EvictionWaiters(),
     errors: rethrow,
     holds: new KeyHolds({ clock: systemClock, timers: nodeTimers }),
     longSteps: new LongSteps({
@@ -142,7 +142,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     loadWaiters: new LoadWaiters(),
     hotKeys: new HotKeys(() => 0),
     origins: new Origins(new Random(1)),
-    loadEnds: { report: () => undefined },
+    permitRelease: { report: () => undefined },
     locks: { admit: (request) => request },
     submit: () => undefined,
     state: () => initialControlState,

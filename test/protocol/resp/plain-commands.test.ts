@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
-import { PlainItem } from "../../../src/model/fast-path-item.js";
+import { FastPathItem } from "../../../src/model/fast-path-item.js";
 import { PlainCommands } from "../../../src/protocol/resp/plain-commands.js";
 import { RequestParser } from "../../../src/protocol/resp/request-parser.js";
 
@@ -11,7 +11,7 @@ const command = (...args: string[]) =>
   utf8(`*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join("")}`);
 
 function decodeFast(bytes: Uint8Array, limit = bytes.length) {
-  const [commands, item] = [new PlainCommands(), new PlainItem()];
+  const [commands, item] = [new PlainCommands(), new FastPathItem()];
   if (!commands.find(viewOf(bytes), 0, limit, item)) return undefined;
   const { isSet, end } = commands;
   return { end, isSet, key: item.key, ...(isSet ? { value: item.value, ttl: item.ttl } : {}) };

@@ -9,7 +9,7 @@ import type { Slot } from "../../../model/ids.js";
 import { keysOf } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";
 import type { Client } from "../client.js";
-import { commandsOf, type DataClient, type StepResponse } from "../command-dispatch.js";
+import { commandsOf, type DispatchClient, type StepResponse } from "../command-dispatch.js";
 import type { MaybeAsync } from "../maybe-async.js";
 import type { SlotCommand } from "../slot-queues.js";
 
@@ -145,7 +145,7 @@ function start(bucket: Bucket): void {
 }
 
 /** Represents all members, and records the write for WAIT and read-your-writes. */
-function clientOf({ client }: GroupWriter, members: readonly GroupWriter[]): DataClient {
+function clientOf({ client }: GroupWriter, members: readonly GroupWriter[]): DispatchClient {
   const { namespace, version } = client;
   const recordWrite: Client["recordWrite"] = (name, slot, shard, sequence, map) => {
     for (const member of members) member.client.recordWrite(name, slot, shard, sequence, map);

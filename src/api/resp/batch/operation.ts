@@ -3,7 +3,7 @@
 // Hot path: `npm run bench -- mix`.
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
-import type { PlainItem } from "../../../model/fast-path-item.js";
+import type { FastPathItem } from "../../../model/fast-path-item.js";
 import { Lookahead } from "../../../protocol/resp/lookahead.js";
 import { PlainCommands } from "../../../protocol/resp/plain-commands.js";
 import { keysOf, syntaxProblem } from "../../../redis/commands/command.js";
@@ -90,7 +90,7 @@ export class Operation {
    * Returns false if no complete operation starts there.
    * @param item undefined if keys cannot be used in place
    */
-  decode(view: DataView, at: number, limit: number, item: PlainItem | undefined): boolean {
+  decode(view: DataView, at: number, limit: number, item: FastPathItem | undefined): boolean {
     const plain = this.#plain;
     if (item === undefined || !plain.find(view, at, limit, item)) {
       return at < limit && this.#decodeArgs(view, at, limit);

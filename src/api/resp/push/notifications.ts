@@ -5,7 +5,7 @@ import { concatBytes } from "../../../base/bytes.js";
 import type { RemovalCause, RemovalListener } from "../../../model/shard-store.js";
 import { isEventEnabled, type KeyEvent } from "../../../redis/key-events.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
-import type { OneSlots } from "../../../service/single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "../../../service/single-slot-namespaces.js";
 import type { Databases } from "../databases.js";
 import type { PubSubMessage } from "../peers.js";
 import type { ExpiryReports } from "./expiry-reports.js";
@@ -13,7 +13,7 @@ import type { PubSub } from "./pubsub.js";
 
 export type NotificationsOptions = {
   readonly databases: Pick<Databases, "configOf" | "numberOf">;
-  readonly slots: Pick<OneSlots, "clientKey">;
+  readonly slots: Pick<SingleSlotNamespaces, "clientKey">;
   readonly pubsub: Pick<PubSub, "remote" | "send">;
   readonly expiries: ExpiryReports;
 };

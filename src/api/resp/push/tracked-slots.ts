@@ -5,16 +5,16 @@ import type { Slot } from "../../../model/ids.js";
 import type { SlotRange } from "../../../model/shard-map.js";
 import { slotCount } from "../../../model/slot.js";
 import { bytesOf } from "../../../redis/types/args.js";
-import type { OneSlots } from "../../../service/single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "../../../service/single-slot-namespaces.js";
 
 export class TrackedSlots {
-  readonly #slots: OneSlots;
+  readonly #slots: SingleSlotNamespaces;
   readonly #byName = new Map<string, Slot>();
   readonly #counts = new Uint32Array(slotCount);
   /** Each namespace's single slot, if it had one when its keys were added. */
   readonly #homes = new Map<string, Slot | undefined>();
 
-  constructor(slots: OneSlots) {
+  constructor(slots: SingleSlotNamespaces) {
     this.#slots = slots;
   }
 

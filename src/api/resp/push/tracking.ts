@@ -7,7 +7,7 @@ import type { Sequence, Slot } from "../../../model/ids.js";
 import type { Reply } from "../../../protocol/resp/reply.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { TrackedKey } from "../../../redis/types/items.js";
-import type { OneSlots } from "../../../service/single-slot-namespaces.js";
+import type { SingleSlotNamespaces } from "../../../service/single-slot-namespaces.js";
 import type { ExpiredKey } from "./expiry-reports.js";
 import type { OwnChanges, ShardRecord } from "./own-changes.js";
 import type { RemoteSubscribers } from "./remote-subscribers.js";
@@ -65,7 +65,7 @@ const bucketMs = 100;
 export class Tracking {
   /** The size limit of the tracking table. Beyond that, the oldest are dropped and invalidated. */
   #keysMax = keysMax;
-  readonly #slots: OneSlots;
+  readonly #slots: SingleSlotNamespaces;
   readonly #feed: TrackingFeed;
   readonly #trackers = new Set<Tracker>();
   /** The clients that track prefixes, including those that are starting. */
@@ -84,7 +84,7 @@ export class Tracking {
   readonly #pendingFlushes = new Set<Tracker>();
 
   constructor(
-    slots: OneSlots,
+    slots: SingleSlotNamespaces,
     feed: (consumer: TrackingConsumer) => TrackingFeed,
     remote: RemoteSubscribers,
   ) {

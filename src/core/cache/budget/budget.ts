@@ -136,7 +136,7 @@ function excessEvictionsIn(
 ): readonly Eviction[] {
   const { budget } = namespace;
   // While items are pending after a split or merge, the hottest ones arrive first.
-  if (!budget.isShared && state.waitingItems !== undefined) return noEvictions;
+  if (!budget.isShared && state.migration !== undefined) return noEvictions;
   const { bytes, items } = budget.surplus(namespace.config.maxItems > 0);
   const shortfall = { bytes, items };
   // The last item may exceed the node's share, and a waiting write may be about to replace it.

@@ -145,7 +145,7 @@ export class Victims {
     const writer = this.#writer;
     const { state, namespace } = writer;
     const { order, evicts } = namespace;
-    if (evicts) state.waitingItems?.moveColdest(state, namespace.id, this.#shortfall);
+    if (evicts) state.migration?.moveColdest(state, namespace.id, this.#shortfall);
     let visited = 0;
     this.#beginVisit();
     order.visitOwn((item) => {
@@ -220,11 +220,11 @@ export class Victims {
     const { state, namespace } = this.#writer;
     const { held } = namespace.budget;
     const { unmergedOwners } = node;
-    if (unmergedOwners.size === 0 && state.waitingItems === undefined) return false;
+    if (unmergedOwners.size === 0 && state.migration === undefined) return false;
     const need = this.#estimateEviction(held);
     // A new shard may have no item yet.
     if (!unmergedOwners.has(namespace.owner))
-      state.waitingItems?.moveColdest(state, namespace.id, need);
+      state.migration?.moveColdest(state, namespace.id, need);
     let hasMoved = false;
     const equalShare = 1 / unmergedOwners.size;
     for (const owner of unmergedOwners) {
@@ -264,7 +264,7 @@ export class Victims {
     const { state, namespace } = holder;
     const { order } = namespace;
     if (owed.bytes <= 0 && owed.items <= 0) return false;
-    state.waitingItems?.moveColdest(state, namespace.id, owed);
+    state.migration?.moveColdest(state, namespace.id, owed);
     const coldest: Handle[] = [];
     this.#beginVisit();
     order.visitOwn((item) => {

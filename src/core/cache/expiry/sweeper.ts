@@ -123,9 +123,9 @@ export class Sweeper {
 
   /** Frees pages whose owning items were removed. */
   #sweepPages(max: number): number {
-    const { pages, waitingItems, freePage } = this.#state;
+    const { pages, migration, freePage } = this.#state;
     // Their owning items may still be awaiting migration.
-    return waitingItems === undefined ? pages.free(this.#acked, max, freePage) : 0;
+    return migration === undefined ? pages.free(this.#acked, max, freePage) : 0;
   }
 
   #sweepExpired(max: number): number {

@@ -22,7 +22,7 @@ import {
   viewOf,
 } from "../../../base/byte-ranges.js";
 import { hashRange } from "../../../base/hash.js";
-import type { PlainItem } from "../../../model/fast-path-item.js";
+import type { FastPathItem } from "../../../model/fast-path-item.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 import type { ReadResult } from "../../../model/shard-store.js";
 import { type Handle, none } from "../eviction/item-access.js";
@@ -185,7 +185,7 @@ export class ItemLayout implements SharedItems {
    * Like {@link create}, for an item that was looked up and whose extras are already encoded.
    * Also returns {@link none} if the item needs a head.
    */
-  createPlain(owner: number, plain: PlainItem, extras: DataView, extrasLength: number): Handle {
+  createPlain(owner: number, plain: FastPathItem, extras: DataView, extrasLength: number): Handle {
     const { view, keyAt, valueAt, sequence } = plain;
     const keyLength = plain.keyEnd - keyAt;
     const valueLength = plain.valueEnd - valueAt;
@@ -329,7 +329,7 @@ export class ItemLayout implements SharedItems {
   }
 
   /** Like {@link matches}, for a key in a frame. */
-  matchesPlain(item: Handle, owner: number, plain: PlainItem): boolean {
+  matchesPlain(item: Handle, owner: number, plain: FastPathItem): boolean {
     const at = (item & slotMask) << 1;
     const word = this.#words[item >>> regionShift]![at + 4]!;
     if (word >>> ownerShift !== owner) return false;
@@ -355,7 +355,7 @@ export class ItemLayout implements SharedItems {
   }
 
   /** Like {@link overwrite}, for a record that satisfies {@link isSameSize}. */
-  overwriteSame(item: Handle, plain: PlainItem): void {
+  overwriteSame(item: Handle, plain: FastPathItem): void {
     const at = (item & slotMask) << 1;
     const words = this.#words[item >>> regionShift]!;
     const { view, valueAt, sequence } = plain;

@@ -14,7 +14,7 @@ import type { NewItem } from "../node-memory.js";
 import type { ShardState } from "../shard-state.js";
 import { checkItem, checkShard, type Refusal } from "./admission.js";
 import { refuse } from "./request-check.js";
-import type { Decision } from "./write-context.js";
+import type { WriteContext } from "./write-context.js";
 
 /** An item that a write stores, and the item that it replaces, or `none`. */
 export type ItemWrite = NewItem & {
@@ -39,7 +39,7 @@ const oomEvictionFactor = 4;
  * @param deleted the items that it removes; `none` for a key without one
  */
 export function planEvictions(
-  decision: Decision,
+  decision: WriteContext,
   items: readonly ItemWrite[],
   pages: readonly NewItem[] = [],
   deleted: readonly Handle[] = noItems,
@@ -115,7 +115,7 @@ function isOverwrite(state: ShardState, write: ItemWrite, version: Sequence): bo
 }
 
 /** The refusal of a write whose bytes cannot be allocated although they fit all limits. */
-function outOfMemory({ state, namespace }: Decision, written: number): Refusal {
+function outOfMemory({ state, namespace }: WriteContext, written: number): Refusal {
   const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
   // With grants, pooled namespaces are evicted. Many writes may wait, and each needs memory.
   const localAccount = namespace.host.accounts.at(-1);
@@ -126,7 +126,11 @@ function outOfMemory({ state, namespace }: Decision, written: number): Refusal {
   return deferWrite(state, namespace, zeroAmount, text);
 }
 
-function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: Amount): Refusal {
+function refusalFor(
+  shortage: Shortage,
+  { state, namespace }: WriteContext,
+  growth: Amount,
+): Refusal {
   const { settings, config } = namespace;
   if (shortage === "later")
     return deferWrite(state, namespace, growth, "the write needs many evictions");

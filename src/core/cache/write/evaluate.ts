@@ -21,7 +21,7 @@ import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.j
 import { decideIncrement, decideSet, decideTouch, rejectLateSet } from "./set.js";
 import { decideStep } from "./step.js";
 import { decideWriteBehind } from "./write-behind.js";
-import { Decision, dirtyMessage, type WriterOptions } from "./write-context.js";
+import { dirtyMessage, WriteContext, type WriterOptions } from "./write-context.js";
 
 /** See {@link ShardStore.evaluate}. */
 export function evaluate(
@@ -42,7 +42,7 @@ export function evaluate(
       `namespace ${JSON.stringify(request.namespace)} does not exist`,
     );
   }
-  const decision = new Decision(state, namespace, writer, context);
+  const decision = new WriteContext(state, namespace, writer, context);
   const evaluation = decide(decision, request, program);
   if (evaluation.kind !== "apply") return evaluation;
   const { elsewhere } = decision;
@@ -53,7 +53,7 @@ export function evaluate(
 }
 
 function decide(
-  decision: Decision,
+  decision: WriteContext,
   request: MutationRequest,
   program: StepProgram | undefined,
 ): Evaluation {

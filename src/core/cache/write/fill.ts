@@ -10,7 +10,7 @@ import { loadedJitterPct } from "../../../model/loaded-ttl.js";
 import type { StoredConfig } from "../../../model/namespace-config.js";
 import type { Evaluation } from "../../../model/shard-store.js";
 import { decideSet, outdatedBy } from "./set.js";
-import { type Decision, storedOutcome, type Target } from "./write-context.js";
+import { storedOutcome, type Target, type WriteContext } from "./write-context.js";
 
 const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_MET" };
 
@@ -19,7 +19,11 @@ const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_M
  * case, the lease ends, so that no caller waits for its expiry. Late fills need no deduplication,
  * since a lease is never reinstated.
  */
-export function decideFill(decision: Decision, target: Target, request: FillRequest): Evaluation {
+export function decideFill(
+  decision: WriteContext,
+  target: Target,
+  request: FillRequest,
+): Evaluation {
   const filled = redeemLease(decision, target, request);
   // ⚑ write-through-outdates-stamps
   if (!request.isWrite || filled.kind !== "apply") return filled;
@@ -29,7 +33,7 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
   return { ...filled, records: [outdate, ...filled.records], insync: true };
 }
 
-function redeemLease(decision: Decision, target: Target, request: FillRequest): Evaluation {
+function redeemLease(decision: WriteContext, target: Target, request: FillRequest): Evaluation {
   const { state, namespace } = decision;
   const { hash } = target;
   const lease = state.leases.at(hash);

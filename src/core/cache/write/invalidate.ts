@@ -10,11 +10,11 @@ import { none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import { isIrreplaceable, isWritten, mayHaveIrreplaceableItems } from "../reloadable-items.js";
 import { checkTags, refuse } from "./request-check.js";
-import { type Decision, dirtyMessage, storedOutcome, type Target } from "./write-context.js";
+import { dirtyMessage, storedOutcome, type Target, type WriteContext } from "./write-context.js";
 
 /** Logs a record even for an absent key: fills whose load began earlier must be refused. */
 export function decideDelete(
-  decision: Decision,
+  decision: WriteContext,
   target: Target,
   request: DeleteRequest,
 ): Evaluation {
@@ -80,7 +80,7 @@ function reloadableDeleteOf(
 
 /** The first result of such a delete, while the shard remembers it. */
 export function replayReloadableDelete(
-  { state, namespace }: Decision,
+  { state, namespace }: WriteContext,
   { identity, key, claim, linksOnly }: DeleteRequest,
 ): Evaluation | undefined {
   if (identity === undefined || claim !== undefined || linksOnly) return undefined;
@@ -112,7 +112,7 @@ function deleteWithOutcome({ id }: Namespace, key: Uint8Array, dedupe: Dedupe): 
 }
 
 export function decideInvalidation(
-  decision: Decision,
+  decision: WriteContext,
   request: InvalidateShardRequest,
 ): Evaluation {
   const malformed = checkTags(request.tags);
@@ -142,7 +142,7 @@ export function decideInvalidation(
 }
 
 function recordsOf(
-  decision: Decision,
+  decision: WriteContext,
   { soft, local }: InvalidateShardRequest,
   tags: readonly string[],
 ): DataRecord[] {
@@ -154,7 +154,7 @@ function recordsOf(
 }
 
 /** Invalidates these tags of the namespace, or all of it if there are none. */
-function hardRecords({ namespace: { id } }: Decision, tags: readonly string[]): DataRecord[] {
+function hardRecords({ namespace: { id } }: WriteContext, tags: readonly string[]): DataRecord[] {
   if (tags.length === 0) return [{ kind: "invalidate-namespace", namespace: id }];
   return tags.map((tag) => ({ kind: "invalidate-tag", namespace: id, tag }));
 }
@@ -164,7 +164,7 @@ function hardRecords({ namespace: { id } }: Decision, tags: readonly string[]): 
  * discarded mark outdates every older tagged item, so beside unevictable items, a tag that does not
  * fit is invalidated hard.
  */
-function softRecords({ namespace }: Decision, tags: readonly string[]): DataRecord[] {
+function softRecords({ namespace }: WriteContext, tags: readonly string[]): DataRecord[] {
   const { id, evicts, isVolatile, persistentBytes, waiting } = namespace;
   const mayPin = !evicts || (isVolatile && (persistentBytes > 0 || waiting !== undefined));
   // ⚑ soft-tags-spare-other-items

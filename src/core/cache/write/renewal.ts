@@ -6,13 +6,13 @@ import type { NamespaceId, Sequence, ShardTime } from "../../../model/ids.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
-import type { Decision } from "./write-context.js";
+import type { WriteContext } from "./write-context.js";
 
 /**
  * The expiry that a live item gets if `requested` is requested. The limit never shortens its TTL.
  */
 export function renewedExpiry(
-  { state, namespace, now }: Decision,
+  { state, namespace, now }: WriteContext,
   item: Handle,
   requested: ShardTime,
 ): ShardTime {
@@ -30,12 +30,12 @@ export function renewedExpiry(
  * The stamp of a rewritten live item. One that survived a link's gap or an outage for lack of a TTL
  * needs a newer stamp, or it would be invalid once it has one.
  */
-export function renewedStamp({ state, namespace }: Decision, item: Handle): Sequence {
+export function renewedStamp({ state, namespace }: WriteContext, item: Handle): Sequence {
   return Math.max(state.items.stamp(item), lastExpiringMark(namespace)) as Sequence;
 }
 
 /** Whether the item survived for lack of a TTL, so that setting one requires a rewrite. */
-export function wasSpared({ state, namespace }: Decision, item: Handle): boolean {
+export function wasSpared({ state, namespace }: WriteContext, item: Handle): boolean {
   // ⚑ spared-survives-expire
   return state.items.stamp(item) < lastExpiringMark(namespace);
 }

@@ -13,7 +13,7 @@ import { type Extras, noExtras } from "../item/item-extras.js";
 import { unflushedRow } from "../item-reads.js";
 import { renewedStamp } from "./renewal.js";
 import type { DraftPages } from "./step-pages.js";
-import type { Decision, Target } from "./write-context.js";
+import type { Target, WriteContext } from "./write-context.js";
 
 const partialRowMessage =
   "the row is only partly cached until its flush; retry, or GET it outside a transaction or script";
@@ -38,7 +38,7 @@ export class Draft implements StepItem {
   countedIn = 0;
   /** Whether a lookup has counted as a use for eviction. */
   isUsed = false;
-  readonly #decision: Decision;
+  readonly #decision: WriteContext;
   /** How far the step's clock is behind the shard's. */
   readonly #behindMs: number;
   readonly #isRead: boolean;
@@ -49,7 +49,7 @@ export class Draft implements StepItem {
    */
   #newTags: readonly string[] | undefined = undefined;
 
-  constructor(decision: Decision, key: Uint8Array, behindMs: number, isRead: boolean) {
+  constructor(decision: WriteContext, key: Uint8Array, behindMs: number, isRead: boolean) {
     this.key = key;
     this.target = decision.target(key);
     const { live } = this.target;

@@ -31,7 +31,7 @@ import { Draft } from "./step-draft.js";
 import { withOwnChanges } from "./step-keys.js";
 import { DraftPages, storedPages, tooManyPages } from "./step-pages.js";
 import { isSooner } from "./ttl.js";
-import { type Decision, dirtyMessage, type Target } from "./write-context.js";
+import { dirtyMessage, type Target, type WriteContext } from "./write-context.js";
 
 /** Up to this many drafts, comparing keys is faster than a Map. */
 const unindexedMax = 24;
@@ -60,7 +60,7 @@ export class StepView implements StepItems {
    * its keys, and does not return to a key that it has written, so drafts need no index.
    */
   readonly isReplay: boolean;
-  readonly #decision: Decision;
+  readonly #decision: WriteContext;
   readonly #request: StepRequest;
   readonly #slot: Slot;
   /**
@@ -80,7 +80,7 @@ export class StepView implements StepItems {
   #isCounting = true;
   #areUses = true;
 
-  constructor(decision: Decision, request: StepRequest) {
+  constructor(decision: WriteContext, request: StepRequest) {
     const { namespace, now, last } = decision;
     this.#decision = decision;
     this.#request = request;

@@ -12,10 +12,10 @@ import { reusePageBuffers } from "../page-edits.js";
 import { planEvictions } from "./capacity-check.js";
 import { refuse } from "./request-check.js";
 import { StepView } from "./step-view.js";
-import { type Decision, storedOutcome } from "./write-context.js";
+import { storedOutcome, type WriteContext } from "./write-context.js";
 
 export function decideStep(
-  decision: Decision,
+  decision: WriteContext,
   request: StepRequest,
   program: StepProgram | undefined,
 ): Evaluation {
@@ -36,7 +36,7 @@ export function decideStep(
 
 /** Turns the drafts of a finished step into its record. @throws {CacheError} if it is too large */
 function commit(
-  decision: Decision,
+  decision: WriteContext,
   { call }: StepRequest,
   view: StepView,
   result: Uint8Array,
@@ -96,7 +96,7 @@ function commit(
 }
 
 /** In an unevictable namespace, the reply of a pop may be the only copy of a job. */
-function resultBytesMax({ namespace }: Decision): number {
+function resultBytesMax({ namespace }: WriteContext): number {
   // ⚑ large-job-is-logged
   return namespace.mayRefuse ? limits.unevictableResultBytesMax : limits.stepResultBytesMax;
 }

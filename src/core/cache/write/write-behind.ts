@@ -34,7 +34,7 @@ import {
 } from "./request-check.js";
 import { combineChange } from "./row-changes.js";
 import { incrementedValue } from "./set.js";
-import { type Decision, dirtyMessage, storedOutcome, type Target } from "./write-context.js";
+import { dirtyMessage, storedOutcome, type Target, type WriteContext } from "./write-context.js";
 
 /** The fraction of a shard's share that dirty items may fill. Everything else is evictable. */
 const dirtyFraction = 1 / 2;
@@ -49,7 +49,7 @@ const needsOriginRead: Evaluation = {
 };
 
 export function decideWriteBehind(
-  decision: Decision,
+  decision: WriteContext,
   target: Target,
   { key, ttl, change, mapping }: WriteBehindRequest,
 ): Evaluation {
@@ -93,7 +93,7 @@ export function decideWriteBehind(
 
 type Plan = readonly DataRecord[] | Extract<Evaluation, { kind: "refuse" }>;
 
-function planRecords(decision: Decision, { present }: Target, record: DirtyRecord): Plan {
+function planRecords(decision: WriteContext, { present }: Target, record: DirtyRecord): Plan {
   const { key, value, pending } = record;
   if (value.length + pendingBytes(pending) > limits.valueBytesMax) {
     return refuse("ITEM_TOO_LARGE", `the row exceeds ${limits.valueBytesMax} bytes`);
@@ -106,7 +106,7 @@ function planRecords(decision: Decision, { present }: Target, record: DirtyRecor
 
 /** Plans a write together with the key's unflushed changes and, if they fit, its other columns. */
 function planCombined(
-  decision: Decision,
+  decision: WriteContext,
   target: Target,
   record: DirtyRecord,
   mapping: WriteBehindRequest["mapping"],
@@ -156,7 +156,7 @@ function checkChange(change: WriteBehindRequest["change"]): RequestRefusal | und
  * Whether the cache holds the origin's current or pending value. A clean item from before the fence
  * may predate a change that the shard sent before it lost data.
  */
-function hasBaseValue({ state, namespace, now }: Decision, { present, live }: Target): boolean {
+function hasBaseValue({ state, namespace, now }: WriteContext, { present, live }: Target): boolean {
   if (present === none) return false;
   if (state.isDirty(namespace, present)) return true;
   // ⚑ base-is-no-client-copy
@@ -168,7 +168,7 @@ function hasBaseValue({ state, namespace, now }: Decision, { present, live }: Ta
 
 /** The rejection of a write when too many changes are waiting for the origin. */
 function backlogRefusal(
-  { state, namespace }: Decision,
+  { state, namespace }: WriteContext,
   record: DirtyRecord,
 ): RequestRefusal | undefined {
   const backlog = state.dirty.sizeOf(namespace.id);

@@ -40,7 +40,7 @@ export const storedOutcome: MutationOutcome = {
 export const dirtyMessage =
   "the item has a write-behind change that is not yet flushed to the origin";
 
-export class Decision {
+export class WriteContext {
   readonly state: ShardState;
   readonly namespace: Namespace;
   readonly now: ShardTime;

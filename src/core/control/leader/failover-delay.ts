@@ -30,7 +30,7 @@ export function withTail(shard: Shard, all: readonly CandidatePosition[]): Candi
 }
 
 /** Manages these waits for one leader term. */
-export class AwaitedTails {
+export class FailoverDelay {
   #waits = new Map<ShardId, Wait>();
 
   get deadlines(): [ShardId, Instant][] {

@@ -19,7 +19,7 @@ import type { FailoverItem } from "../commands/command.js";
 import type { LeaseGrantor } from "../lease/grantor.js";
 import type { PositionQuery, PositionResponse } from "../lease/message.js";
 import { chooseSuccessor, primaryCounts } from "./candidates.js";
-import { AwaitedTails, withTail } from "./failover-delay.js";
+import { FailoverDelay, withTail } from "./failover-delay.js";
 import { type PositionRequest, PositionRounds } from "./positions.js";
 import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
@@ -32,7 +32,7 @@ type Suspect = { readonly view: RosterEntry; readonly reason: string };
 
 /** Manages failovers for one leader term. */
 export class Failovers {
-  readonly tails = new AwaitedTails();
+  readonly tails = new FailoverDelay();
   readonly #positions: PositionRounds;
   readonly #grantor: LeaseGrantor;
   /** For each suspect, the number of position queries without any response. */

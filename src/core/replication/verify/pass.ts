@@ -9,7 +9,7 @@ import type {
   ReplicaDifference,
   ShardVerification,
 } from "../../../model/verification.js";
-import type { Feeder } from "../log-sender.js";
+import type { LogSender } from "../log-sender.js";
 import type { CheckResult } from "../message.js";
 import type { ReplicaProgress } from "../progress.js";
 import type { ReplicaData } from "../replica-data.js";
@@ -31,18 +31,18 @@ export class Pass {
   readonly id: string;
   readonly #options: PassOptions;
   readonly #data: ReplicaData;
-  readonly #feeder: Feeder;
+  readonly #sender: LogSender;
   readonly #targets: readonly Target[];
   readonly #replicaChanges: number;
   #turn = 0;
 
-  constructor(data: ReplicaData, feeder: Feeder, options: PassOptions) {
+  constructor(data: ReplicaData, sender: LogSender, options: PassOptions) {
     this.id = options.id;
     this.#options = options;
     this.#data = data;
-    this.#feeder = feeder;
-    this.#replicaChanges = feeder.replicaChanges;
-    const replicas = feeder.verifiable.length > 0 ? feeder.verifiable : [undefined];
+    this.#sender = sender;
+    this.#replicaChanges = sender.replicaChanges;
+    const replicas = sender.verifiable.length > 0 ? sender.verifiable : [undefined];
     this.#targets = replicas.map((replica) => ({
       replica,
       comparison: new Comparison(options.seed),
@@ -55,7 +55,7 @@ export class Pass {
 
   /** Whether a replica has been added, removed or rebuilt since the pass began. */
   get isOutdated(): boolean {
-    return this.#feeder.replicaChanges !== this.#replicaChanges;
+    return this.#sender.replicaChanges !== this.#replicaChanges;
   }
 
   get hasFindings(): boolean {
@@ -74,7 +74,7 @@ export class Pass {
   }
 
   receive(from: Member, result: CheckResult, now: Instant): void {
-    const sender = this.#feeder.progressOf(from);
+    const sender = this.#sender.progressOf(from);
     const target = sender && this.#targets.find(({ replica }) => replica === sender);
     if (!this.isOutdated && target?.comparison.receive(result, now)) this.#options.onCompared();
   }
@@ -113,7 +113,7 @@ export class Pass {
     if (range === undefined) return false;
     const { seed, itemsPerRange: itemsMax } = this.#options;
     const { from } = range;
-    const isReady = replica === undefined || this.#feeder.prepareCheck(replica, now);
+    const isReady = replica === undefined || this.#sender.prepareCheck(replica, now);
     const digest = isReady
       ? this.#data.store.digestRange({ from, to: range.to, seed, itemsMax })
       : undefined;
@@ -127,7 +127,7 @@ export class Pass {
       comparison.recordSent(0, range, digest, now);
       comparison.receive({ id: 0, to, digests: undefined }, now);
     } else {
-      const id = this.#feeder.sendCheck(replica, { from, to, seed, checksum: checksumOf(items) });
+      const id = this.#sender.sendCheck(replica, { from, to, seed, checksum: checksumOf(items) });
       comparison.recordSent(id, range, digest, now);
     }
     return true;

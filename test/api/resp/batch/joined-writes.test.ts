@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, v
 import { TurnBudget } from "../../../../src/api/admission/turn-budget.js";
 import { CommandBatch } from "../../../../src/api/resp/batch/command-batch.js";
 import { JoinedWrites } from "../../../../src/api/resp/batch/joined-writes.js";
-import { Data } from "../../../../src/api/resp/command-dispatch.js";
+import { CommandDispatcher } from "../../../../src/api/resp/command-dispatch.js";
 import { Connection } from "../../../../src/api/resp/connection.js";
 import { Random } from "../../../../src/base/random.js";
 import { eventually } from "../../../eventually.js";
@@ -114,7 +114,7 @@ describe("pipelined writes to one slot", () => {
     const padding = Array.from({ length: 1200 }, (_, at) => `padding-${at}`);
     const keyOf = (at: number) => `{apart}${at >> 2}`;
     for (const [at, client] of clients.entries()) await client.hset(keyOf(at), ...padding);
-    const step = vi.spyOn(Data.prototype, "step");
+    const step = vi.spyOn(CommandDispatcher.prototype, "step");
     for (let round = 0; round < 10; round++) {
       await Promise.all(clients.map((client, at) => client.hincrby(keyOf(at), "n", 1)));
     }
@@ -142,7 +142,7 @@ describe("pipelined writes to one slot", () => {
 
   it("of a closed connection survive the rejection of another client's write", async () => {
     const added = holdGroups();
-    const step = vi.spyOn(Data.prototype, "step");
+    const step = vi.spyOn(CommandDispatcher.prototype, "step");
     // Only connections with the same protocol version share a step.
     const rejected = pipelined(node.client({ protocol: 2 }), [["SETBIT", "flags", 2 ** 31, 1]]);
     await eventually(() => expect(added).toHaveBeenCalled());

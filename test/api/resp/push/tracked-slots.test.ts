@@ -3,11 +3,11 @@ import { expect, it } from "vitest";
 import { TrackedSlots } from "../../../../src/api/resp/push/tracked-slots.js";
 import type { Slot } from "../../../../src/model/ids.js";
 import { slotOfText } from "../../../../src/model/slot.js";
-import { OneSlots } from "../../../../src/service/single-slot-namespaces.js";
+import { SingleSlotNamespaces } from "../../../../src/service/single-slot-namespaces.js";
 
 it("reports a database that is created with a single slot after a miss was cached", () => {
   let namespaces = new Map();
-  const slots = new OneSlots(() => namespaces);
+  const slots = new SingleSlotNamespaces(() => namespaces);
   const tracked = new TrackedSlots(slots);
   const has = (slot: Slot): boolean => tracked.hasAny({ lo: slot, hi: slot });
   const item = { namespace: "db", key: "k" };
