@@ -65,7 +65,7 @@ const longFiles = {
     "test/adapters/query/{query-cache,query-differential,query-writes}.test.ts",
     "test/adapters/query/query-processes.test.ts",
     // The same requests under many faults, limits and configurations.
-    "test/adapters/query/query-{clones,outage,pitfalls,standby}.test.ts",
+    "test/adapters/query/query-{clones,outage,pitfalls,replica}.test.ts",
     "test/api/http/rest-api.test.ts",
     "test/api/resp/{client-limits,expiry-and-events,push/routing}.test.ts",
     "test/cli/policy.test.ts",

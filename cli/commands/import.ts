@@ -240,7 +240,7 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
       const statuses = importer.statuses();
       for (const namespace of hasEnded ? [] : importer.namespaces) {
         const status = statuses.find((report) => report.namespace === namespace);
-        const text = status ? statusLines(status).join("\n  ") : `${namespace}: standby`;
+        const text = status ? statusLines(status).join("\n  ") : `${namespace}: passive`;
         const last = shown.get(namespace) ?? { text: "", at: 0 };
         const isNew = stripVolatile(last.text) !== stripVolatile(text);
         if (!isNew && (last.text === text || performance.now() - last.at < repeatMs)) continue;

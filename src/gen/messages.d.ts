@@ -7024,7 +7024,7 @@ export namespace cache {
             /** A region that an operator declared lost; empty = none. */
             lostRegion: string;
 
-            /** The standby region, which holds the other replica; empty = the one with the most memory. */
+            /** The region that holds the other replica; empty = the one with the most memory. */
             nextRegion: string;
 
             /**
@@ -7083,7 +7083,7 @@ export namespace cache {
                 /** A region that an operator declared lost; empty = none. */
                 lostRegion?: (string|null)|undefined;
 
-                /** The standby region, which holds the other replica; empty = the one with the most memory. */
+                /** The region that holds the other replica; empty = the one with the most memory. */
                 nextRegion?: (string|null)|undefined;
 
                 /**
@@ -18232,7 +18232,7 @@ export namespace cache {
             /** The namespace, or for purge a CDN or proxy, such as "fastly SERVICE". */
             name: string;
 
-            /** False while the worker is starting, or on standby for another. */
+            /** False while the worker is starting, or passive while another does its job. */
             active: boolean;
 
             /** Why the worker cannot do the job, or is late with it; empty = no problem. */
@@ -18279,7 +18279,7 @@ export namespace cache {
                 /** The namespace, or for purge a CDN or proxy, such as "fastly SERVICE". */
                 name?: (string|null)|undefined;
 
-                /** False while the worker is starting, or on standby for another. */
+                /** False while the worker is starting, or passive while another does its job. */
                 active?: (boolean|null)|undefined;
 
                 /** Why the worker cannot do the job, or is late with it; empty = no problem. */

@@ -60,7 +60,7 @@ export type QueryBoard = {
   /** Identifies the worker's {@link Watermark}. */
   readonly epoch: string;
   /**
-   * Whether the worker follows a standby, so that its heartbeat proves nothing about the primary.
+   * Whether the worker follows a replica, so that its heartbeat proves nothing about the primary.
    */
   readonly followsStandby?: boolean;
   /** The result of {@link serverIdQuery} on the primary that the worker follows. */
@@ -86,8 +86,8 @@ export type Heartbeat = {
 };
 
 /**
- * A WAL position after every commit whose invalidation has begun. A standby's result may be cached
- * only if the standby had replayed that far.
+ * A WAL position after every commit whose invalidation has begun. A replica's result may be cached
+ * only if the replica had replayed that far.
  */
 export type Watermark = { readonly epoch: string; readonly position: string };
 
@@ -100,7 +100,7 @@ export const walEndQuery = "SELECT pg_current_wal_insert_lsn()::text AS at";
 /**
  * Commits an empty message unless the WAL is flushed up to `$1`. PostgreSQL streams only what is
  * flushed, and a quiet server may not flush for many seconds. The worker must not wait for a
- * standby, whereas an application's setting is never weakened.
+ * replica, whereas an application's setting is never weakened.
  */
 export function flushWalQuery(by: "worker" | "application"): string {
   const isLocal = by === "worker" ? "true" : "current_setting('synchronous_commit') = 'off'";
@@ -114,7 +114,7 @@ export const databaseIdQuery = `SELECT system_identifier::text || '.' || (
   SELECT oid FROM pg_database WHERE datname = current_database()) FROM pg_control_system()`;
 
 /**
- * Tells a primary from its clones, which have the same database ID. NULL on a standby. A restart
+ * Tells a primary from its clones, which have the same database ID. NULL on a replica. A restart
  * changes it too.
  */
 export const serverIdQuery = `SELECT CASE WHEN NOT pg_is_in_recovery() THEN
@@ -138,13 +138,13 @@ export function heartbeatKey(database: string): string {
 }
 
 /**
- * Keys that applications renew while they cache queries on a table or a standby, or wait for the
+ * Keys that applications renew while they cache queries on a table or a replica, or wait for the
  * position. They only affect performance.
  */
 export function readersKey(database: string, table: string): string {
   return `readers of ${database} ${table}`;
 }
-export function standbyReadersKey(database: string): string {
+export function replicaReadersKey(database: string): string {
   return `standby readers of ${database}`;
 }
 export function writersKey(database: string): string {

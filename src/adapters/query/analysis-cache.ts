@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { QueryBoard } from "../../sdk/query-contract.js";
 import type { Batch, Rows, RunSql, SessionState } from "./database-session.js";
 import { busyReason } from "./explain-statement.js";
-import { hasReplayed, replayQuery, standbyLagReason } from "./query-load.js";
+import { hasReplayed, replayQuery, replicaLagReason } from "./query-load.js";
 import { type Analysis, analyze } from "./statement-analysis.js";
 import { TextMap } from "./text-map.js";
 import type { WorkerStatus } from "./worker-status.js";
@@ -28,7 +28,7 @@ export class AnalysisCache {
   readonly #runSql: RunSql;
   readonly #batch: Batch;
   readonly #worker: WorkerStatus;
-  /** A WAL position from which a standby is known to have this schema version. */
+  /** A WAL position from which a replica is known to have this schema version. */
   #schema: { readonly version: string; readonly at: bigint } | undefined;
   readonly #entries = new TextMap<Entry>(() => ({}));
   #tokens = burst;
@@ -84,7 +84,7 @@ export class AnalysisCache {
   ): Promise<Analysis | string> {
     try {
       if (await this.#isTransactionOpen()) return "a connection of the pool is in a transaction";
-      if (session.isReplica) return await this.#analyzeOnStandby(sql, board);
+      if (session.isReplica) return await this.#analyzeOnReplica(sql, board);
       return await analyze(sql, board, { runSql: this.#runSql, batch: this.#batch });
     } catch (error) {
       // Drizzle wraps the driver's error in one that quotes the whole query.
@@ -92,13 +92,13 @@ export class AnalysisCache {
     }
   }
 
-  /** Prevents an analysis of a standby's older schema from being cached as current. */
-  async #analyzeOnStandby(sql: string, board: QueryBoard): Promise<Analysis | string> {
+  /** Prevents an analysis of a replica's older schema from being cached as current. */
+  async #analyzeOnReplica(sql: string, board: QueryBoard): Promise<Analysis | string> {
     const { epoch } = board;
     const version = `${epoch} ${board.schemaVersion}`;
     const known = this.#schema?.version === version ? this.#schema.at : undefined;
     const at = known ?? (await this.#worker.watermark(epoch));
-    if (at === undefined) return standbyLagReason;
+    if (at === undefined) return replicaLagReason;
     this.#schema = { version, at };
     let replayed: Rows | undefined;
     const batch: Batch = async (statements) => {
@@ -107,7 +107,7 @@ export class AnalysisCache {
       return results.slice(1);
     };
     const analysis = await analyze(sql, board, { runSql: this.#runSql, batch });
-    return hasReplayed(replayed, at) ? analysis : standbyLagReason;
+    return hasReplayed(replayed, at) ? analysis : replicaLagReason;
   }
 
   /** Test harnesses may wrap a pool in one transaction, which the analysis must not end. */
@@ -130,5 +130,5 @@ export class AnalysisCache {
 function retryMsAfter(reason: string): number {
   // The jitter keeps processes from contending for the advisory lock again.
   if (reason === busyReason) return 50 + 100 * Math.random();
-  return reason === standbyLagReason ? 500 : 5000;
+  return reason === replicaLagReason ? 500 : 5000;
 }

@@ -8,7 +8,7 @@ import {
   pausedReason,
   type QueryBoard,
   readersKey,
-  standbyReadersKey,
+  replicaReadersKey,
 } from "../../sdk/query-contract.js";
 import type { ReloadableClient } from "../../sdk/reloadable-client.js";
 import { type CacheSource, ItemSource, type ReloadableSource } from "../item-source.js";
@@ -20,7 +20,7 @@ import { bareName, recordAccess, wasAccessed } from "./direct-access.js";
 import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { PlanCache } from "./plan-cache.js";
-import { type Load, type Loaded, loadQuery, standbyLagReason } from "./query-load.js";
+import { type Load, type Loaded, loadQuery, replicaLagReason } from "./query-load.js";
 import { writeWaitMsOf } from "./query-options.js";
 import { allTagsOf, type Plan, type PlanContext } from "./query-plan.js";
 import type {
@@ -245,11 +245,11 @@ export class QueryCache {
     }
     this.#items ??= await this.#source.reloadables().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
-    if (state.isReplica) this.#worker.renewHint(standbyReadersKey(state.database), read.startedAt);
+    if (state.isReplica) this.#worker.renewHint(replicaReadersKey(state.database), read.startedAt);
     const { schemaVersion } = this.#worker.board;
     const pending = this.#analysisOf(read.query, state, this.#worker.board);
     const analysis = pending instanceof Promise ? await pending : pending;
-    if (analysis === busyReason || analysis === standbyLagReason) return analysis;
+    if (analysis === busyReason || analysis === replicaLagReason) return analysis;
     if (typeof analysis === "string") return this.warn(analysis);
     if (pending instanceof Promise) await this.#worker.refresh(state.database);
     // The heartbeat is valid only for the latest `QueryBoard`.
@@ -303,7 +303,7 @@ export class QueryCache {
       const loaded = await own;
       loadMs = performance.now() - startedAt;
       if (loaded.tags === undefined) {
-        reason = standbyLagReason;
+        reason = replicaLagReason;
         throw new DeclinedLoad(reason);
       }
       tags = loaded.tags;

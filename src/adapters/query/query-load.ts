@@ -1,5 +1,5 @@
 // Runs a query after a cache miss, and decides whether and with which tags its result is cached. A
-// database standby may be behind, so there the order is essential: load lease, watermark (the WAL
+// database replica may be behind, so there the order is essential: load lease, watermark (the WAL
 // position that it must have reached), replay position, query
 // (test/workers/origin/cdc/watermark-model.test.ts).
 
@@ -26,7 +26,7 @@ export type Loaded<Result> = {
   readonly tags: readonly string[] | undefined;
 };
 
-export const standbyLagReason = "its database replica may be behind the origin worker";
+export const replicaLagReason = "its database replica may be behind the origin worker";
 export const replayQuery: Statement = [
   "SELECT pg_last_wal_replay_lsn()::text AS at WHERE pg_is_in_recovery()",
 ];
@@ -40,15 +40,15 @@ export function hasReplayed(rows: Rows | undefined, watermark: bigint): boolean 
 /** The caller must hold the load lease. */
 export async function loadQuery<Result>(
   load: Load<Result>,
-  { tags, standbyEpoch, parents }: Plan,
+  { tags, replicaEpoch, parents }: Plan,
   { runSql, worker }: { readonly runSql: RunSql; readonly worker: Pick<WorkerStatus, "watermark"> },
 ): Promise<Loaded<Result>> {
   const lookup = parents?.statement();
-  if (standbyEpoch === undefined) {
+  if (replicaEpoch === undefined) {
     const keys = lookup && (await runSql(...lookup).catch(() => undefined));
     return { result: await load(), tags: parents?.tagsOf(keys) ?? tags };
   }
-  const watermark = await worker.watermark(standbyEpoch);
+  const watermark = await worker.watermark(replicaEpoch);
   if (watermark === undefined) return { result: await load(), tags: undefined };
   const results: Rows[] = [];
   try {

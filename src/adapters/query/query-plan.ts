@@ -24,8 +24,8 @@ export type Plan = {
   /** A table whose change tracking is paused, so that the cache cannot be used. */
   readonly paused: string | undefined;
   readonly invalidatedBy: readonly string[];
-  /** On a standby: the worker whose watermark a load must have reached. */
-  readonly standbyEpoch: string | undefined;
+  /** On a replica: the worker whose watermark a load must have reached. */
+  readonly replicaEpoch: string | undefined;
   /** Completes the tags of a load, if they depend on foreign keys. */
   readonly parents: ParentLookup | undefined;
 };
@@ -81,7 +81,7 @@ export function planQuery(kind: string, query: ReadQuery, context: PlanContext):
     tags,
     tables,
     paused: paused[0],
-    standbyEpoch: state.isReplica ? context.board.epoch : undefined,
+    replicaEpoch: state.isReplica ? context.board.epoch : undefined,
     parents,
     invalidatedBy: dependencies.map(({ description }) => description),
   };
@@ -101,7 +101,7 @@ export function allTagsOf(
 function bypassReason(values: readonly unknown[], context: PlanContext): string | undefined {
   const { state, board, analysis, options, scope } = context;
   if (!state.isReplica && board.followsStandby) {
-    return "it runs on the primary database, but the origin worker follows a standby";
+    return "it runs on the primary database, but the origin worker follows a replica";
   }
   const relativeTime = values.flat().find(isRelativeTime);
   if (relativeTime !== undefined) return `it has the time-dependent parameter "${relativeTime}"`;

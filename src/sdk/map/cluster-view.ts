@@ -25,7 +25,7 @@ export type RegionSettingsView = {
   readonly regionPatienceMs: number;
   /** Whether such shards restart empty (`cold`) or with the read replicas' items marked `stale`. */
   readonly onHomeLost: "cold" | "stale";
-  /** The standby region, which holds the other replica. If null, the one with the most memory. */
+  /** The region that holds the other replica. If null, the one with the most memory. */
   readonly nextRegion: string | null;
   /** A region that an operator declared lost, or null. */
   readonly lostRegion: string | null;

@@ -63,7 +63,7 @@ export type ServiceOptions = {
 
 /** Options of an {@link OriginWorker}. On a secured cluster, its user needs the writer role. */
 export type OriginOptions = WorkerOptions & {
-  /** The URL of the primary, or of a standby (PostgreSQL 16+): "postgres://user@host/database". */
+  /** The URL of the primary, or of a replica (PostgreSQL 16+): "postgres://user@host/database". */
   readonly postgres?: string | undefined;
   /** The publication with the mapped tables. Default: holdfast */
   readonly publication?: string | undefined;

@@ -28,7 +28,7 @@ import { type Lag, LagMeter } from "./cdc/lag-meter.js";
 import { followLog } from "./cdc/log-stream.js";
 import { SlotInUse } from "./cdc/slot.js";
 import type { Gap } from "./cdc/table-watcher.js";
-import { readServerSettings, wildcardStandby } from "./check/server-findings.js";
+import { readServerSettings, wildcardFinding } from "./check/server-findings.js";
 import type { OriginInspection } from "./inspector.js";
 import { cdcJobs, secretsOf } from "./origin-jobs.js";
 import {
@@ -49,7 +49,7 @@ export type OriginState =
   | "starting"
   /** Following the WAL and invalidating changed items. */
   | "following"
-  /** On standby: another worker holds the replication slot. */
+  /** Passive: another worker holds the replication slot. */
   | "waiting"
   /** Retrying after an error, or the WAL omits some changes; see {@link OriginStatus.trouble}. */
   | "failing"
@@ -65,7 +65,7 @@ export type OriginStatus = {
   readonly state: OriginState;
   /** The current error, or what the worker is blocked on; `undefined` when it is healthy. */
   readonly trouble: string | undefined;
-  /** Whether the worker can do its jobs, or is on standby for another. */
+  /** Whether the worker can do its jobs, or is passive while another does them. */
   readonly isReady: boolean;
   /** The most recent error and its age, even if the worker has recovered. */
   readonly lastError: { readonly message: string; readonly ageMs: number } | undefined;
@@ -112,8 +112,8 @@ type Stream = {
 
 /** Connections for replication queries, so that loads never delay an invalidation. */
 const followerConnections = 3;
-/** Retry delays. A standby worker polls quickly, since the active one may stop at any time. */
-const standbyRetryMs = 500;
+/** Retry delays. A passive worker polls quickly, since the active one may stop at any time. */
+const passiveRetryMs = 500;
 const retryMs = { first: 250, max: 10_000 };
 const importRetryMs = 1000;
 const lagSampleMs = 1000;
@@ -159,7 +159,7 @@ export class OriginWorker implements AsyncDisposable {
   /** Whether a replication slot exists, so that the database will report every commit. */
   #hasSlot = false;
   #keepsPosition = false;
-  #hasWarnedOfStandbys = false;
+  #hasWarnedOfWildcard = false;
   /** The changes missing from the WAL while it is being streamed. */
   #gap: Gap | undefined;
   /** The namespaces that the stream leaves out, each with the reason. */
@@ -411,7 +411,7 @@ export class OriginWorker implements AsyncDisposable {
         if (error instanceof SlotInUse) this.#setState("waiting");
         else this.#fail(error);
         const isWaiting = this.#state === "waiting";
-        await delay(isWaiting ? standbyRetryMs : backoff.next(), undefined, { signal }).catch(
+        await delay(isWaiting ? passiveRetryMs : backoff.next(), undefined, { signal }).catch(
           () => undefined,
         );
       }
@@ -510,7 +510,7 @@ export class OriginWorker implements AsyncDisposable {
         },
         onSlot: () => {
           this.#hasSlot = true;
-          void this.#warnOfStandbys(primary);
+          void this.#warnOfWildcard(primary);
           this.#links.report();
         },
         keepsPosition,
@@ -525,12 +525,12 @@ export class OriginWorker implements AsyncDisposable {
     }
   }
 
-  async #warnOfStandbys(database: Database): Promise<void> {
+  async #warnOfWildcard(database: Database): Promise<void> {
     // Any failure of this query also stops replication, and is reported there.
     const server = await readServerSettings(database).catch(() => undefined);
-    if (this.#hasWarnedOfStandbys || server?.has_any_standby !== true) return;
-    this.#hasWarnedOfStandbys = true;
-    this.#reports.logger?.warn(wildcardStandby.problem, { cure: wildcardStandby.cure });
+    if (this.#hasWarnedOfWildcard || server?.has_any_standby !== true) return;
+    this.#hasWarnedOfWildcard = true;
+    this.#reports.logger?.warn(wildcardFinding.problem, { cure: wildcardFinding.cure });
   }
 
   async #invalidate(targets: Targets, signal: AbortSignal): Promise<void> {

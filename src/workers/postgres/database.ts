@@ -39,7 +39,7 @@ const idleMsMax = 5000;
 /** The greatest timeout that PostgreSQL accepts. */
 const timeoutMsMax = 2 ** 31 - 1;
 /** How long a connection is reused. Only a new one shows that the host name leads elsewhere. */
-const lifetimeMs = { primary: 300_000, standby: 5000 };
+const lifetimeMs = { primary: 300_000, replica: 5000 };
 
 /** Options of every connection. */
 export function connectionConfig(url: string): PoolConfig {
@@ -135,7 +135,7 @@ export class Database implements AsyncDisposable {
     return parseSnapshot(rows[0]?.text ?? "0:0:");
   }
 
-  /** The end of the primary's log, or the position that a standby has replayed. */
+  /** The end of the primary's log, or the position that a replica has replayed. */
   async logEnd(): Promise<LogPosition> {
     const rows = await this.rows<{ at: string }>(`SELECT CASE WHEN pg_is_in_recovery()
       THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END::text AS at`);
@@ -143,10 +143,10 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Identifies a standby's current run; undefined on a primary. Crash recovery keeps the start
+   * Identifies a replica's current run; undefined on a primary. Crash recovery keeps the start
    * time, but resets the statistics.
    */
-  async standbyRun(): Promise<string | undefined> {
+  async replicaRun(): Promise<string | undefined> {
     const [row] = await this.rows<{ run: string }>(
       `SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()),
          extract(epoch FROM stats_reset)) AS run FROM pg_stat_bgwriter WHERE pg_is_in_recovery()`,
@@ -301,8 +301,8 @@ export class Database implements AsyncDisposable {
     for (;;) {
       const client = await this.#pool.connect();
       const session = this.#sessions.get(client) as Session;
-      const { isPooled, isStandby, openedAt } = session;
-      const expiresAt = openedAt + lifetimeMs[isStandby ? "standby" : "primary"];
+      const { isPooled, isReplica, openedAt } = session;
+      const expiresAt = openedAt + lifetimeMs[isReplica ? "replica" : "primary"];
       const isSuperseded = this.#role?.isSuperseded(session, openedAt);
       if (!isSuperseded && performance.now() < expiresAt) return { client, isPooled };
       client.release(true);

@@ -77,7 +77,7 @@ export async function probePrimary(url: string, role: ServerRole): Promise<strin
   try {
     await client.connect();
     const reached = await role.inspect(client);
-    if (reached.isStandby || role.isDemoted(reached)) return undefined;
+    if (reached.isReplica || role.isDemoted(reached)) return undefined;
     role.admit(reached);
     return reached.server;
   } finally {

@@ -1,4 +1,4 @@
-// Tracks whether a database URL leads to a primary or a standby. After a failover, its host name
+// Tracks whether a database URL leads to a primary or a replica. After a failover, its host name
 // may lead to the demoted server for a while, which rejects writes and may return old rows.
 
 import type { ClientBase } from "pg";
@@ -10,14 +10,14 @@ import {
   type SessionFacts,
 } from "./session-settings.js";
 
-type Reached = Pick<SessionFacts, "isStandby" | "isReadOnly" | "server" | "time"> & ServerHistory;
+type Reached = Pick<SessionFacts, "isReplica" | "isReadOnly" | "server" | "time"> & ServerHistory;
 
 /** How long a demoted server is refused. Afterwards, the change counts as intended. */
 const refusalMs = 30_000;
 
 /** Shared by all connections to one URL, so that loads and the WAL stream use the same server. */
 export class ServerRole {
-  #role: "primary" | "standby" | undefined;
+  #role: "primary" | "replica" | undefined;
   #refusedSince: number | undefined;
   /** What the latest WAL stream has reached, and when. */
   #stream: (Reached & { readonly since: number }) | undefined;
@@ -42,15 +42,15 @@ export class ServerRole {
   /** Inspects a new connection. A running primary keeps its history, so that is read only once. */
   async inspect(client: ClientBase): Promise<SessionFacts & ServerHistory> {
     const facts = await inspectSession(client);
-    if (facts.isStandby || this.#stream !== undefined || this.#known.has(facts.server))
+    if (facts.isReplica || this.#stream !== undefined || this.#known.has(facts.server))
       return facts;
     return { ...facts, ...(await inspectHistory(client, facts.server)) };
   }
 
-  /** Whether this is a standby in place of a primary, or read-only beside a writable one. */
+  /** Whether this is a replica in place of a primary, or read-only beside a writable one. */
   isDemoted(reached: Reached): boolean {
     if (!this.isPrimary) return false;
-    if (reached.isStandby) return true;
+    if (reached.isReplica) return true;
     return reached.isReadOnly && this.#primary?.isReadOnly === false && this.#isOther(reached);
   }
 
@@ -62,28 +62,28 @@ export class ServerRole {
 
   /** Records what a new connection has reached. @throws {Error} if it must not be used */
   admit(reached: Reached, now = performance.now()): void {
-    const { isStandby, server } = reached;
+    const { isReplica, server } = reached;
     if (this.isDemoted(reached)) {
       this.#refusedSince ??= now;
       if (now - this.#refusedSince < refusalMs) {
-        const state = isStandby ? "a standby" : "read-only";
+        const state = isReplica ? "a replica" : "read-only";
         throw new Error(
           `the database is now ${state}; waiting for its address to lead to the new primary`,
         );
       }
     }
-    const hasLeftStandby = !isStandby && this.#role === "standby";
-    this.#role = isStandby ? "standby" : "primary";
+    const hasLeftReplica = !isReplica && this.#role === "replica";
+    this.#role = isReplica ? "replica" : "primary";
     this.#refusedSince = undefined;
-    if (hasLeftStandby) this.#events.dispatchEvent(new Event("primary"));
-    if (isStandby) return;
+    if (hasLeftReplica) this.#events.dispatchEvent(new Event("primary"));
+    if (isReplica) return;
     const isOther = this.#isOther(reached);
     this.#primary = reached;
     if (this.#stream !== undefined) this.#hasSwitched ||= isOther;
     else if (this.#known.record(reached, isOther, now)) {
       this.#events.dispatchEvent(new Event("primary"));
     }
-    const isStreamed = this.#stream?.server === server && !this.#stream.isStandby;
+    const isStreamed = this.#stream?.server === server && !this.#stream.isReplica;
     if (!isStreamed) this.#events.dispatchEvent(new Event("moved"));
   }
 
@@ -98,7 +98,7 @@ export class ServerRole {
     this.#stream = { since: performance.now(), ...reached };
     const leave = (): void => {
       // A restart would have ended the stream, so this is another server, even if it just started.
-      this.#hasSwitched ||= !reached.isStandby;
+      this.#hasSwitched ||= !reached.isReplica;
       onMoved();
     };
     this.#events.addEventListener("moved", leave, { signal });
@@ -113,8 +113,8 @@ export class ServerRole {
   }
 
   /** Whether a connection leads to a server that the worker has left since it was opened. */
-  isSuperseded({ isStandby, server }: Reached, openedAt: number): boolean {
-    if (isStandby) return this.isPrimary;
+  isSuperseded({ isReplica, server }: Reached, openedAt: number): boolean {
+    if (isReplica) return this.isPrimary;
     const [stream, found] = [this.#stream, this.#found];
     if (found !== undefined && found.server !== server && openedAt < found.at) return true;
     if (stream !== undefined) return stream.server !== server && openedAt < stream.since;

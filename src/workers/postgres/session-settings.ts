@@ -47,7 +47,7 @@ export const trackedSettingsSql = tracked.map((setting) => `SET ${setting}`).joi
 
 export type SessionFacts = {
   readonly isPooled: boolean;
-  readonly isStandby: boolean;
+  readonly isReplica: boolean;
   readonly isReadOnly: boolean;
   /** The server's start time. Its address and system identifier may be those of another server. */
   readonly server: string;
@@ -64,19 +64,19 @@ export function backendPidOf(connection: object): number | undefined {
 
 /** Changes nothing. A pooler is detected because it reports other process ids than the server. */
 export async function inspectSession(client: ClientBase): Promise<SessionFacts> {
-  type Row = { pid: number; standby: boolean; readOnly: boolean; server: string; time: string };
+  type Row = { pid: number; replica: boolean; readOnly: boolean; server: string; time: string };
   const { rows } = await client.query<Row>(
-    `SELECT pg_backend_pid() AS pid, pg_is_in_recovery() AS standby,
+    `SELECT pg_backend_pid() AS pid, pg_is_in_recovery() AS replica,
        current_setting('transaction_read_only')::boolean AS "readOnly",
        extract(epoch FROM pg_postmaster_start_time())::text AS server,
        extract(epoch FROM now())::text AS time`,
   );
   const { processID } = client as { readonly processID?: number | null };
-  const { pid, standby: isStandby = false, readOnly = false, server = "", time } = rows[0] ?? {};
+  const { pid, replica: isReplica = false, readOnly = false, server = "", time } = rows[0] ?? {};
   backendPids.set(client, pid);
   return {
     isPooled: pid !== processID,
-    isStandby,
+    isReplica,
     isReadOnly: readOnly,
     server,
     time: Number(time),

@@ -17,7 +17,7 @@ describe.skipIf(postgresBinDir() === undefined)("a clone that uses the same cach
     fixture = await QueryFixture.start(
       "CREATE TABLE notes (id int PRIMARY KEY, body text); INSERT INTO notes VALUES (1, 'original')",
     );
-    clone = await fixture.postgres.standby();
+    clone = await fixture.postgres.replica();
     await clone.sql("SELECT pg_promote()");
     await clone.sql("UPDATE notes SET body = 'clone'");
   });

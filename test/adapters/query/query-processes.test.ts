@@ -1,11 +1,11 @@
 // Random reads and writes through each ORM, with and without the cache, from two processes that
-// differ in time zone, type parsers, Prisma extensions and near cache. One of two unlisted standbys
+// differ in time zone, type parsers, Prisma extensions and near cache. One of two unlisted replicas
 // lags, and the worker restarts. For a longer run, set QUERY_SEEDS=2,3,4.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { standbyLagReason } from "../../../src/adapters/query/query-load.js";
+import { replicaLagReason } from "../../../src/adapters/query/query-load.js";
 import { Random } from "../../../src/base/random.js";
 import { eventually } from "../../eventually.js";
 import { importTypeScript, optimizeLate } from "../../support/node-options.js";
@@ -38,8 +38,8 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
     fixture = await QueryFixture.start(`${prismaTables}; UPDATE users SET seen = '2025-03-01';
       ALTER TABLE "Post" REPLICA IDENTITY FULL`);
     [current, lagging] = await Promise.all([
-      fixture.postgres.standby(),
-      fixture.postgres.standby(),
+      fixture.postgres.replica(),
+      fixture.postgres.replica(),
     ]);
     const urls = { primary: fixture.postgres.url, current: current.url, lagging: lagging.url };
     for (const zone of ["UTC", "Asia/Tokyo"]) {
@@ -68,15 +68,15 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
     return (await once(app, "message", exited))[0];
   }
 
-  async function awaitReplay(standby: TestPostgres): Promise<void> {
+  async function awaitReplay(replica: TestPostgres): Promise<void> {
     const [end] = await fixture.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
     const replayed = "SELECT WHERE pg_last_wal_replay_lsn() >= $1";
-    await eventually(async () => expect(await standby.sql(replayed, [end?.at])).toHaveLength(1), 2);
+    await eventually(async () => expect(await replica.sql(replayed, [end?.at])).toHaveLength(1), 2);
   }
 
   type Read = Pick<Request, "orm" | "action" | "id">;
 
-  /** The lagging standby is read first, so that it could poison the cache. Returns its outcome. */
+  /** The lagging replica is read first, so that it could poison the cache. Returns its outcome. */
   async function compare(app: ChildProcess, read: Read): Promise<string> {
     const readFrom = (server: Request["server"], isCached: boolean) =>
       send(app, { ...read, server, isCached });
@@ -129,7 +129,7 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
         for (const read of reads)
           outcomes.push(...(await Promise.all(apps.map((app) => compare(app, read)))));
       }
-      expect(outcomes, orm).toContain(standbyLagReason);
+      expect(outcomes, orm).toContain(replicaLagReason);
       await lagging.sql("SELECT pg_wal_replay_resume()");
       await awaitReplay(lagging);
       for (const read of reads) await Promise.all(apps.map((app) => compare(app, read)));

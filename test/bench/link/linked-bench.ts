@@ -1,5 +1,5 @@
 // Three linked clusters of real processes, with delayed connections between the regions, and one
-// PostgreSQL whose standby in `ap` lags.
+// PostgreSQL whose replica in `ap` lags.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -47,16 +47,16 @@ export class LinkedBench implements AsyncDisposable {
   readonly regions: readonly Region[];
   readonly unlinked: ProcessCluster;
   readonly primary: TestPostgres;
-  readonly standby: TestPostgres;
+  readonly replica: TestPostgres;
   readonly #proxies: { from: Region; to: Region; proxy: LinkProxy; port: number }[] = [];
   readonly #workers = new Map<Region, ChildProcess>();
 
-  private constructor(clusters: ProcessCluster[], primary: TestPostgres, standby: TestPostgres) {
+  private constructor(clusters: ProcessCluster[], primary: TestPostgres, replica: TestPostgres) {
     this.primary = primary;
-    this.standby = standby;
+    this.replica = replica;
     this.unlinked = clusters[names.length] as ProcessCluster;
     this.regions = names.map((name, at) => {
-      const readPool = new pg.Pool({ connectionString: (name === "ap" ? standby : primary).url });
+      const readPool = new pg.Pool({ connectionString: (name === "ap" ? replica : primary).url });
       readPool.on("error", () => undefined);
       return { name, cluster: clusters[at] as ProcessCluster, readPool };
     });
@@ -67,11 +67,11 @@ export class LinkedBench implements AsyncDisposable {
     const primary = await TestPostgres.start();
     await primary.sql(`CREATE TABLE rows (id int PRIMARY KEY, version int);
       INSERT INTO rows SELECT i, 0 FROM generate_series(0, 999) i`);
-    const standby = await primary.standby({ recovery_min_apply_delay: "300ms" });
+    const replica = await primary.replica({ recovery_min_apply_delay: "300ms" });
     const starting = [0, 1, 2, 3].map((at) =>
       startCluster(basePort + 10 * at, nodes, at < names.length),
     );
-    const bench = new LinkedBench(await Promise.all(starting), primary, standby);
+    const bench = new LinkedBench(await Promise.all(starting), primary, replica);
     for (const region of bench.regions) await bench.#link(region, basePort + 180);
     bench.partition(undefined);
     await bench.untilIdle();
@@ -79,7 +79,7 @@ export class LinkedBench implements AsyncDisposable {
   }
 
   async #link(from: Region, firstPort: number): Promise<void> {
-    const replicasOf = ({ name }: Region) => (name === "ap" ? [this.standby.url] : []);
+    const replicasOf = ({ name }: Region) => (name === "ap" ? [this.replica.url] : []);
     const targets: Record<string, object> = {};
     for (const to of this.regions.filter((one) => one !== from)) {
       const endpoints: string[] = [];
@@ -148,7 +148,7 @@ export class LinkedBench implements AsyncDisposable {
     for (const { proxy } of this.#proxies) proxy.close();
     await Promise.all(this.regions.map(({ readPool }) => readPool.end()));
     const clusters = [this.unlinked, ...this.regions.map(({ cluster }) => cluster)];
-    await Promise.all([...clusters, this.standby].map((one) => one[Symbol.asyncDispose]()));
+    await Promise.all([...clusters, this.replica].map((one) => one[Symbol.asyncDispose]()));
     await this.primary[Symbol.asyncDispose]();
   }
 }

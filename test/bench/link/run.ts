@@ -140,8 +140,8 @@ async function injectFaults(bench: LinkedBench, region: Region): Promise<void> {
     [() => bench.killWorker(region), () => bench.startWorker(region)],
     [() => node.kill(), () => node.start()],
     [
-      () => bench.standby.sql("SELECT pg_wal_replay_pause()"),
-      () => bench.standby.sql("SELECT pg_wal_replay_resume()"),
+      () => bench.replica.sql("SELECT pg_wal_replay_pause()"),
+      () => bench.replica.sql("SELECT pg_wal_replay_resume()"),
     ],
   ];
   for (const [begin, end] of faults) {

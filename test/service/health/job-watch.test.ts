@@ -33,7 +33,7 @@ function expecting(kind: JobKind): Machine {
 /** What a worker reports in one second. A silent one stays connected. */
 type Report = "gone" | "silent" | { readonly active: boolean; readonly problem: string };
 const working = { active: true, problem: "" };
-const standby = { active: false, problem: "" };
+const passive = { active: false, problem: "" };
 const failing = { active: true, problem: "access denied" };
 const broken = { ...failing, active: false };
 
@@ -41,7 +41,7 @@ const broken = { ...failing, active: false };
 const states: Record<string, [(second: number) => readonly Report[], string | undefined]> = {
   absent: [() => ["gone"], "worker_absent"],
   frozen: [() => ["silent"], "worker_absent"],
-  "only on standby": [() => [standby], "worker_absent"],
+  "only passive": [() => [passive], "worker_absent"],
   failing: [() => [failing], "worker_failing"],
   "failing beside a healthy one": [() => [working, broken], "worker_failing"],
   "crashing repeatedly": [(second) => [second % 5 < 2 ? broken : "gone"], "worker_"],
@@ -55,7 +55,7 @@ const states: Record<string, [(second: number) => readonly Report[], string | un
   ],
   "restarting every 25 s": [(second) => [second % 25 === 24 ? working : "gone"], undefined],
   replaced: [() => ["silent", working], undefined],
-  "with a standby": [() => [standby, working], undefined],
+  "with a passive": [() => [passive, working], undefined],
   "failing briefly": [(second) => [second % 12 < 11 ? failing : working], undefined],
 };
 

@@ -17,23 +17,23 @@ const isPostgresMissing = postgresBinDir() === undefined;
 if (isPostgresMissing)
   process.stderr.write(`skipped: database connections; ${noPostgresMessage}\n`);
 
-const writable = { isStandby: false, isReadOnly: false };
+const writable = { isReplica: false, isReadOnly: false };
 
 it("refuses a former primary that is read-only, unless the current one is too", () => {
   const role = new ServerRole();
-  const former = { isStandby: false, isReadOnly: true, server: "1", time: 4 };
+  const former = { isReplica: false, isReadOnly: true, server: "1", time: 4 };
   role.admit({ ...writable, server: "2", time: 3 });
   expect(() => role.admit(former)).toThrow("now read-only");
   role.admit({ ...former, server: "2" });
   expect(role.isDemoted(former)).toBe(false);
 });
 
-it("accepts a standby in place of the primary once the change has lasted", () => {
+it("accepts a replica in place of the primary once the change has lasted", () => {
   const role = new ServerRole();
-  const standby = { isStandby: true, isReadOnly: true, server: "2", time: 3 };
+  const replica = { isReplica: true, isReadOnly: true, server: "2", time: 3 };
   role.admit({ ...writable, server: "1", time: 3 }, 0);
-  for (const now of [100_000, 129_000]) expect(() => role.admit(standby, now)).toThrow("standby");
-  role.admit(standby, 130_000);
+  for (const now of [100_000, 129_000]) expect(() => role.admit(replica, now)).toThrow("replica");
+  role.admit(replica, 130_000);
   expect(role.isPrimary).toBe(false);
 });
 
@@ -265,14 +265,14 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     await expect(write()).resolves.toMatchObject({ command: "CREATE" });
   });
 
-  it("leave a standby on which they started once the address leads to a primary", async () => {
+  it("leave a replica on which they started once the address leads to a primary", async () => {
     using address = await Forwarder.start();
     const table = await createTable("late", `postgres://holdfast@${address.address}/postgres`);
-    await using standby = await postgres.standby();
-    await address.set(`127.0.0.1:${standby.port}`);
+    await using replica = await postgres.replica();
+    await address.set(`127.0.0.1:${replica.port}`);
     await using worker = await OriginWorker.start(table.options);
     await eventually(async () => expect(await table.rows.get("1")).toMatchObject({ n: 0 }));
-    await standby.sql("SELECT pg_wal_replay_pause()");
+    await replica.sql("SELECT pg_wal_replay_pause()");
     address.repoint(`127.0.0.1:${postgres.port}`);
     await expectToUse(postgres, table);
     await untilFollowing(worker);
@@ -287,7 +287,7 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
       const mapping = { namespace: name, key: "{id}", follow: false };
       table.options.tables[name] = mapping;
     }
-    await using next = await postgres.standby();
+    await using next = await postgres.replica();
     await using worker = await OriginWorker.start(table.options);
     await untilFollowing(worker);
     await next.sql("SELECT pg_promote()");
@@ -318,7 +318,7 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     const url = `postgres://holdfast@${address.address}/postgres`;
     const { name, rows, options } = await createTable("unfollowed", url);
     const tables = { [name]: { namespace: name, key: "{id}", follow: false } };
-    await using next = await postgres.standby();
+    await using next = await postgres.replica();
     await using _worker = await OriginWorker.start({ ...options, tables });
     await next.sql("SELECT pg_promote()");
     await next.sql("UPDATE unfollowed SET n = 1");
@@ -330,14 +330,14 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
   it("find the new primary although the address first leads to the demoted one", async () => {
     using address = await Forwarder.start(`127.0.0.1:${postgres.port}`);
     const table = await createTable("moved", `postgres://holdfast@${address.address}/postgres`);
-    await using next = await postgres.standby();
+    await using next = await postgres.replica();
     await using worker = await OriginWorker.start(table.options);
     await untilFollowing(worker);
     await postgres.demote();
     await next.sql("SELECT pg_promote()");
-    const refusing = { state: "failing", trouble: expect.stringContaining("now a standby") };
+    const refusing = { state: "failing", trouble: expect.stringContaining("now a replica") };
     await eventually(() => expect(worker.status()).toMatchObject(refusing));
-    await expect(table.rows.get("1")).rejects.toThrow("now a standby");
+    await expect(table.rows.get("1")).rejects.toThrow("now a replica");
     address.repoint(`127.0.0.1:${next.port}`);
     await untilFollowing(worker);
     await expectToUse(next, table);

@@ -117,7 +117,7 @@ describe.skipIf(isPostgresMissing)("a worker", () => {
     expect(await users().get("35")).toBeUndefined();
   });
 
-  it("is the only active one, while a standby worker waits and takes over", async () => {
+  it("is the only active one, while a passive worker waits and takes over", async () => {
     const first = await startWorker();
     await using second = await OriginWorker.start(options());
     await eventually(() => expect(second.status()).toMatchObject({ state: "waiting" }));

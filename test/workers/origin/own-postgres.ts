@@ -91,8 +91,8 @@ export class TestPostgres implements AsyncDisposable {
     return server;
   }
 
-  /** Starts a streaming standby of this server. */
-  async standby(settings: Readonly<Record<string, string>> = {}): Promise<TestPostgres> {
+  /** Starts a streaming replica of this server. */
+  async replica(settings: Readonly<Record<string, string>> = {}): Promise<TestPostgres> {
     const folder = mkdtempSync(join(tmpdir(), "holdfast-postgres-"));
     const user = serverUser();
     if (user !== undefined) chownSync(folder, user.uid, user.gid);
@@ -105,7 +105,7 @@ export class TestPostgres implements AsyncDisposable {
     return server;
   }
 
-  /** Restarts the server as a standby that receives no changes. */
+  /** Restarts the server as a replica that receives no changes. */
   async demote(): Promise<void> {
     await this.sql("CHECKPOINT");
     await this.crash();

@@ -26,7 +26,7 @@ it("shares a probe between concurrent flushes, but not one that has already begu
 
 it("leaves the connections to a former primary that the WAL stream still follows", () => {
   const role = new ServerRole();
-  const facts = { isStandby: false, isReadOnly: false, time: 100 };
+  const facts = { isReplica: false, isReadOnly: false, time: 100 };
   const [former, promoted] = [
     { ...facts, server: "1" },
     { ...facts, server: "2" },

@@ -1,5 +1,5 @@
 // A cluster and an origin worker per region on one PostgreSQL: the workers follow the primary, or
-// the standby of their region.
+// the replica of their region.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { Kysely, PostgresDialect } from "kysely";
@@ -23,11 +23,11 @@ const programs = postgresBinDir();
 if (programs === undefined)
   process.stderr.write(`skipped: workers in regions; ${noPostgresMessage}\n`);
 const versionText = programs && `${execFileSync(join(programs, "postgres"), ["--version"])}`;
-const decodesOnStandby = Number(/\d+/.exec(versionText ?? "")?.[0]) >= 16;
+const decodesOnReplica = Number(/\d+/.exec(versionText ?? "")?.[0]) >= 16;
 
 describe.skipIf(programs === undefined)("a cluster and a worker per region", () => {
   let primary: TestPostgres;
-  let standby: TestPostgres;
+  let replica: TestPostgres;
   let eu: Region;
   let us: Region;
 
@@ -44,14 +44,14 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
       CREATE TABLE users (id int PRIMARY KEY, name text);
       INSERT INTO users SELECT i, 'old' FROM generate_series(1, 100) i;
       CREATE PUBLICATION holdfast FOR TABLE users`);
-    standby = await primary.standby();
+    replica = await primary.replica();
   });
   afterAll(async () => {
     for (const { node, cache } of [eu, us]) {
       await cache.close();
       await node[Symbol.asyncDispose]();
     }
-    await standby?.[Symbol.asyncDispose]();
+    await replica?.[Symbol.asyncDispose]();
     await primary?.[Symbol.asyncDispose]();
   });
 
@@ -60,10 +60,10 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     postgres: postgres.url,
     tables: { users: { namespace: "users", key: "{id}" } },
   });
-  /** A slot on a standby is ready once the primary has logged its running transactions. */
+  /** A slot on a replica is ready once the primary has logged its running transactions. */
   const untilFollowing = (worker: OriginWorker) =>
     eventually(async () => {
-      if (decodesOnStandby) await primary.sql("SELECT pg_log_standby_snapshot()");
+      if (decodesOnReplica) await primary.sql("SELECT pg_log_standby_snapshot()");
       expect(worker.status()).toMatchObject({ state: "following" });
     });
   async function startWorker(options: OriginOptions): Promise<OriginWorker> {
@@ -79,32 +79,32 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     });
   const rename = (id: number) => primary.sql("UPDATE users SET name = 'new' WHERE id = $1", [id]);
   const setFeedback = async (value: "on" | "off") => {
-    await standby.sql(`ALTER SYSTEM SET hot_standby_feedback = ${value}`);
-    await standby.sql("SELECT pg_reload_conf()");
+    await replica.sql(`ALTER SYSTEM SET hot_standby_feedback = ${value}`);
+    await replica.sql("SELECT pg_reload_conf()");
   };
   const setSource = async (url: string) => {
-    await standby.sql(`ALTER SYSTEM SET primary_conninfo = '${url}'`);
-    await standby.sql("SELECT pg_reload_conf()");
+    await replica.sql(`ALTER SYSTEM SET primary_conninfo = '${url}'`);
+    await replica.sql("SELECT pg_reload_conf()");
     await eventually(async () => {
-      expect(await standby.sql("SELECT FROM pg_stat_wal_receiver")).toHaveLength(url ? 1 : 0);
+      expect(await replica.sql("SELECT FROM pg_stat_wal_receiver")).toHaveLength(url ? 1 : 0);
     });
   };
 
-  it("invalidates in every region, even after a lagging standby has caught up", async () => {
+  it("invalidates in every region, even after a lagging replica has caught up", async () => {
     await using _eu = await startWorker(optionsOf(eu, primary));
-    await using _us = await startWorker({ ...optionsOf(us, primary), replicas: [standby.url] });
-    expect([await read(eu, primary, 1), await read(us, standby, 1)]).toEqual(["old", "old"]);
-    await standby.sql("SELECT pg_wal_replay_pause()");
+    await using _us = await startWorker({ ...optionsOf(us, primary), replicas: [replica.url] });
+    expect([await read(eu, primary, 1), await read(us, replica, 1)]).toEqual(["old", "old"]);
+    await replica.sql("SELECT pg_wal_replay_pause()");
     await rename(1);
     await eventually(async () => expect(await read(eu, primary, 1)).toBe("new"));
-    expect(await read(us, standby, 1)).toBe("old");
-    await standby.sql("SELECT pg_wal_replay_resume()");
-    await eventually(async () => expect(await read(us, standby, 1)).toBe("new"));
+    expect(await read(us, replica, 1)).toBe("old");
+    await replica.sql("SELECT pg_wal_replay_resume()");
+    await eventually(async () => expect(await read(us, replica, 1)).toBe("new"));
   });
 
-  it("gives a link a position that covers unwritten WAL, and that the standby reaches", async () => {
+  it("gives a link a position that covers unwritten WAL, and that a replica reaches", async () => {
     const positions = await openDatabasePositions(
-      { replicas: [standby.url], delayMs: 0 },
+      { replicas: [replica.url], delayMs: 0 },
       primary.url,
     );
     try {
@@ -122,32 +122,32 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     }
   });
 
-  it("reports a standby's missing prerequisites", async () => {
+  it("reports a replica's missing prerequisites", async () => {
     await setFeedback("off");
     await eventually(async () => {
-      const findings = JSON.stringify(await checkOrigin(optionsOf(us, standby)));
-      expect(findings).toContain(decodesOnStandby ? "hot_standby_feedback" : "PostgreSQL 16");
+      const findings = JSON.stringify(await checkOrigin(optionsOf(us, replica)));
+      expect(findings).toContain(decodesOnReplica ? "hot_standby_feedback" : "PostgreSQL 16");
     });
     await setFeedback("on");
   });
 
-  it.skipIf(!decodesOnStandby)("resumes on a standby, and flushes after its restart", async () => {
-    await (await startWorker(optionsOf(us, standby))).close();
-    for (const id of [2, 3]) await read(us, standby, id);
+  it.skipIf(!decodesOnReplica)("resumes on a replica, and flushes after its restart", async () => {
+    await (await startWorker(optionsOf(us, replica))).close();
+    for (const id of [2, 3]) await read(us, replica, id);
     await rename(2);
-    await using worker = await startWorker(optionsOf(us, standby));
-    await eventually(async () => expect(await read(us, standby, 2)).toBe("new"));
+    await using worker = await startWorker(optionsOf(us, replica));
+    await eventually(async () => expect(await read(us, replica, 2)).toBe("new"));
     expect(await users(us).get("3")).toBe("old");
-    await standby.crash();
-    await standby.launch();
+    await replica.crash();
+    await replica.launch();
     await eventually(async () => {
       await untilFollowing(worker);
       expect(await users(us).get("3")).toBeUndefined();
     });
   });
 
-  it.skipIf(!decodesOnStandby)("serves a standby's queries through a partition", async () => {
-    const options = { ...optionsOf(us, standby), queries: true, max_staleness: "1s" };
+  it.skipIf(!decodesOnReplica)("serves a replica's queries through a partition", async () => {
+    const options = { ...optionsOf(us, replica), queries: true, max_staleness: "1s" };
     await using _worker = await startWorker(options);
     let outcome = "";
     const open = ({ url }: TestPostgres) => {
@@ -160,7 +160,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
       });
       return new Kysely<Tables>({ dialect });
     };
-    await using reader = open(standby);
+    await using reader = open(replica);
     await using writer = open(primary);
     const nameAt = async (db: Kysely<Tables>) => {
       const row = await db.selectFrom("users").selectAll().where("id", "=", 4).executeTakeFirst();
@@ -169,7 +169,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     const untilHit = (name: string) =>
       eventually(async () => expect(await nameAt(reader)).toEqual([name, "hit"]));
     await untilHit("old");
-    expect(await nameAt(writer)).toEqual(["old", expect.stringContaining("follows a standby")]);
+    expect(await nameAt(writer)).toEqual(["old", expect.stringContaining("follows a replica")]);
 
     await writer.updateTable("users").set({ name: "own" }).where("id", "=", 4).execute();
     expect((await nameAt(reader))[0]).toBe("own");

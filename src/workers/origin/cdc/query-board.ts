@@ -51,7 +51,7 @@ type CatalogState = {
   readonly relations: readonly Relation[];
   readonly writers: readonly string[];
   readonly settled: ReadonlySet<string>;
-  readonly isStandby: boolean;
+  readonly isReplica: boolean;
   readonly server: string | undefined;
 };
 
@@ -135,10 +135,10 @@ export class QueryBoard {
         await relationsOf(database),
         await volatileFunctionsOf(database),
       ];
-      const isStandby = (await database.standbyRun()) !== undefined;
+      const isReplica = (await database.replicaRun()) !== undefined;
       const [row] = await database.rows<{ server: string | null }>(serverIdQuery);
       const server = row?.server ?? undefined;
-      this.#catalogState = { catalogue, relations, writers, settled, isStandby, server };
+      this.#catalogState = { catalogue, relations, writers, settled, isReplica, server };
       this.#refreshAt = performance.now() + refreshMs;
       onWaiting("queries", rejectedWritesIn(catalogue));
     } catch (error) {
@@ -174,7 +174,7 @@ export class QueryBoard {
   }
 
   #build(description: CatalogState, feed: ChangeFeed): Board {
-    const { catalogue, relations, writers, settled, isStandby, server } = description;
+    const { catalogue, relations, writers, settled, isReplica, server } = description;
     const { unread, settings } = this.#deps;
     const tables: Record<string, TrackedTable | string> = {};
     const uncached: Record<string, TrackedTable["changes"]> = {};
@@ -193,8 +193,8 @@ export class QueryBoard {
         tables[name] = settled.has(name) ? this.#entryOf(relation, snapshot, feed) : newTableReason;
     }
     const schemaVersion = hashOf([catalogue.text, views, relations.map(({ access }) => access)]);
-    const hasReplicas = isStandby || settings.replicas.length > 0;
-    const source = { ...(isStandby && { followsStandby: true }), ...(server && { server }) };
+    const hasReplicas = isReplica || settings.replicas.length > 0;
+    const source = { ...(isReplica && { followsStandby: true }), ...(server && { server }) };
     const fields = { schemaVersion, hasReplicas, ...source, tables, uncached, views, writers };
     return { id: hashOf([this.epoch, fields]), epoch: this.epoch, ...fields };
   }

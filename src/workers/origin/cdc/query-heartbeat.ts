@@ -38,8 +38,8 @@ export type QueryHeartbeatDeps = {
 
 export const boardTtlMs = 3000;
 const boardRenewalMs = 1500;
-/** Readers of a standby see only what it has replayed, however far the primary is ahead. */
-export const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isStandby",
+/** Readers of a replica see only what it has replayed, however far the primary is ahead. */
+export const visibleEndQuery = `SELECT pg_is_in_recovery() AS "isReplica",
   CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()::text
   ELSE (${walEndQuery}) END AS at`;
 const pollMs = 10;
@@ -94,10 +94,10 @@ export class QueryHeartbeat {
   /** Whether everything committed before this call was invalidated by the deadline. */
   async #catchUp(deadline: number): Promise<boolean> {
     const { database, invalidated, signal } = this.#deps;
-    const [row] = await database.rows<{ at: string; isStandby: boolean }>(visibleEndQuery);
+    const [row] = await database.rows<{ at: string; isReplica: boolean }>(visibleEndQuery);
     if (row === undefined) return false;
     const end = parseLsn(row.at);
-    let flushAt = row.isStandby ? deadline : performance.now() + flushAfterMs;
+    let flushAt = row.isReplica ? deadline : performance.now() + flushAfterMs;
     while (invalidated() < end) {
       if (performance.now() >= deadline) return false;
       if (performance.now() >= flushAt) {

@@ -14,7 +14,7 @@ import {
   positionKey,
   queriesNamespace,
   readersKey,
-  standbyReadersKey,
+  replicaReadersKey,
   tableWideTags,
   watermarkKey,
   writersKey,
@@ -70,7 +70,7 @@ export class QueryInvalidator implements Disposable {
   /** Until this time, a writer may be waiting whose hint has not been read yet. */
   #urgentUntil = 0;
   #hasWriters = false;
-  #hasStandbyReaders = false;
+  #hasReplicaReaders = false;
   #hasReplicas = false;
   /** The server for which this worker has claimed the database ID. */
   #server: string | undefined;
@@ -91,7 +91,7 @@ export class QueryInvalidator implements Disposable {
       targets.addKey(queriesNamespace, key);
       return deps.invalidate(targets, signal);
     };
-    const isNeeded = (): boolean => this.#hasStandbyReaders || this.#hasReplicas;
+    const isNeeded = (): boolean => this.#hasReplicaReaders || this.#hasReplicas;
     const { epoch } = this.board;
     this.#watermark = new QueryWatermark({
       items: this.#items,
@@ -256,12 +256,12 @@ export class QueryInvalidator implements Disposable {
     const tables = this.#unreadTables.candidates();
     const keys = [
       writersKey(this.#databaseId),
-      standbyReadersKey(this.#databaseId),
+      replicaReadersKey(this.#databaseId),
       ...tables.map((table) => readersKey(this.#databaseId, table)),
     ];
-    const [writers, standbyReaders, ...readers] = await this.#items.getMany(keys, { signal });
+    const [writers, replicaReaders, ...readers] = await this.#items.getMany(keys, { signal });
     this.#hasWriters = writers !== undefined;
-    this.#hasStandbyReaders = standbyReaders !== undefined;
+    this.#hasReplicaReaders = replicaReaders !== undefined;
     this.#watermark.renew().catch(() => undefined);
     const unread = new Set(tables.filter((_table, at) => readers[at] === undefined));
     const changed = this.#unreadTables.updateStates(unread, performance.now());

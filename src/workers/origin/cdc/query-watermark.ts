@@ -1,4 +1,4 @@
-// Publishes the WAL position (the watermark) that a database standby must have replayed before
+// Publishes the WAL position (the watermark) that a database replica must have replayed before
 // query results from it may be cached. It may be absent at any time, but must never be lower than a
 // commit whose invalidation has begun.
 
@@ -11,7 +11,7 @@ export type QueryWatermarkDeps = {
   readonly items: Pick<ReloadableClient<unknown>, "store">;
   readonly key: string;
   readonly epoch: string;
-  /** Without readers on standbys, the item stays blank, which saves each write a round trip. */
+  /** Without readers on replicas, the item stays blank, which saves each write a round trip. */
   readonly isNeeded: () => boolean;
   /** Invalidates the key, with retries. */
   readonly remove: () => Promise<void>;

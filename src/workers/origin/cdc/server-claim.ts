@@ -13,7 +13,7 @@ export class DatabaseIdTaken extends Error {
 
 /**
  * Takes or renews the claim.
- * @param server undefined for a standby, which cannot tell which primary it belongs to
+ * @param server undefined for a replica, which cannot tell which primary it belongs to
  * @throws {DatabaseIdTaken} while a worker of another server renews it
  */
 export async function claimDatabaseId(

@@ -58,7 +58,7 @@ const pollMs = 50;
 const inUseCodes: ReadonlySet<unknown> = new Set(["55006", "42710"]);
 
 const waitingForPrimaryText =
-  "the standby is waiting for the primary to log its running transactions; " +
+  "the replica is waiting for the primary to log its running transactions; " +
   "if the primary is idle, run SELECT pg_log_standby_snapshot() there";
 
 /** Converts "slot in use" errors to {@link SlotInUse}; returns other errors unchanged. */
@@ -81,9 +81,9 @@ export async function openSlot(deps: SlotDeps): Promise<OpenSlot> {
     "IDENTIFY_SYSTEM",
   );
   const { systemid = "", timeline = 0, xlogpos = "0/0" } = identified.rows[0] ?? {};
-  // A restarted standby may show older rows than its slot has confirmed, until it has replayed
+  // A restarted replica may show older rows than its slot has confirmed, until it has replayed
   // them again. Nothing would invalidate those, so each run has its own slots.
-  const run = await database.standbyRun();
+  const run = await database.replicaRun();
   const system = run === undefined ? systemid : `${systemid} ${run}`;
   const publication = await database.publication(settings.publication);
   const history = await findHistory(deps, { system, timeline, cache: cacheId, publication });
@@ -220,8 +220,8 @@ async function reportSlot(deps: SlotDeps, name: string, signal: AbortSignal): Pr
   for (;;) {
     await delay(reportMs, undefined, { signal });
     const writer = await database.oldestWriter();
-    const isStandby = (await database.standbyRun()) !== undefined;
-    const reason = isStandby ? waitingForPrimaryText : writer && blockedByMessage(writer);
+    const isReplica = (await database.replicaRun()) !== undefined;
+    const reason = isReplica ? waitingForPrimaryText : writer && blockedByMessage(writer);
     if (reason !== undefined && !signal.aborted) onWaiting(reason);
   }
 }

@@ -50,7 +50,7 @@ export async function replicationFindings(deps: DryRunDeps): Promise<OriginFindi
     if (timedOut) {
       await database.disconnect(client);
       const [cause, fix] =
-        (await database.standbyRun()) === undefined
+        (await database.replicaRun()) === undefined
           ? ["open transactions", "-- SELECT pid, xact_start, query FROM pg_stat_activity;"]
           : ["the primary", "-- on the primary: SELECT pg_log_standby_snapshot();"];
       const problem = `timed out creating a replication slot: PostgreSQL is waiting for ${cause}`;

@@ -20,7 +20,7 @@ export type ServerSettings = {
 };
 
 export const versionMin = 130_000;
-const standbyVersionMin = 160_000;
+const replicaVersionMin = 160_000;
 
 /** Parameters that enable logical decoding where it cannot be enabled through SQL. */
 const managedSettings = {
@@ -32,11 +32,11 @@ const managedSettings = {
 const restartHint = "-- then restart the server";
 
 /** Reported by both the check and the worker. */
-export const wildcardStandby = {
+export const wildcardFinding = {
   problem:
     "synchronous_standby_names contains *, so a commit may briefly treat a " +
     "worker as a synchronous standby",
-  cure: "-- list the standbys by name: SELECT application_name FROM pg_stat_replication",
+  cure: "-- name the synchronous standbys: SELECT application_name FROM pg_stat_replication",
 } as const;
 
 /** Lists unmet server requirements, each with the SQL or provider setting that fixes it. */
@@ -48,8 +48,8 @@ export function serverFindings(server: ServerSettings): OriginFinding[] {
   const { managed } = server;
   if (server.version < versionMin)
     addFinding("PostgreSQL is older than 13", "-- upgrade the server");
-  if (server.is_replica && server.version < standbyVersionMin) {
-    const problem = "the database is a standby, and following one requires PostgreSQL 16 or later";
+  if (server.is_replica && server.version < replicaVersionMin) {
+    const problem = "the database is a replica, and following one requires PostgreSQL 16 or later";
     addFinding(problem, "-- connect to the primary database instead");
   } else if (server.is_replica && !server.has_feedback) {
     const problem = "hot_standby_feedback is off, so a VACUUM on the primary can destroy the slot";
@@ -90,7 +90,7 @@ export function serverFindings(server: ServerSettings): OriginFinding[] {
     addFinding(`${problem} use temporary slots, and each start flushes the namespaces`, fix, false);
   }
   if (server.has_any_standby) {
-    addFinding(wildcardStandby.problem, wildcardStandby.cure, false);
+    addFinding(wildcardFinding.problem, wildcardFinding.cure, false);
   }
   return findings;
 }

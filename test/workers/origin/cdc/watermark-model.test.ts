@@ -1,10 +1,10 @@
-// A model of loads from lagging standbys, explored in every interleaving. Invariant: once a commit
+// A model of loads from lagging replicas, explored in every interleaving. Invariant: once a commit
 // is invalidated, the cache has no result from before it. Each weaker rule must violate that.
 import { expect, it } from "vitest";
 
 const initial = {
   ...{ committed: 0, invalidated: 0, workerStep: 0, sending: 0 },
-  /** The replay positions of two standbys. */
+  /** The replay positions of two replicas. */
   ...{ own: 0, other: 0 },
   /** Items of the cache; -1 means absent. */
   ...{ watermark: 0, cached: -1 },
@@ -52,11 +52,11 @@ function findStaleState({
   return undefined;
 }
 
-it("never keeps a stale result from a standby", () => {
+it("never keeps a stale result from a replica", () => {
   expect(findStaleState({})).toBeUndefined();
 });
 
-const readOtherStandby: Step = ({ other }) => ({ replayed: other });
+const readOtherReplica: Step = ({ other }) => ({ replayed: other });
 const trustWatermark: Step = ({ watermark }) => ({ required: watermark });
 it.each([
   ["the worker invalidates first", { worker: [receive, invalidate, publish] }],
@@ -70,7 +70,7 @@ it.each([
   ],
   [
     "another connection reads the position",
-    { reader: [lease, readWatermark, readOtherStandby, query, fill] },
+    { reader: [lease, readWatermark, readOtherReplica, query, fill] },
   ],
   [
     "an absent watermark counts as reached",

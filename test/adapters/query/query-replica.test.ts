@@ -1,4 +1,4 @@
-// A miss on a standby runs in a transaction, which must fail no worse than the query alone.
+// A miss on a replica runs in a transaction, which must fail no worse than the query alone.
 import { drizzle } from "drizzle-orm/node-postgres";
 import pg from "pg";
 import { expect, it, onTestFinished } from "vitest";
@@ -10,9 +10,9 @@ import { QueryFixture } from "./query-fixture.js";
 
 it.skipIf(postgresBinDir() === undefined)("survives a lost connection in a miss", async () => {
   await using fixture = await QueryFixture.start("CREATE TABLE notes (id int PRIMARY KEY)");
-  await using standby = await fixture.postgres.standby();
+  await using replica = await fixture.postgres.replica();
   let breaksAt: RegExp | undefined;
-  const config = { connectionString: standby.url, max: 1, connectionTimeoutMillis: 20_000 };
+  const config = { connectionString: replica.url, max: 1, connectionTimeoutMillis: 20_000 };
   const pool = new pg.Pool(config).on("error", () => undefined);
   onTestFinished(() => void pool.end());
   pool.on("connect", (client) => {
