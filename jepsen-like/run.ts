@@ -30,6 +30,11 @@ async function main(): Promise<number> {
     case "list":
       process.stdout.write(listText(scenariosOf(options.world)));
       return 0;
+    case "rules": {
+      const { rulesText } = await import("./command/rules-text.js");
+      process.stdout.write(rulesText(options.section));
+      return 0;
+    }
     case "check": {
       const { checkCommand } = await import("./command/check-command.js");
       return checkCommand(options);

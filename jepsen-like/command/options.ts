@@ -35,6 +35,7 @@ then ${seedsPerCycle} seeds of the live scenario protocols.
                       lists as killed, so that a run can be resumed
   --mutant NAME       remove one rule and search seeds until a guarantee is violated;
                       NAME is a mutant's or a marker's (⚑ NAME)
+  --rules SECTION     list the rules of a protocol section, such as 6.10, with their mutants
   --plan FILE.json    run a plan, as the shrinker prints it
   --check FILE        check a history file, which may come from another tool
   --trace             print every event of the run (one seed)
@@ -43,7 +44,7 @@ then ${seedsPerCycle} seeds of the live scenario protocols.
   --json              print one JSON object and nothing else
 `;
 
-export type Task = "run" | "mutants" | "mutant" | "check" | "plan" | "list" | "help";
+export type Task = "run" | "mutants" | "mutant" | "rules" | "check" | "plan" | "list" | "help";
 
 export type Options = {
   readonly task: Task;
@@ -63,6 +64,8 @@ export type Options = {
   readonly report: string | undefined;
   /** The name of a mutant or marker; empty if none was given. */
   readonly mutant: string;
+  /** The protocol section of `--rules`. */
+  readonly section: string;
   /** The part of the mutant catalogue to run; `index` counts from 1. */
   readonly part: { readonly index: number; readonly count: number };
   readonly results: string | undefined;
@@ -92,6 +95,7 @@ const config = {
   report: { type: "string" },
   mutants: { type: "boolean", default: false },
   mutant: { type: "string" },
+  rules: { type: "string" },
   part: { type: "string" },
   results: { type: "string" },
   plan: { type: "string" },
@@ -162,6 +166,7 @@ export function readOptions(args: readonly string[]): Options {
     history,
     report,
     mutant: values.mutant ?? "",
+    section: values.rules ?? "",
     part: partOf(values.part),
     results: values.results,
     file: values.check ?? values.plan ?? "",
@@ -215,9 +220,10 @@ function joinNegatives(args: readonly string[]): string[] {
   return joined;
 }
 
-function taskOf({ mutants, mutant, check, plan, list, help }: Values): Task {
+function taskOf({ mutants, mutant, rules, check, plan, list, help }: Values): Task {
   if (help) return "help";
   if (list) return "list";
+  if (rules !== undefined) return "rules";
   if (mutants) return "mutants";
   if (mutant !== undefined) return "mutant";
   if (check !== undefined) return "check";

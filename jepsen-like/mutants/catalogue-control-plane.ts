@@ -114,7 +114,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "entry-checksum-not-checked",
-    rule: "R7 every entry has a checksum, and a node with a corrupt log refuses to start",
+    rule: "§3 R7 every entry has a checksum, and a node with a corrupt log refuses to start",
     at: "entry-checksum",
     change: alwaysFalse,
     scenarios: ["bit-flips"],

@@ -103,7 +103,7 @@ export const coordinationMutants: readonly Mutant[] = [
   },
   {
     name: "purge-counts-as-done",
-    rule: "I23 an invalidation with wait=all waits for proxy and CDN purges",
+    rule: "§9 an invalidation with wait=all waits for proxy and CDN purges",
     at: "pages-never-expire",
     change: replaced("neverLapses ?", "false ?"),
     test: "test/workers/purge/purge.test.ts",

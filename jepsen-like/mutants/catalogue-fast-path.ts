@@ -42,7 +42,7 @@ export const plainMutants: readonly Mutant[] = [
   },
   {
     name: "batch-without-last-lease-check",
-    rule: "§4 check the lease last ⚑, once for a batch",
+    rule: "§4 check the lease last, once for a batch",
     at: "batch-ends-under-its-lease",
     change: alwaysTrue,
     // A simulated process pauses only between event loop turns.

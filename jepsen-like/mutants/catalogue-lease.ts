@@ -22,7 +22,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "lease-checked-before-the-wait",
-    rule: "§4 check the lease last ⚑",
+    rule: "§4 check the lease last",
     at: "lease-last",
     change: alwaysTrue,
     scenarios: ["lease-held-reply", "swarm"],
@@ -62,7 +62,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "give-up-without-heartbeat-seq",
-    rule: "§4 relinquishing a lease identifies the heartbeat ⚑",
+    rule: "§4 relinquishing a lease identifies the heartbeat",
     at: "give-up-is-newest",
     change: without(2, { of: 2 }),
     scenarios: ["lease-gave-up-before", "swarm"],
@@ -70,7 +70,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "no-freeze",
-    rule: "§4 freeze ⚑",
+    rule: "§4 freeze",
     at: "freeze",
     change: dropped,
     scenarios: ["lease-silent-primary", "swarm"],
@@ -94,7 +94,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "skip-takeover-wait",
-    rule: "§6.4 takeover wait ⚑",
+    rule: "§6.4 takeover wait",
     at: "takeover-waits",
     change: whenTrueOnly,
     scenarios: ["lease-copied-machine", "swarm"],
@@ -102,7 +102,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "registration-taken-as-death",
-    rule: "§4 no proof of death ⚑",
+    rule: "§4 no proof of death",
     at: "replaced-keeps-its-lease",
     change: valued(
       "state.nodes.get(member.node)?.incarnation === member.incarnation " +
@@ -113,7 +113,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "takeover-wait-not-inherited",
-    rule: "§6.4 noServeBefore ⚑",
+    rule: "§6.4 noServeBefore",
     at: "wait-is-inherited",
     change: replaced("later(bound, change.leaseEnd(old))", "change.leaseEnd(old)"),
     scenarios: ["lease-successor-dies", "swarm"],
@@ -121,7 +121,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "takeover-wait-ends-with-the-epoch",
-    rule: "§6.4 noServeBefore ⚑",
+    rule: "§6.4 noServeBefore",
     at: "wait-outlasts-the-epoch",
     change: replaced("later(bound, change.leaseEnd(old))", "change.leaseEnd(old)"),
     test: "test/core/control/leader/coordinator-serve-times.test.ts",
@@ -136,7 +136,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "new-leader-forgets-the-waits",
-    rule: "§4 new leader ⚑",
+    rule: "§4 new leader",
     at: "new-leader-waits",
     change: valued("electedAt"),
     scenarios: ["lease-leader-dies", "swarm"],
@@ -182,7 +182,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "detector-counts-late-ticks",
-    rule: "§4 detector ⚑",
+    rule: "§4 detector",
     at: "late-tick-excused",
     change: alwaysTrue,
     scenarios: ["lease-late-ticks"],

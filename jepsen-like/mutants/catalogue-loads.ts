@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const loadMutants: readonly Mutant[] = [
   {
     name: "set-keeps-the-lease",
-    rule: "PROTOCOL §C4 any write to a key revokes its load lease",
+    rule: "§C4 any write to a key revokes its load lease",
     at: "set-ends-load",
     change: dropped,
     scenarios: ["load-overtaken-by-set"],
@@ -14,7 +14,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "fill-without-stamp",
-    rule: "PROTOCOL §C4 a fill must be newer than its key, tag and namespace invalidations",
+    rule: "§C4 a fill must be newer than its key, tag and namespace invalidations",
     at: "fill-is-dated",
     change: valued("undefined"),
     scenarios: ["load-overtaken-by-tag"],
@@ -22,7 +22,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "dead-lease-fills",
-    rule: "PROTOCOL §C4 only the current lease holder can fill a key",
+    rule: "§C4 only the current lease holder can fill a key",
     at: "fill-needs-load-lease",
     change: valued("lease === undefined"),
     scenarios: ["load-lease-ran-out"],
@@ -30,7 +30,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "failover-keeps-leases",
-    rule: "PROTOCOL §C4 a fenced epoch ends all leases",
+    rule: "§C4 a fenced epoch ends all leases",
     at: "failover-ends-loads",
     change: alwaysTrue,
     scenarios: ["load-during-failover"],
@@ -38,7 +38,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "soft-invalidation-forgotten",
-    rule: "PROTOCOL §C3 a read that rejects stale values misses softly invalidated items",
+    rule: "§C3 a read that rejects stale values misses softly invalidated items",
     at: "soft-is-recorded",
     change: dropped,
     scenarios: ["load-after-soft-invalidation"],
@@ -46,7 +46,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "leases-not-in-the-tables",
-    rule: "PROTOCOL §C4 handovers carry the leases",
+    rule: "§C4 handovers carry the leases",
     at: "tables-load-leases",
     change: dropped,
     scenarios: ["load-during-hand-over"],
@@ -54,7 +54,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "fill-answers-before-its-copies",
-    rule: "PROTOCOL §C4 waiters get a fill only once it meets the write concern",
+    rule: "§C4 waiters get a fill only once it meets the write concern",
     at: "fill-waits-for-replicas",
     change: valued("0"),
     scenarios: ["load-answered-unacked"],
@@ -62,7 +62,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "void-lease-blocks-the-next",
-    rule: "PROTOCOL §C4 when a lease is revoked, the first waiter gets the next one",
+    rule: "§C4 when a lease is revoked, the first waiter gets the next one",
     at: "void-load-lease-is-free",
     change: without(3, { of: 3 }),
     scenarios: ["load-lease-void-at-once"],
@@ -70,28 +70,28 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "renewal-blocks-misses",
-    rule: "PROTOCOL §C4 a renewal holds back only other refreshes",
+    rule: "§C4 a renewal holds back only other refreshes",
     at: "renewal-holds-back-only-refreshes",
     change: alwaysTrue,
     test: "test/driver/shard/shard-loads.test.ts",
   },
   {
     name: "renewal-without-end",
-    rule: "PROTOCOL §C4 renewals end a minute after the grant",
+    rule: "§C4 renewals end a minute after the grant",
     at: "renewal-is-bounded",
     change: valued("now + leaseMs"),
     test: "test/driver/shard/shard-loads.test.ts",
   },
   {
     name: "renewed-load-loses-its-permit",
-    rule: "PROTOCOL §C4 a renewal extends the load's permit",
+    rule: "§C4 a renewal extends the load's permit",
     at: "renewal-keeps-permit",
     change: dropped,
     test: "test/driver/shard/shard-loads.test.ts",
   },
   {
     name: "loads-without-permits",
-    rule: "PROTOCOL §C5 a load needs a permit",
+    rule: "§C5 a load needs a permit",
     at: "load-needs-permit",
     change: dropped,
     scenarios: ["origin-cold-start"],
@@ -99,7 +99,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "permits-never-return",
-    rule: "PROTOCOL §C5 a permit is released when its load ends",
+    rule: "§C5 a permit is released when its load ends",
     at: "permit-returns-with-load",
     change: dropped,
     scenarios: ["origin-cold-start"],
@@ -107,7 +107,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "permits-stay-with-the-former-primary",
-    rule: "PROTOCOL §C5 a new primary reports finished loads to the previous one",
+    rule: "§C5 a new primary reports finished loads to the previous one",
     at: "permit-returns-after-hand-over",
     change: dropped,
     scenarios: ["origin-loads-during-hand-over", "origin-loads-during-merge"],
@@ -115,7 +115,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "lost-loads-forgotten",
-    rule: "PROTOCOL §C5 loads through a dead node count until the maximum load time passes",
+    rule: "§C5 loads through a dead node count until the maximum load time passes",
     at: "lost-loads-count",
     change: dropped,
     scenarios: ["origin-node-killed"],
@@ -123,35 +123,35 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "permits-without-turns",
-    rule: "PROTOCOL §C5 nodes take turns if there are fewer permits than nodes that want one",
+    rule: "§C5 nodes take turns if there are fewer permits than nodes that want one",
     at: "permits-take-turns",
     change: dropped,
     test: "test/core/control/origin/permit-ledger.test.ts",
   },
   {
     name: "permits-lent-twice",
-    rule: "PROTOCOL §C5 a permit is granted to one node at a time",
+    rule: "§C5 a permit is granted to one node at a time",
     at: "lent-permits-are-gone",
     change: valued("capacity"),
     test: "test/core/control/origin/permit-ledger.test.ts",
   },
   {
     name: "older-permits-count",
-    rule: "PROTOCOL §C5 the latest confirmation determines a node's permits",
+    rule: "§C5 the latest confirmation determines a node's permits",
     at: "newest-permits-count",
     change: dropped,
     test: "test/core/control/origin/permit-ledger.test.ts",
   },
   {
     name: "unreported-loads-forgotten",
-    rule: "PROTOCOL §C5 a new leader counts unreported permits as lost",
+    rule: "§C5 a new leader counts unreported permits as lost",
     at: "unreported-loads-count",
     change: dropped,
     test: "test/core/control/origin/permit-ledger.test.ts",
   },
   {
     name: "lost-loads-unknown-to-the-next",
-    rule: "PROTOCOL §C5 lost permits are replaced once a majority knows of them",
+    rule: "§C5 lost permits are replaced once a majority knows of them",
     at: "lost-loads-are-known",
     change: valued("0"),
     test: "test/core/control/origin/permit-ledger.test.ts",

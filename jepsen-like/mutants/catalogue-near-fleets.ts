@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const nearFleetMutants: readonly Mutant[] = [
   {
     name: "near-never-coalesced",
-    rule: "ADR 14 events beyond the message budget are coalesced",
+    rule: "§9 events beyond the message budget are coalesced",
     at: "near-sent-within-budget",
     change: alwaysTrue,
     scenarios: ["near-coalesced"],
@@ -14,7 +14,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "near-always-delayed",
-    rule: "ADR 14 events within the message budget are sent at once",
+    rule: "§9 events within the message budget are sent at once",
     at: "near-delay-is-bounded",
     change: valued("delayMsMax"),
     scenarios: ["near-coalesced"],
@@ -22,7 +22,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "near-delay-unbounded",
-    rule: "ADR 14 events are coalesced for at most 200 ms",
+    rule: "§9 events are coalesced for at most 200 ms",
     at: "near-delay-is-bounded",
     change: valued("2 * neededMs"),
     scenarios: ["near-coalesced"],
@@ -30,7 +30,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "worker-events-coalesced",
-    rule: "ADR 14 the events of links and workers are not delayed",
+    rule: "§9 the events of links and workers are not delayed",
     at: "workers-are-not-delayed",
     change: alwaysTrue,
     scenarios: ["near-coalesced"],
@@ -38,7 +38,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "delayed-events-skipped",
-    rule: "ADR 14 writes to other namespaces do not displace delayed events",
+    rule: "§9 writes to other namespaces do not displace delayed events",
     at: "skip-keeps-delayed-events",
     change: dropped,
     scenarios: ["near-coalesced"],
@@ -46,7 +46,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "proof-overtakes-delayed-events",
-    rule: "ADR 14 probe responses and marks follow all delayed events",
+    rule: "§9 probe responses and marks follow all delayed events",
     at: "response-carries-delayed-events",
     change: valued("this.isDelayed ? (this.#due.run(() => true), []) : this.#collectUpdates()"),
     scenarios: ["near-coalesced-proofs"],
@@ -54,7 +54,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "awaited-mark-delayed",
-    rule: "ADR 14 a mark that a caller waits for is sent at once",
+    rule: "§9 a mark that a caller waits for is sent at once",
     at: "awaited-mark-not-delayed",
     change: alwaysTrue,
     scenarios: ["near-coalesced-proofs"],
@@ -62,7 +62,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "added-namespace-not-awaited",
-    rule: "ADR 14 wait=all waits for a near cache that has added the namespace",
+    rule: "§9 wait=all waits for a near cache that has added the namespace",
     at: "added-namespace-awaited",
     change: valued("this.#added !== undefined"),
     scenarios: ["near-wait-for-silent"],
@@ -70,7 +70,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "cached-before-confirmation",
-    rule: "ADR 14 a read is cached only after its namespace was confirmed",
+    rule: "§9 a read is cached only after its namespace was confirmed",
     at: "cached-after-confirmation",
     change: dropped,
     scenarios: ["near-first-use"],
@@ -78,7 +78,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "earlier-probe-confirms-namespace",
-    rule: "ADR 14 a probe confirms only the namespaces that were sent before it",
+    rule: "§9 a probe confirms only the namespaces that were sent before it",
     at: "probe-confirms-earlier-namespaces",
     change: valued("this.#namespacesSent"),
     scenarios: ["near-first-use"],
@@ -86,7 +86,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "replay-without-namespaces",
-    rule: "ADR 14 a new stream names its namespaces before its positions",
+    rule: "§9 a new stream names its namespaces before its positions",
     at: "namespaces-before-positions",
     change: valued("request.probe"),
     scenarios: ["near-idle"],
@@ -94,7 +94,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "probe-at-every-tick",
-    rule: "ADR 14 a primary is probed only as often as necessary",
+    rule: "§9 a primary is probed only as often as necessary",
     at: "probes-only-when-needed",
     change: alwaysTrue,
     scenarios: ["near-probe-rate"],
@@ -102,7 +102,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "probes-ignore-read-bounds",
-    rule: "ADR 14 a read's stricter bound makes probes more frequent",
+    rule: "§9 a read's stricter bound makes probes more frequent",
     at: "probes-follow-bounds",
     change: valued("this.#defaultBoundMs"),
     scenarios: ["near-probe-rate"],
@@ -110,7 +110,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "hits-count-as-idle",
-    rule: "ADR 14 near cache hits keep a stream open",
+    rule: "§9 near cache hits keep a stream open",
     at: "hits-keep-stream-open",
     change: dropped,
     scenarios: ["near-probe-rate"],
@@ -118,7 +118,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "idle-stream-stays-open",
-    rule: "ADR 14 a stream without reads is closed",
+    rule: "§9 a stream without reads is closed",
     at: "idle-stream-closes",
     change: alwaysTrue,
     scenarios: ["near-idle"],
@@ -126,7 +126,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "idle-backlog-replayed",
-    rule: "ADR 14 an idle near cache gets a gap instead of a long replay",
+    rule: "§9 an idle near cache gets a gap instead of a long replay",
     at: "long-backlog-is-a-gap",
     change: valued("index"),
     scenarios: ["near-idle-backlog"],
@@ -134,7 +134,7 @@ export const nearFleetMutants: readonly Mutant[] = [
   },
   {
     name: "unnamed-drop-ignored",
-    rule: "ADR 14 a subscriber that missed a namespace's deletion drops its values",
+    rule: "§9 a subscriber that missed a namespace's deletion drops its values",
     at: "unnamed-drop-is-a-gap",
     change: dropped,
     test: "test/service/invalidation/subscriptions.test.ts",

@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const nearMutants: readonly Mutant[] = [
   {
     name: "tracking-ignores-gap",
-    rule: "ADR 14 a gap invalidates the tracked keys of its slots",
+    rule: "§9 a gap invalidates the tracked keys of its slots",
     at: "tracking-reports-gap",
     change: alwaysFalse,
     scenarios: ["tracking-resharding"],
@@ -14,7 +14,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "tracked-shard-not-followed",
-    rule: "ADR 14 a shard is followed while it has tracked keys",
+    rule: "§9 a shard is followed while it has tracked keys",
     at: "tracked-shard-is-followed",
     change: alwaysFalse,
     scenarios: ["tracking-on-demand"],
@@ -22,7 +22,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "tracking-ignores-silence",
-    rule: "ADR 14 tracked keys are invalidated when their primary is silent",
+    rule: "§9 tracked keys are invalidated when their primary is silent",
     at: "tracking-reports-silence",
     change: alwaysFalse,
     scenarios: ["tracking-deposed-primary"],
@@ -30,7 +30,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "poll-proves-omitted-shard",
-    rule: "ADR 14 a poll proves nothing about a shard that it omits",
+    rule: "§9 a poll proves nothing about a shard that it omits",
     at: "omitted-shard-has-ended",
     change: dropped,
     scenarios: ["tracking-deposed-primary"],
@@ -38,7 +38,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "long-poll-ignores-change",
-    rule: "ADR 14 a long poll returns at the first change",
+    rule: "§9 a long poll returns at the first change",
     at: "change-ends-long-poll",
     change: alwaysFalse,
     scenarios: ["tracking-latency"],
@@ -46,7 +46,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "proof-without-lease",
-    rule: "ADR 14 only a primary with a lease proves that nothing was missed",
+    rule: "§9 only a primary with a lease proves that nothing was missed",
     at: "proof-needs-lease",
     change: without(2, { of: 2 }),
     scenarios: ["near-deposed-primary"],
@@ -54,7 +54,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "proof-from-its-arrival",
-    rule: "ADR 14 a freshness proof is dated from its request",
+    rule: "§9 a freshness proof is dated from its request",
     at: "proof-from-sending",
     change: replaced("sentAt", "this.#deps.now()"),
     scenarios: ["near-late-proof"],
@@ -62,7 +62,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "overtaken-reply-kept",
-    rule: "ADR 14 a change that overtakes a reply wins",
+    rule: "§9 a change that overtakes a reply wins",
     at: "overtaken-not-kept",
     change: alwaysFalse,
     scenarios: ["near-overtaken-reply"],
@@ -78,7 +78,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "overtaken-by-tag-kept",
-    rule: "ADR 14 an invalidation that overtakes a reply wins, also by tag",
+    rule: "§9 an invalidation that overtakes a reply wins, also by tag",
     at: "near-item-dates-from-read",
     change: replaced("since", "this.#logicalTime"),
     scenarios: ["near-overtaken-by-tag"],
@@ -86,7 +86,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "silent-near-cache-ignored",
-    rule: "I23 an invalidation with wait=all also waits for unresponsive near caches",
+    rule: "§9 an invalidation with wait=all also waits for unresponsive near caches",
     at: "silent-near-cache-awaited",
     change: alwaysTrue,
     scenarios: ["near-wait-for-silent"],
@@ -94,7 +94,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "asked-before-it-was-told",
-    rule: "I23 a near cache is asked to confirm an invalidation only after it was sent",
+    rule: "§9 a near cache is asked to confirm an invalidation only after it was sent",
     at: "response-after-events",
     change: without(2, { of: 2 }),
     scenarios: ["near-told-before-asked"],
@@ -102,7 +102,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "former-near-caches-ignored",
-    rule: "I23 a new primary waits for the near caches of its predecessor",
+    rule: "§9 a new primary waits for the near caches of its predecessor",
     at: "former-near-caches-awaited",
     change: alwaysTrue,
     scenarios: ["near-wait-after-hand-over"],
@@ -110,7 +110,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "confirmed-without-the-news",
-    rule: "I23 after confirming, a near cache serves no shard whose events it skipped",
+    rule: "§9 after confirming, a near cache serves no shard whose events it skipped",
     at: "confirmation-ends-old-proofs",
     change: dropped,
     scenarios: ["near-confirms-after-leaving"],
@@ -118,7 +118,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "lost-write-stays-near",
-    rule: "ADR 14 near caches drop writes that a failover lost",
+    rule: "§9 near caches drop writes that a failover lost",
     at: "lost-leaves-near-cache",
     change: alwaysFalse,
     scenarios: ["near-lost-write"],
@@ -126,7 +126,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "proof-for-lost-slots",
-    rule: "ADR 14 a shard's freshness proof excludes slots that it no longer owns",
+    rule: "§9 a shard's freshness proof excludes slots that it no longer owns",
     at: "split-slots-unproved",
     change: alwaysFalse,
     scenarios: ["near-split-unheard"],
@@ -134,7 +134,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "earlier-following-counts",
-    rule: "ADR 14 events of an earlier subscription prove nothing about the current one",
+    rule: "§9 events of an earlier subscription prove nothing about the current one",
     at: "proof-of-this-subscription",
     change: without(2, { of: 2 }),
     scenarios: ["near-followed-again"],
@@ -142,7 +142,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "own-bound-ignored",
-    rule: "ADR 14 a read's staleness bound applies if it is stricter than the near cache's",
+    rule: "§9 a read's staleness bound applies if it is stricter than the near cache's",
     at: "near-read-has-own-bound",
     change: valued("0"),
     scenarios: ["near-read-own-bound"],
@@ -150,7 +150,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "gap-not-noticed",
-    rule: "ADR 14 a gap in the events invalidates all values of the shard",
+    rule: "§9 a gap in the events invalidates all values of the shard",
     at: "gap-outdates-near-cache",
     change: alwaysFalse,
     scenarios: ["near-gap"],

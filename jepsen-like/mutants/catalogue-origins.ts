@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const originMutants: readonly Mutant[] = [
   {
     name: "invalidates-what-is-hidden",
-    rule: "PROTOCOL §14 a commit is invalidated once readers see it",
+    rule: "§14 a commit is invalidated once readers see it",
     at: "invalidate-what-is-visible",
     change: alwaysFalse,
     scenarios: ["origin-late-commit"],
@@ -14,7 +14,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "covers-what-is-hidden",
-    rule: "PROTOCOL §14 everything is invalidated for a large transaction once readers see it",
+    rule: "§14 everything is invalidated for a large transaction once readers see it",
     at: "cover-what-is-visible",
     change: alwaysFalse,
     scenarios: ["origin-late-bulk"],
@@ -22,7 +22,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "confirms-before-receipts",
-    rule: "PROTOCOL §14 a position is confirmed once all earlier invalidations are acknowledged",
+    rule: "§14 a position is confirmed once all earlier invalidations are acknowledged",
     at: "confirm-after-receipts",
     change: alwaysTrue,
     scenarios: ["origin-dead-worker"],
@@ -30,7 +30,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "stream-without-clearing",
-    rule: "PROTOCOL §14 the mapped namespaces are invalidated after the slot was created",
+    rule: "§14 the mapped namespaces are invalidated after the slot was created",
     at: "slot-then-clear",
     change: alwaysFalse,
     scenarios: ["origin-first-start"],
@@ -38,7 +38,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "clears-too-soon",
-    rule: "PROTOCOL §14 the initial invalidation waits for commits that precede the slot",
+    rule: "§14 the initial invalidation waits for commits that precede the slot",
     at: "clear-what-is-visible",
     change: alwaysFalse,
     scenarios: ["origin-hidden-at-start"],
@@ -46,7 +46,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "slot-of-any-history",
-    rule: "PROTOCOL §14 a slot belongs to one database timeline",
+    rule: "§14 a slot belongs to one database timeline",
     at: "slot-names-its-history",
     change: valued("[]"),
     scenarios: ["origin-promoted"],
@@ -54,21 +54,21 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "cdc-flushes-unevictable",
-    rule: "PROTOCOL §14 a worker flushes no namespace whose items may exist nowhere else",
+    rule: "§14 a worker flushes no namespace whose items may exist nowhere else",
     at: "cdc-spares-unevictable",
     change: alwaysTrue,
     test: "test/workers/origin/cdc/flush-guard.test.ts",
   },
   {
     name: "refusal-shares-slot",
-    rule: "PROTOCOL §14 a stream that leaves out a namespace has its own slot",
+    rule: "§14 a stream that leaves out a namespace has its own slot",
     at: "refusal-has-own-slot",
     change: valued('""'),
     test: "test/workers/origin/cdc/flush-guard.test.ts",
   },
   {
     name: "keeps-a-lost-slot",
-    rule: "PROTOCOL §14 after a lost slot, a new one is made and the namespaces are invalidated",
+    rule: "§14 after a lost slot, a new one is made and the namespaces are invalidated",
     at: "lost-slot-is-dropped",
     change: alwaysFalse,
     scenarios: ["origin-lost-slot"],
@@ -76,7 +76,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "follows-a-shorter-log",
-    rule: "PROTOCOL §14 a WAL that ends before the consumed position is a different history",
+    rule: "§14 a WAL that ends before the consumed position is a different history",
     at: "log-is-continuous",
     change: alwaysTrue,
     scenarios: ["origin-restored-disk"],
@@ -84,7 +84,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "forgets-the-replicas",
-    rule: "PROTOCOL §14 once a replica has a change, it is invalidated again for its readers",
+    rule: "§14 once a replica has a change, it is invalidated again for its readers",
     at: "replicas-need-a-second-time",
     change: valued("new Targets()"),
     scenarios: ["origin-lagging-replica"],
@@ -92,7 +92,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "one-replica-for-all",
-    rule: "PROTOCOL §14 once a replica has a change, it is invalidated again for its readers",
+    rule: "§14 once a replica has a change, it is invalidated again for its readers",
     at: "each-replica-for-itself",
     change: valued("this.#replicas[0]"),
     scenarios: ["origin-lagging-replica"],
@@ -100,7 +100,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "takes-its-eyes-off-the-tables",
-    rule: "PROTOCOL §14 the worker detects when a tracked table is replaced",
+    rule: "§14 the worker detects when a tracked table is replaced",
     at: "watch-the-tables",
     change: alwaysFalse,
     scenarios: ["origin-table-replaced"],
@@ -108,7 +108,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "slot-of-any-tables",
-    rule: "PROTOCOL §14 a slot's name identifies the schema snapshot that it was read with",
+    rule: "§14 a slot's name identifies the schema snapshot that it was read with",
     at: "slot-names-its-tables",
     change: valued('""'),
     scenarios: ["origin-table-replaced-unseen"],
@@ -124,7 +124,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "leaves-too-soon",
-    rule: "PROTOCOL §14 a worker saves no WAL position until the namespaces are invalidated",
+    rule: "§14 a worker saves no WAL position until the namespaces are invalidated",
     at: "leave-what-is-cleared",
     change: alwaysTrue,
     scenarios: ["origin-left-too-soon"],
@@ -132,21 +132,21 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "null-is-known",
-    rule: "PROTOCOL §14 a column that the log lacks may have had any value",
+    rule: "§14 a column that the log lacks may have had any value",
     at: "null-may-be-unknown",
     change: alwaysFalse,
     test: "test/workers/origin/cdc/log-messages.test.ts",
   },
   {
     name: "counts-as-a-standby",
-    rule: "PROTOCOL §14 no commit waits for a worker",
+    rule: "§14 no commit waits for a worker",
     at: "no-synchronous-standby",
     change: valued("[] as Buffer[]"),
     test: "test/workers/origin/cdc/standby-status.test.ts",
   },
   {
     name: "keeps-what-overtook-a-write",
-    rule: "PROTOCOL §14 a key whose write cannot be cached is invalidated before the reply",
+    rule: "§14 a key whose write cannot be cached is invalidated before the reply",
     at: "refused-fill-kills",
     change: valued("reply === undefined"),
     scenarios: ["write-through-overtaken"],
@@ -154,7 +154,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "writes-a-repetition",
-    rule: "PROTOCOL §14 a repeated write does not reach the origin a second time",
+    rule: "§14 a repeated write does not reach the origin a second time",
     at: "claim-has-one-owner",
     change: valued("true"),
     scenarios: ["write-through-repeated"],
@@ -162,7 +162,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "set-invalidates-without-claim",
-    rule: "PROTOCOL §14 overlapping attempts of a set commit once",
+    rule: "§14 overlapping attempts of a set commit once",
     at: "claim-is-atomic",
     change: replaced(
       "identified,",
@@ -173,7 +173,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "origin-delete-without-identity",
-    rule: "PROTOCOL §14 overlapping attempts of a delete commit once",
+    rule: "§14 overlapping attempts of a delete commit once",
     at: "claim-has-identity",
     change: valued('request.kind === "set" ? { identity, ...anonymous } : anonymous'),
     scenarios: ["write-through-stalls"],
@@ -181,7 +181,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "claim-is-abandoned",
-    rule: "PROTOCOL §14 the owner of a claim keeps it through a failover",
+    rule: "§14 the owner of a claim keeps it through a failover",
     at: "owner-resends-claim",
     change: alwaysFalse,
     scenarios: ["write-through-claim-resent"],
@@ -189,7 +189,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "duplicate-ends-call",
-    rule: "PROTOCOL §14 a client awaits the attempt that owns the claim",
+    rule: "§14 a client awaits the attempt that owns the claim",
     at: "client-awaits-owner",
     change: alwaysFalse,
     scenarios: ["write-through-slow-result"],
@@ -197,7 +197,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "mismatch-invalidates",
-    rule: "PROTOCOL §14 a failed version condition does not fail its competitors",
+    rule: "§14 a failed version condition does not fail its competitors",
     at: "mismatch-invalidates-nothing",
     change: alwaysFalse,
     scenarios: ["write-through-version-mismatch"],
@@ -205,7 +205,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "late-result-is-ignored",
-    rule: "PROTOCOL §14 a late result invalidates the key",
+    rule: "§14 a late result invalidates the key",
     at: "late-result-invalidates",
     change: valued("true"),
     scenarios: ["write-through-late-commit"],
@@ -213,7 +213,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "delete-is-forgotten",
-    rule: "PROTOCOL §5 a repeated delete of an unevictable item has no effect",
+    rule: "§5 a repeated delete of an unevictable item has no effect",
     at: "delete-is-remembered",
     change: valued("undefined"),
     scenarios: ["unevictable-delete-repeated"],
@@ -221,7 +221,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "copy-delete-runs-again",
-    rule: "PROTOCOL §5 a retried delete returns its first result while that is remembered",
+    rule: "§5 a retried delete returns its first result while that is remembered",
     at: "copy-delete-is-replayed",
     change: alwaysTrue,
     scenarios: ["copy-delete-repeated"],
@@ -229,21 +229,21 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "row-of-any-key",
-    rule: "PROTOCOL §14 a row is loaded under the key by which its changes are invalidated",
+    rule: "§14 a row is loaded under the key by which its changes are invalidated",
     at: "row-has-one-key",
     change: alwaysFalse,
     test: "test/workers/origin/sources/table-source.test.ts",
   },
   {
     name: "unknown-column-is-none",
-    rule: "PROTOCOL §14 a column that the log lacks may have had any value",
+    rule: "§14 a column that the log lacks may have had any value",
     at: "unknown-column-is-any",
     change: alwaysFalse,
     test: "test/core/changes/table-mapping.test.ts",
   },
   {
     name: "rows-named-without-a-key",
-    rule: "PROTOCOL §14 a change to unidentified rows invalidates all row-tagged results",
+    rule: "§14 a change to unidentified rows invalidates all row-tagged results",
     at: "rows-or-all",
     change: replaced("keys.every(isKnown)", "true"),
     test: "test/core/changes/queried-rows.test.ts",

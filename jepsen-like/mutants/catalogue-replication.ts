@@ -377,7 +377,7 @@ const replicas: readonly Mutant[] = [
 const tags: readonly Mutant[] = [
   {
     name: "tag-forgotten-before-its-items",
-    rule: "C3 an invalidation is retained while any item that it covers is stored",
+    rule: "§C3 an invalidation is retained while any item that it covers is stored",
     at: "freed-by-a-whole-pass",
     change: whenTrueOnly,
     scenarios: ["tags-forgotten-kill"],
@@ -385,7 +385,7 @@ const tags: readonly Mutant[] = [
   },
   {
     name: "load-before-forgotten-tags",
-    rule: "C3 a load that began before a pruned invalidation is rejected",
+    rule: "§C3 a load that began before a pruned invalidation is rejected",
     at: "late-for-forgotten-tags",
     change: dropped,
     scenarios: ["tags-forgotten-load"],

@@ -63,7 +63,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     name: "parked-callers-answered-by-a-dead-epoch",
-    rule: "§11 parked callers get STALE_EPOCH when the shard changes its epoch",
+    rule: "§1 parked callers get STALE_EPOCH when the shard changes its epoch",
     at: "parked-end-with-epoch",
     change: without(2, { of: 3 }),
     scenarios: ["service-held-across-epochs"],

@@ -6,21 +6,21 @@ import type { Mutant } from "./mutant.js";
 export const tagMutants: readonly Mutant[] = [
   {
     name: "call-joins-running-round",
-    rule: "C3 an invalidation joins only a round that has not started",
+    rule: "§C3 an invalidation joins only a round that has not started",
     at: "running-round-is-closed",
     change: dropped,
     test: "test/service/rounds.test.ts",
   },
   {
     name: "skip-ignores-deferred-items",
-    rule: "C3 nothing is skipped while tagged items are deferred",
+    rule: "§C3 nothing is skipped while tagged items are deferred",
     at: "deferred-tags-are-logged",
     change: alwaysFalse,
     test: "test/core/cache/tag-skips.test.ts",
   },
   {
     name: "filter-misses-writes",
-    rule: "C3 a filter has the tags of later writes",
+    rule: "§C3 a filter has the tags of later writes",
     at: "filter-sees-writes",
     change: dropped,
     scenarios: ["skips-loads"],
@@ -28,7 +28,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "scan-misses-writes",
-    rule: "C3 a filter has the tags written during its scan",
+    rule: "§C3 a filter has the tags written during its scan",
     at: "next-filter-sees-writes",
     change: dropped,
     scenarios: ["skips-renamed-during-scan"],
@@ -36,7 +36,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "scan-misses-items",
-    rule: "C3 a filter has the tags of inherited items",
+    rule: "§C3 a filter has the tags of inherited items",
     at: "filter-sees-items",
     change: alwaysTrue,
     scenarios: ["skips-through-changes"],
@@ -44,7 +44,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "filter-before-backups",
-    rule: "C3 a filter waits for the backups",
+    rule: "§C3 a filter waits for the backups",
     at: "filter-awaits-replicas",
     change: alwaysTrue,
     scenarios: ["skips-unreplicated-overwrite"],
@@ -52,7 +52,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "filter-before-journal",
-    rule: "C3 a filter waits for the journal",
+    rule: "§C3 a filter waits for the journal",
     at: "filter-awaits-replicas",
     change: replaced("replica.acked() >= base", "true"),
     scenarios: ["skips-unjournaled-overwrite"],
@@ -60,7 +60,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "filter-before-read-replicas",
-    rule: "C3 a filter waits for read replicas",
+    rule: "§C3 a filter waits for read replicas",
     at: "filter-awaits-replicas",
     change: valued("replica.acked() >= base"),
     scenarios: ["skips-read-replica"],
@@ -68,7 +68,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "skip-reports-old-position",
-    rule: "C3 the receipt of a skip covers all acknowledged changes",
+    rule: "§C3 the receipt of a skip covers all acknowledged changes",
     at: "skip-covers-acknowledged",
     change: valued("driver.replica.records.floor"),
     scenarios: ["skips-receipt-as-fence"],
@@ -76,7 +76,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "skip-ignores-loads",
-    rule: "C3 a skip rejects earlier loads",
+    rule: "§C3 a skip rejects earlier loads",
     at: "skip-outdates-loads",
     change: dropped,
     scenarios: ["skips-loads"],
@@ -84,7 +84,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "skip-accepts-equal-stamp",
-    rule: "C3 a load at the sequence of a skip may precede it",
+    rule: "§C3 a load at the sequence of a skip may precede it",
     at: "equal-stamp-precedes-skip",
     change: replaced("<=", "<"),
     scenarios: ["skips-loads"],
@@ -92,7 +92,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "skip-forgotten-without-floor",
-    rule: "C3 a forgotten skip rejects all earlier tagged loads",
+    rule: "§C3 a forgotten skip rejects all earlier tagged loads",
     at: "forgotten-skips-outdate-loads",
     change: valued("0"),
     scenarios: ["skips-loads"],
@@ -100,7 +100,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "miss-repeats-skipped-stamp",
-    rule: "C3 a load that follows a skip is stored",
+    rule: "§C3 a load that follows a skip is stored",
     at: "load-stamp-follows-skip",
     change: alwaysTrue,
     scenarios: ["skips-loads"],
@@ -108,7 +108,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "replica-repeats-skipped-stamp",
-    rule: "C3 a replica's stamp is rejected at most once per skip",
+    rule: "§C3 a replica's stamp is rejected at most once per skip",
     at: "rejected-load-advances-stamp",
     change: alwaysFalse,
     scenarios: ["skips-loads"],
@@ -116,7 +116,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "epoch-forgets-skips",
-    rule: "C3 a new primary rejects earlier tagged loads",
+    rule: "§C3 a new primary rejects earlier tagged loads",
     at: "new-primary-outdates-loads",
     change: alwaysFalse,
     scenarios: ["skips-through-changes"],
@@ -124,7 +124,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "takeover-accepts-early-stamp",
-    rule: "C3 a new primary rejects loads from its takeover wait",
+    rule: "§C3 a new primary rejects loads from its takeover wait",
     at: "new-primary-outdates-loads",
     change: replaced(
       "this.replica.last()",
@@ -135,7 +135,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "skip-without-lease",
-    rule: "C3 a skip needs the lease",
+    rule: "§C3 a skip needs the lease",
     at: "skip-needs-lease",
     change: alwaysFalse,
     scenarios: ["skips-deposed-primary"],
@@ -143,7 +143,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "home-shard-skips",
-    rule: "C3 the home shard logs every tag",
+    rule: "§C3 the home shard logs every tag",
     at: "home-shard-logs",
     change: alwaysFalse,
     scenarios: ["skips-linked"],
@@ -151,7 +151,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "barrier-skips",
-    rule: "C3 a barrier is logged while a replica lacks an earlier change",
+    rule: "§C3 a barrier is logged while a replica lacks an earlier change",
     at: "barrier-awaits-replicas",
     change: alwaysFalse,
     scenarios: ["skips-barrier"],
@@ -159,7 +159,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "barrier-skips-links",
-    rule: "C3 a barrier that waits for a link is logged in every shard",
+    rule: "§C3 a barrier that waits for a link is logged in every shard",
     at: "barrier-logs-for-links",
     change: alwaysFalse,
     scenarios: ["skips-barrier-linked"],
@@ -167,7 +167,7 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "near-cache-keeps-evicted",
-    rule: "C3 near caches drop evicted items",
+    rule: "§C3 near caches drop evicted items",
     at: "tracking-reports-eviction",
     change: alwaysTrue,
     scenarios: ["skips-evicted-near-value"],

@@ -24,7 +24,7 @@ export const upgradeMutants: readonly Mutant[] = [
   },
   {
     name: "entry-for-who-cannot-read-it",
-    rule: "§2 cluster version: no node receives entries that it cannot decode ⚑",
+    rule: "§2 cluster version: no node receives entries that it cannot decode",
     at: "log-for-readers",
     change: alwaysTrue,
     scenarios: ["upgrade-meets-who-goes-back", "upgrade-withdrawn"],

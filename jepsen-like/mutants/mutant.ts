@@ -28,6 +28,11 @@ type TestProof = {
 /** A mutant that directed scenarios must kill. */
 export type ScenarioMutant = Mutant & ScenarioProof;
 
+/** The protocol section with which the mutant's rule begins, such as "§6.10". */
+export function sectionOf({ rule }: Mutant): string | undefined {
+  return /^§C?[\d.]+/.exec(rule)?.[0];
+}
+
 /** The randomized scenario. */
 export const swarm = "swarm";
 

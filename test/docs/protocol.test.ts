@@ -3,6 +3,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, it } from "vitest";
+import { catalogue } from "../../jepsen-like/mutants/catalogue.js";
+import { sectionOf } from "../../jepsen-like/mutants/mutant.js";
 
 const protocol = [
   "docs/internals/protocol.md",
@@ -47,6 +49,15 @@ it("contains everything that other files cite", () => {
     return cited.filter((rule) => !sections.has(rule)).map((rule) => `${name}: ${rule}`);
   });
   expect(missing).toEqual([]);
+});
+
+it("marks rules in exactly those sections that have mutants", () => {
+  const marked = protocol
+    .split(/^## /m)
+    .filter((text) => /^C?\d+\. /.test(text) && text.includes("⚑"))
+    .map((text) => `§${text.split(".")[0]}`);
+  const mutated = catalogue.map((mutant) => sectionOf(mutant)?.split(".")[0] ?? mutant.name);
+  expect(new Set(mutated)).toEqual(new Set(marked));
 });
 
 it("has only valid ADR links, as do all other files", () => {

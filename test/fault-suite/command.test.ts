@@ -8,6 +8,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { readPlan } from "../../jepsen-like/command/files.js";
 import { selectMutants } from "../../jepsen-like/command/mutants-command.js";
 import { readOptions, seedsFrom } from "../../jepsen-like/command/options.js";
+import { rulesText } from "../../jepsen-like/command/rules-text.js";
 import { Totals } from "../../jepsen-like/command/totals.js";
 import { catalogue } from "../../jepsen-like/mutants/catalogue.js";
 import { noAvailability } from "../../jepsen-like/scenarios/availability.js";
@@ -152,6 +153,15 @@ describe("the command", () => {
     expect(stdout).toMatch(/npm run chaos -- --mutant lease-last --scenario \S+ --seed \d+/);
     expect(readFileSync(page, "utf8")).toContain("I7");
     expect(code).toBe(1);
+  });
+
+  it("lists a section's rules, including those of its parts", () => {
+    expect(rulesText("4")).toMatch(
+      /^§4 check the lease last\n {2}⚑ lease-last; mutant \S+; fails/m,
+    );
+    expect(rulesText("§6")).toContain("§6.10 evictions are noted");
+    expect(rulesText("6.1")).not.toContain("§6.10");
+    expect(() => rulesText("99")).toThrow("has no rules");
   });
 
   it("resumes the mutant catalogue, and retries its survivors", async () => {

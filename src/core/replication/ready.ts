@@ -120,7 +120,7 @@ export type ReplicaReady = {
   readonly dropped: readonly DroppedMessage[];
 };
 
-/** The response to a position query (PROTOCOL §11), without the node's incarnation. */
+/** The response to a position query (PROTOCOL §6.2), without the node's incarnation. */
 export type ReplicaPosition = {
   /** The last epoch of this replica's lineage; 0 for an empty replica. */
   readonly epoch: Epoch;

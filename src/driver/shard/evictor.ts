@@ -1,4 +1,4 @@
-// Background eviction. It incrementally evicts whatever exceeds a namespace's memory limit (ADR 24)
+// Background eviction. It incrementally evicts whatever exceeds a namespace's memory limit (ADR 42)
 // or the memory that a node has granted (ADR 49), and retries the writes that wait for memory.
 
 import { after, type Instant } from "../../base/time.js";

@@ -1,5 +1,5 @@
 // Scenarios for requests that are forwarded, retried, delayed, queued for a primary, or routed with
-// the wrong epoch (PROTOCOL §1, §5, §11). Each must take effect at most once, whatever response its
+// the wrong epoch (PROTOCOL §1, §5). Each must take effect at most once, whatever response its
 // caller gets.
 
 import { utf8 } from "../../../../src/base/bytes.js";
@@ -194,7 +194,7 @@ const expiredSession: Directed = {
 
 const heldAcrossEpochs: Directed = {
   name: "service-held-across-epochs",
-  rule: "§11 waiting callers get an error when the epoch ends, even if the primary stays",
+  rule: "§1 waiting callers get an error when the epoch ends, even if the primary stays",
   script(stage) {
     const { shard, primary, leader, backups } = pickRoles(stage);
     const [behind] = backups;
