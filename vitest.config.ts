@@ -53,6 +53,7 @@ const longFiles = {
     "test/fault-suite/live-{origins,linked}.test.ts",
     "test/compat/{stores,surfaces}.test.ts",
     "test/cli/{load,output}.test.ts",
+    "test/drill/{command,faults}.test.ts",
     "test/console/{keys,page}.test.ts",
     "test/docs/{examples,guides}.test.ts",
     "test/workers/origin/{write-behind,check,connections,follow,regions,restart,edge-cases,tables}.test.ts",
@@ -134,6 +135,7 @@ const nightlyFiles = {
     // Real processes in situations that the simulator or shorter tests also cover.
     "test/integration/{minority,stops}.test.ts",
     "test/fault-suite/live-{protocols,maintenance}.test.ts",
+    "test/drill/faults.test.ts",
     "test/workers/link/region-failover.test.ts",
     "test/adapters/query/query-processes.test.ts",
     "test/redis/large-steps.test.ts",

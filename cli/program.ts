@@ -8,6 +8,7 @@ import { endpointsProblem } from "../src/sdk/options.js";
 import { addBench } from "./commands/bench.js";
 import { addCluster } from "./commands/cluster.js";
 import { addCompletion } from "./commands/completion.js";
+import { addDrill } from "./commands/drill.js";
 import { addHistory } from "./commands/history.js";
 import { addHotKeys } from "./commands/hot-keys.js";
 import { addImport } from "./commands/import.js";
@@ -62,7 +63,7 @@ const commandGroups: Readonly<Record<string, readonly AddCommands[]>> = {
   "Cluster management": [addNode, addShard, addRebalance, addOperation, addRegion, addRaft],
   "Configuration and access": [addCluster, addPolicyVerbs, addUser, addProfile],
   Integrations: [addOrigin, addLink, addImport, addWorker],
-  "Capacity planning": [addSize, addBench, addReplay],
+  "Planning and testing": [addSize, addBench, addReplay, addDrill],
   "Other commands": [addVersion, addCompletion],
 };
 

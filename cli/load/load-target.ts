@@ -1,5 +1,5 @@
-// Chooses the namespace that `bench` and `replay` write to. Their values are made up, so they must
-// neither replace an application's items nor reach its database.
+// Chooses the namespace that `bench`, `replay` and `drill` write to. Their values are made up, so
+// they must neither replace an application's items nor reach its database.
 
 import { randomUUID } from "node:crypto";
 import {
@@ -18,9 +18,16 @@ export type LoadTarget = AsyncDisposable & { readonly name: string };
 export type WriteOriginFlag = { readonly writeOrigin?: boolean };
 export const writeOriginHelp = "allow a namespace whose writes reach a database or a Redis server";
 
+type ScratchTarget = LoadTarget & {
+  /** Whether disposal has failed to delete it. */
+  isLeft: boolean;
+};
+
 type ScratchPlan = {
   /** The start of its name. */
-  readonly verb: "bench" | "replay";
+  readonly verb: "bench" | "replay" | "drill";
+  /** The namespace whose consistency and eviction policy it takes. Default: `default`. */
+  readonly model?: NamespaceConfig | undefined;
   readonly settings?: Readonly<Record<string, string>>;
   /** It gets this size even if other namespaces must evict for it. */
   readonly neededBytes: number;
@@ -72,11 +79,11 @@ export function isScratchRefusal(error: unknown): error is CacheError {
 }
 
 /** Creates a namespace with a unique name, and waits until every shard has it. */
-export async function scratchTarget(context: Context, plan: ScratchPlan): Promise<LoadTarget> {
+export async function scratchTarget(context: Context, plan: ScratchPlan): Promise<ScratchTarget> {
   const { admin } = context.client;
   const name = `${plan.verb}-${randomUUID().slice(0, 8)}`;
   const views = await admin.namespaces();
-  const model = views.find((view) => view.name === defaultNamespaceName)?.config;
+  const model = plan.model ?? views.find((view) => view.name === defaultNamespaceName)?.config;
   const settings = { ...(model && inheritedSettings(model)), ...plan.settings };
   const create = (bytes: number, dryRun: boolean) =>
     admin.createNamespace(name, { ...settings, max_bytes: bytes }, { dryRun });
@@ -95,7 +102,13 @@ export async function scratchTarget(context: Context, plan: ScratchPlan): Promis
     context.note(`warning: other namespaces may evict up to ${sizeText(bytes)} for this run`);
     await context.confirm("Continue?");
   }
-  const target = { name, [Symbol.asyncDispose]: () => deleteScratch(context, name) };
+  const target: ScratchTarget = {
+    name,
+    isLeft: false,
+    [Symbol.asyncDispose]: async () => {
+      target.isLeft = !(await deleteScratch(context, name));
+    },
+  };
   try {
     const { index } = await create(bytes, false);
     await admin.waitEffective(name, index, { timeoutMs: context.waitMs });
@@ -137,14 +150,18 @@ async function unusedPoolBytes(context: Context, views: readonly NamespaceView[]
   return Math.floor((pool - Math.max(used, largestNeed)) / skewFactor);
 }
 
-/** A failure here must not hide the results of the run, or its own error. */
-async function deleteScratch(context: Context, name: string): Promise<void> {
-  const { admin } = context.client;
-  await admin.deleteNamespace(name, { acceptLoss: true }).catch((error: Error) => {
-    if (hasCode(error, "UNKNOWN_NAMESPACE")) return;
+/** Returns whether it is gone. A failure must not hide the run's results or its own error. */
+async function deleteScratch(context: Context, name: string): Promise<boolean> {
+  try {
+    await context.client.admin.deleteNamespace(name, { acceptLoss: true });
+    return true;
+  } catch (error) {
+    if (hasCode(error, "UNKNOWN_NAMESPACE")) return true;
     const advice = `run \`cachectl namespace delete ${name}\``;
-    context.note(`warning: cannot delete the scratch namespace: ${error.message}; ${advice}`);
-  });
+    const { message } = error as Error;
+    context.note(`warning: cannot delete the scratch namespace: ${message}; ${advice}`);
+    return false;
+  }
 }
 
 function hasCode(error: unknown, code: CacheError["code"]): boolean {

@@ -2,6 +2,7 @@
 // simulated run, a run against real processes, or another tool.
 
 import { utf8 } from "../../src/base/bytes.js";
+import { checkDrill } from "../../src/drill/checkers/drill-checks.js";
 import {
   type CheckedNamespace,
   checkHistory,
@@ -65,6 +66,11 @@ function firstViolation(
   history: History,
   events: readonly RunEvent[],
 ): { readonly checker: string; readonly message: string } | undefined {
+  const drill = events.find((event) => event.kind === "drill");
+  if (drill !== undefined) {
+    const [failure] = checkDrill(history, drill.facts).failures;
+    return failure && { checker: failure.by, message: failure.message };
+  }
   try {
     checkHistory(history, namespacesOf(history), factsOf(events));
     return undefined;

@@ -53,8 +53,8 @@ const nodeCommands = linesOf(`namespace create users max-bytes=8mb write_policy=
   ~raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1;
   raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1; completion tcsh`);
 
-/** Only shells read this output. */
-const omitted = ["complete"];
+/** Only shells read the output of `complete`, and test/drill covers that of `drill`. */
+const omitted = ["complete", "drill"];
 
 let folder: string;
 

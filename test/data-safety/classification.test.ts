@@ -33,6 +33,9 @@ const exemptions: Record<string, Record<string, string>> = {
       user token, profile add, profile list, profile remove, origin status, origin failed,
       link status, link remove, link dismiss, import status, shard verify, worker forget`,
   },
+  "uses only a scratch namespace without an origin, which test/drill checks": {
+    cachectl: "drill",
+  },
   "sends the same requests as an operation of the matrix": {
     sdk: "leader",
     redis: "evalsha, evalsha_ro, flushall, watch, holdfast.lock",

@@ -31,7 +31,7 @@ it("allows either row during an invalidation, and only the new one afterwards", 
   history.reads.push(read(21, { row: 2 }), read(25, { key: "other", row: 1 }));
   checkLoads(history);
   history.reads.push(read(21, { row: 1, status: "STALE" }));
-  expect(() => checkLoads(history)).toThrow(/I23: c1 21.00–22.00 k was told STALE row 1/);
+  expect(() => checkLoads(history)).toThrow(/I23: stale read: c1 21.00–22.00 k got STALE row 1/);
 });
 
 it("rejects a row read before it exists, and a miss for an existing row", () => {

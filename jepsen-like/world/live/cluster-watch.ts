@@ -2,7 +2,11 @@
 // admin API repeatedly, since the control state keeps only the newest rows.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { coldStartsIn, type EpochEvent } from "../../../src/drill/history/run-events.js";
+import {
+  coldStartsIn,
+  type EpochEvent,
+  epochKinds,
+} from "../../../src/drill/history/run-events.js";
 import type { cache } from "../../../src/gen/messages.js";
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
 import type { Operator } from "./operator.js";
@@ -28,15 +32,6 @@ export type WatchedLoss = {
   readonly lostCount: number | undefined;
 };
 
-const epochKinds = [
-  "failover",
-  "hand-over",
-  "hand-over-aborted",
-  "cold-start",
-  "promotion",
-  "split",
-  "merge",
-];
 const pollMs = 1000;
 /** The rows' times are whole milliseconds of the wall clock. */
 const roundingMs = 2;

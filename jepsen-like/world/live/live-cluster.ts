@@ -23,6 +23,8 @@ export type LiveClusterOptions = {
   readonly config?: Readonly<Record<string, unknown>>;
   /** The first of the ports that it may use. Defaults to the suite's range. */
   readonly basePort?: number | undefined;
+  /** Changes the copy of the build that the nodes will run. */
+  readonly patchBuild?: ((build: string) => Promise<void>) | undefined;
 };
 
 const memory = "512mb";
@@ -61,6 +63,7 @@ export class LiveCluster implements AsyncDisposable {
   /** Starts the processes; does not wait for them. */
   static async start(options: LiveClusterOptions): Promise<LiveCluster> {
     const directory = RunDirectory.make();
+    await options.patchBuild?.(directory.path);
     const ports = await LivePorts.reserve(options.nodes, options.basePort);
     const ids = Array.from({ length: options.nodes }, (_, at) => `n${at + 1}`);
     const network = await LiveNetwork.open(ids, ports);

@@ -136,7 +136,7 @@ function around(operations: readonly Operation[], stuck: readonly number[]): str
 }
 
 /** Every value that was read came from a write that had begun. */
-function checkNoPhantom(operations: readonly Operation[]): void {
+export function checkNoPhantom(operations: readonly Operation[]): void {
   const written = new Map<string, number>();
   for (const { action, invokedAt } of operations) {
     if ("value" in action && !written.has(action.value)) written.set(action.value, invokedAt);

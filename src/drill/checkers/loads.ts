@@ -23,7 +23,7 @@ function checkFreshness({ reads, changes }: LoadHistory): void {
       if (changedAt <= read.endedAt) newest = Math.max(newest, row);
     }
     demand(isInRange(read, oldest, newest), "I23", () => {
-      return `${textOf(read)}, where rows ${oldest} to ${newest} may be seen`;
+      return `stale read: ${textOf(read)}, where rows ${oldest} to ${newest} may be seen`;
     });
   }
 }
@@ -54,5 +54,5 @@ function textOf({ client, key, invokedAt, endedAt, status, row, lease }: LoadRea
   const rowText = row === undefined ? "" : ` row ${row}`;
   const leaseText = lease === undefined ? "" : ` lease ${lease}`;
   const times = `${invokedAt.toFixed(2)}–${endedAt.toFixed(2)}`;
-  return `c${client} ${times} ${key} was told ${status}${rowText}${leaseText}`;
+  return `c${client} ${times} ${key} got ${status}${rowText}${leaseText}`;
 }

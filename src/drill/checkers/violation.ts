@@ -51,10 +51,13 @@ export type InvariantName =
 export class Violation extends Error {
   override readonly name = "Violation";
   readonly invariant: InvariantName;
+  /** The message without the invariant's name. */
+  readonly detail: string;
 
   constructor(invariant: InvariantName, message: string) {
     super(`${invariant}: ${message}`);
     this.invariant = invariant;
+    this.detail = message;
   }
 }
 

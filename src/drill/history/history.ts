@@ -82,7 +82,12 @@ export type Timing = Pick<Operation, "invokedAt" | "endedAt" | "ending">;
 
 /** All operations of a run, in the order in which they began. */
 export class History {
-  readonly #operations: Operation[] = [];
+  readonly #operations: Operation[];
+
+  /** @param operations a part of another history, to check it alone */
+  constructor(operations: readonly Operation[] = []) {
+    this.#operations = [...operations];
+  }
 
   get operations(): readonly Operation[] {
     return this.#operations;

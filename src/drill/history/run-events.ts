@@ -1,6 +1,8 @@
 // The cluster events of a test run: faults, epochs, serving nodes. Stored as JSON lines in their
 // own file, so that the history's file holds only operations.
 
+import type { DrillFacts } from "./drill-facts.js";
+
 /** A fault, from its beginning until it was undone. */
 export type FaultEvent = {
   readonly kind: "fault";
@@ -36,8 +38,22 @@ export type ServingEvent = {
   until: number | null;
 };
 
+/** Marks the history of a drill, which has checks of its own. */
+type DrillEvent = { readonly kind: "drill"; readonly at: number; readonly facts: DrillFacts };
+
 /** Times are milliseconds of the run, as in its history. */
-export type RunEvent = FaultEvent | EpochEvent | ServingEvent;
+export type RunEvent = FaultEvent | EpochEvent | ServingEvent | DrillEvent;
+
+/** The kinds of the cluster's history rows with which a shard begins an epoch. */
+export const epochKinds: readonly string[] = [
+  "failover",
+  "hand-over",
+  "hand-over-aborted",
+  "cold-start",
+  "promotion",
+  "split",
+  "merge",
+];
 
 /** When the shard of a slot started empty, or promoted its standby: any key may have been lost. */
 export function coldStartsIn(events: readonly RunEvent[], slot: number): number[] {

@@ -11,12 +11,13 @@ const legend = { ok: "ok", fail: "failed", info: "indeterminate", fault: "fault"
 /** How many operations before a violation are listed. */
 const contextOperations = 8;
 
-export function runPage(run: ReportInput): string {
+/** @param summaryHtml replaces the verdict */
+export function runPage(run: ReportInput, summaryHtml?: string): string {
   const data = runData(run);
   const { operations } = run.history;
   const timings = [...operations, ...(run.calls ?? [])];
   const main = [
-    verdictHtml(hasPassed(run.outcome), verdictText(run.outcome)),
+    summaryHtml ?? verdictHtml(hasPassed(run.outcome), verdictText(run.outcome)),
     offenderHtml(data),
     ...run.failures.map(failureHtml),
     ...(run.resources === undefined ? [] : ["<h2>Resources</h2>", resourcesSvg(run.resources)]),
