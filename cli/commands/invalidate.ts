@@ -41,7 +41,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     .argument("[key...]", "exact keys; patterns are not expanded")
     .option("--tag <tag>", "invalidate all items with this tag (repeatable)", collect)
     .option("--all", "invalidate the whole namespace")
-    .option("--all-namespaces", "apply --tag to every namespace that you may write")
+    .option("--all-namespaces", "apply --tag to every namespace that you may invalidate")
     .option("--soft", "mark as stale; items can still be served during their grace period")
     .option(
       "--wait <for>",

@@ -3615,7 +3615,7 @@ export namespace cache {
             /** ListNamespacesResponse namespaces. */
             namespaces: cache.v1.Namespace[];
 
-            /** The names of those that the caller may not write. */
+            /** The names of those in which the caller may not invalidate. */
             unwritable: string[];
 
             /** Whether there are other namespaces, which the caller may not see. */
@@ -3659,7 +3659,7 @@ export namespace cache {
                 /** ListNamespacesResponse namespaces */
                 namespaces?: (cache.v1.Namespace.$Properties[]|null)|undefined;
 
-                /** The names of those that the caller may not write. */
+                /** The names of those in which the caller may not invalidate. */
                 unwritable?: (string[]|null)|undefined;
 
                 /** Whether there are other namespaces, which the caller may not see. */
@@ -17078,7 +17078,7 @@ export namespace cache {
 
             /**
              * First request only: the subscriber forwards invalidations to the linked cluster of this name,
-             * and needs the role writer on all namespaces. It gets only the events that namespaces' `link`
+             * and needs the role invalidator or writer on `*`. It gets only the events that the `link`
              * settings select. A gap comes with an event for each namespace that it concerns.
              */
             link: string;
@@ -17203,7 +17203,7 @@ export namespace cache {
 
                 /**
                  * First request only: the subscriber forwards invalidations to the linked cluster of this name,
-                 * and needs the role writer on all namespaces. It gets only the events that namespaces' `link`
+                 * and needs the role invalidator or writer on `*`. It gets only the events that the `link`
                  * settings select. A gap comes with an event for each namespace that it concerns.
                  */
                 link?: (string|null)|undefined;

@@ -8,12 +8,15 @@ import { type Grant, type Role, sameGrant } from "./user.js";
  * An action that a caller requests, on one namespace or on the cluster and all its namespaces.
  *
  * - `see`: topology, status and metrics; for a namespace, its settings and statistics
- * - `read`, `write`: items. Loads and invalidations are writes
+ * - `read`, `write`: items. Loads are writes
+ * - `invalidate`: remove items that can be loaded again, and run a link
+ * - `follow`: receive invalidations, which have keys and tags but no values
  * - `operate`: change settings, move data, read the history
  * - `administer`: users, their roles and tokens
  * - `peer`: take part in the cluster as a node
  */
-export type Action = "see" | "read" | "write" | "operate" | "administer" | "peer";
+export type Action = ItemAction | "see" | "operate" | "administer" | "peer";
+export type ItemAction = "read" | "write" | "invalidate" | "follow";
 
 /** What a command or route can read or affect. */
 export type Scope = "connection" | "namespace" | "node" | "cluster";
@@ -30,11 +33,13 @@ export type Principal =
   /** A node of the cluster, identified by its certificate. */
   | { readonly kind: "node"; readonly name: NodeId };
 
-/** The roles that allow an action. */
+/** The roles that allow an action. A denial suggests the first. */
 const rolesByAction: Readonly<Record<Exclude<Action, "peer">, readonly Role[]>> = {
-  see: ["reader", "writer", "operator", "admin"],
+  see: ["reader", "writer", "invalidator", "operator", "admin"],
   read: ["reader", "writer", "admin"],
   write: ["writer", "admin"],
+  invalidate: ["invalidator", "writer", "admin"],
+  follow: ["reader", "invalidator", "writer", "admin"],
   operate: ["operator", "admin"],
   administer: ["admin"],
 };

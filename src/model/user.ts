@@ -11,10 +11,17 @@ import {
   text,
   type ValueOf,
 } from "../base/schema.js";
+import type { CacheError } from "./cache-error.js";
+import { type ClusterVersion, versionRequiredError } from "./cluster-version.js";
 
-/** `reader` and `writer` concern items, `operator` the cluster and its settings, `admin` all. */
-export const roles = ["reader", "writer", "operator", "admin"] as const;
+/**
+ * `reader`, `writer` and `invalidator` concern items, `operator` the cluster and its settings,
+ * `admin` all. A role is encoded as its index, so add new ones at the end.
+ */
+export const roles = ["reader", "writer", "operator", "admin", "invalidator"] as const;
 export type Role = (typeof roles)[number];
+
+const invalidatorVersion = 11;
 
 export function isRole(text: string): text is Role {
   return (roles as readonly string[]).includes(text);
@@ -85,6 +92,16 @@ export function grantProblem({ namespaces }: Grant): string | undefined {
   if (grantPattern.test(namespaces)) return undefined;
   const shown = JSON.stringify(namespaces.slice(0, 200));
   return `${shown} names no namespaces: give a name, a beginning as team-*, or * for all`;
+}
+
+/** The error for roles that the nodes of the previous release could not decode. */
+export function roleVersionError(
+  grants: readonly Grant[],
+  present: ClusterVersion,
+): CacheError | undefined {
+  if (present >= invalidatorVersion) return undefined;
+  if (!grants.some(({ role }) => role === "invalidator")) return undefined;
+  return versionRequiredError("the role invalidator", { needed: invalidatorVersion, present });
 }
 
 /** The roles that occur in the grants, each with its sorted namespaces. */

@@ -508,10 +508,10 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /**
-   * Invalidates every item that has one of these tags, in all namespaces that the user may write.
+   * Invalidates every item that has one of these tags, wherever the user may invalidate.
    * For one namespace, use `namespace(name).invalidateTags`. The receipt lists the `namespaces`
    * covered, reports others by `skipped` and `hasHidden`, and its `id` traces only one namespace.
-   * @throws {CacheError} PERMISSION_DENIED if the user may write no namespace
+   * @throws {CacheError} PERMISSION_DENIED if that is nowhere, or if one of these denies it
    * @throws {CacheError} INDETERMINATE if the invalidation may be partial; repeat the call
    */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {

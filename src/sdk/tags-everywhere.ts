@@ -1,4 +1,4 @@
-// `cache.invalidateTags`: invalidates tags in all namespaces that the user may write.
+// `cache.invalidateTags`: invalidates tags in all namespaces in which the user may invalidate.
 
 import { CacheError } from "../model/cache-error.js";
 import { withCoverage } from "./coverage.js";
@@ -7,7 +7,7 @@ import type { Receipt } from "./receipt.js";
 
 export type NamespaceNames = {
   readonly names: readonly string[];
-  /** Those of the names that the user may not write. */
+  /** Those of the names in which the user may not invalidate. */
   readonly unwritable: readonly string[];
   /** Whether there are others, which the user may not see. */
   readonly hasHidden?: boolean;
@@ -20,7 +20,8 @@ type Namespaces = {
   readonly invalidate: (name: string, options: InvalidateOptions) => Promise<Receipt>;
 };
 
-/** @throws {CacheError} PERMISSION_DENIED if no namespace is writable */
+/** @throws {CacheError} PERMISSION_DENIED if the user may invalidate in no namespace, or if one
+ * that the user's roles cover has denied the request */
 export async function invalidateEverywhere(
   { linked, list, invalidate }: Namespaces,
   options: InvalidateOptions,
@@ -28,7 +29,8 @@ export async function invalidateEverywhere(
   const covered: string[] = [];
   const skipped: string[] = [];
   let hasHidden = false;
-  let denial: CacheError | undefined;
+  let permitted: readonly string[] = [];
+  const denials = new Map<string, CacheError>();
   const invalidateOrSkip = async (name: string, given = options): Promise<Receipt | undefined> => {
     try {
       const receipt = await invalidate(name, given);
@@ -36,7 +38,7 @@ export async function invalidateEverywhere(
       return receipt;
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "PERMISSION_DENIED") throw error;
-      denial ??= error;
+      denials.set(name, error);
       skipped.push(name);
       return undefined;
     }
@@ -45,6 +47,7 @@ export async function invalidateEverywhere(
     const listed = await list();
     const { names, unwritable } = listed;
     hasHidden = listed.hasHidden === true;
+    permitted = names.filter((name) => !unwritable.includes(name));
     const unlinked = names.filter((name) => !linked.includes(name));
     // If none is writable, the node's denial says which role is missing.
     const known = unwritable.length < names.length ? unwritable : [];
@@ -57,6 +60,8 @@ export async function invalidateEverywhere(
   const parts = [invalidateUnlinked];
   if (linked.length > 0) parts.push(() => invalidateEach(linked, invalidateOrSkip));
   const receipt = await invalidateEach(parts, (run) => run());
-  if (denial !== undefined && covered.length === 0) throw denial;
+  // The caller counts on a namespace in which it has a role, so that one must not be skipped.
+  for (const [name, denial] of denials)
+    if (covered.length === 0 || permitted.includes(name)) throw denial;
   return withCoverage(receipt, covered, skipped, hasHidden);
 }

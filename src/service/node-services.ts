@@ -29,6 +29,7 @@ import { ImportGate } from "./import/import-gate.js";
 import { ImportedCache, importedInvalidations, importedKeys } from "./import/imported-cache.js";
 import { withMissedFlushes } from "./import/missed-flushes.js";
 import { InvalidationService } from "./invalidation/invalidation.js";
+import { withInvalidatorLimits } from "./invalidation/invalidator-limits.js";
 import { hasKeys, KeyScan } from "./key-scan.js";
 import { IncomingLinks } from "./link/incoming-links.js";
 import { MemoryBalancer } from "./memory/memory-balancer.js";
@@ -101,7 +102,10 @@ export function createNodeServices<Worker extends WorkerView>(
   const imported = { gate, clock, timers, map };
   const cache = new ImportedCache(withOrigins, imported);
   const relayed = importedInvalidations(shardInvalidations, gate);
-  const invalidations = withMissedFlushes(relayed, { node, admin, gate });
+  const invalidations = withInvalidatorLimits(
+    withMissedFlushes(relayed, { node, admin, gate }),
+    node,
+  );
   const meter = new RequestMeter((namespace) => namespaces().has(namespace));
   return {
     forwarder: new RunForwarder(dataNode, shards.pacer),

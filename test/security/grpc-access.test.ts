@@ -16,6 +16,7 @@ import { pages } from "../../src/api/http/server.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { cache } from "../../src/gen/messages.js";
 import * as ours from "../../src/gen/services.js";
+import type { Role } from "../../src/model/user.js";
 import { DialedStream } from "../../src/protocol/stream/dialed-stream.js";
 import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { connect } from "../../src/sdk/index.js";
@@ -59,25 +60,27 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
     "OriginService/ListWorkers",
     "InvalidationService/ListLinks",
   ],
-  "read items, follow invalidations": [
+  "follow invalidations": ["InvalidationService/Subscribe", "OriginService/Report"],
+  "read items": [
     "CacheService/Get",
     "CacheService/Batch",
     "CacheService/Scan",
     "CacheService/Session",
-    "InvalidationService/Subscribe",
     "DescribeItem",
     "ExportShard",
     "OriginService/SampleKeys",
     "OriginService/Inspect",
     "OriginService/ListFailed",
-    "OriginService/Report",
   ],
-  "write, invalidate, load items": [
-    ...["Set", "Delete", "Touch", "Increment", "Fill", "Invalidate", "Limit", "Lock"].map(
+  "invalidate, run a link or origin worker": [
+    "CacheService/Invalidate",
+    "InvalidationService/LinkHeartbeat",
+    "OriginService/Work",
+  ],
+  "write, delete, load items": [
+    ...["Set", "Delete", "Touch", "Increment", "Fill", "Limit", "Lock"].map(
       (name) => `CacheService/${name}`,
     ),
-    "OriginService/Work",
-    "InvalidationService/LinkHeartbeat",
     "OriginService/Import",
     "OriginService/SettleFailed",
   ],
@@ -104,7 +107,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
     "ForgetWorkers",
     ...["ExportPolicy", "DiffPolicy", "ApplyPolicy"],
   ],
-  "add a link to another cluster (`writer` on `*`)": ["AddLinks"],
+  "add a link to another cluster (`invalidator` on `*`)": ["AddLinks"],
   "users, roles and tokens": [
     ...["ListUsers", "CreateUser", "DeleteUser", "ChangeGrants", "AddToken", "RevokeAccess"],
   ],
@@ -148,7 +151,7 @@ beforeAll(async () => {
   const { admin, authority } = secure;
   await admin.admin.createNamespace("orders", { max_bytes: "16mb", redis_db: "30" });
   const { users } = admin.admin;
-  const add = async (column: string, role: "reader" | "writer" | "operator", on: string) => {
+  const add = async (column: string, role: Role, on: string) => {
     const name = column.replace(" ", "-");
     await users.create(name, [{ role, namespaces: on }]);
     callers.set(column, { column, auth: { token: (await users.newToken(name)).token } });
@@ -156,6 +159,7 @@ beforeAll(async () => {
   callers.set("anonymous", { column: "anonymous", auth: {} });
   await add("other reader", "reader", "others");
   await add("reader", "reader", "ord*");
+  await add("invalidator", "invalidator", "orders");
   await add("writer", "writer", "orders");
   await add("operator", "operator", "*");
   const column = "anonymous";

@@ -1,6 +1,7 @@
 // A near cache whose user loses the role on one of two namespaces, and regains it.
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import type { cache } from "../../src/gen/messages.js";
+import type { Grant } from "../../src/model/user.js";
 import type { StreamResponse } from "../../src/protocol/near/near-stream.js";
 import { connect, text } from "../../src/sdk/index.js";
 import { subscribe } from "../../src/sdk/near/near-connection.js";
@@ -17,9 +18,9 @@ beforeAll(async () => {
 });
 afterAll(() => secure?.[Symbol.asyncDispose]());
 
-async function newUser() {
+async function newUser(others: readonly Grant[] = []) {
   const [name, admin] = [`user${++users}`, secure.admin.admin.users];
-  await admin.create(name, [...role, { role: "reader", namespaces: "default" }]);
+  await admin.create(name, [...role, { role: "reader", namespaces: "default" }, ...others]);
   const { token } = await admin.newToken(name);
   return { token, revoke: () => admin.ungrant(name, role), grant: () => admin.grant(name, role) };
 }
@@ -45,7 +46,8 @@ async function probeTwice(token: string, request: cache.v1.SubscribeRequest.$Pro
 }
 
 it.each([{}, { namespaces: ["pay", "default"] }])("drops only that namespace: %j", async (near) => {
-  const { token, revoke, grant } = await newUser();
+  // Following invalidations does not entitle a near cache to its values.
+  const { token, revoke, grant } = await newUser([{ role: "invalidator", namespaces: "pay" }]);
   const write = (name: string, value: string) =>
     secure.admin.namespace(name, { codec: text }).set("k", value);
   await Promise.all([write("pay", "old"), write("default", "other")]);

@@ -16,7 +16,11 @@ import {
 import { cacheServiceDefinition } from "../../src/gen/services.js";
 import type { Permission } from "../../src/model/access.js";
 import { bytesOf } from "../../src/redis/types/args.js";
+import { connect as connectFetch } from "../../src/sdk/fetch.js";
+import { connect, type NamespaceClient, text as textCodec } from "../../src/sdk/index.js";
+import { eventually } from "../eventually.js";
 import type { PlainClient } from "../redis/plain-client.js";
+import { fetchTrusting } from "./secure-node.js";
 import { databases, type SharedCluster, startSharedCluster } from "./shared-cluster.js";
 
 /** A request for each command and subcommand. Its arguments keep it from blocking. */
@@ -38,37 +42,30 @@ const cases = allCommands.flatMap((command) => {
 type Case = (typeof cases)[number];
 
 /** What each user may do in `default`, in some database, in every one, and with the cluster. */
+const reading = "read follow";
+const writing = `${reading} write invalidate`;
+const nothing = { here: "", any: "", every: "", cluster: "see" };
 const users = {
-  none: { grant: undefined, here: "", any: "", every: "", cluster: "see" },
-  "other-reader": { grant: "reader pay", here: "", any: "read", every: "", cluster: "see" },
-  "other-writer": { grant: "writer pay", here: "", any: "read", every: "", cluster: "see" },
-  reader: { grant: "reader default", here: "see read", any: "read", every: "", cluster: "see" },
-  writer: { grant: "writer def*", here: "see read write", any: "read", every: "", cluster: "see" },
+  none: { ...nothing, grant: undefined },
+  "other-reader": { ...nothing, grant: "reader pay", any: reading },
+  "other-writer": { ...nothing, grant: "writer pay", any: reading },
+  "other-invalidator": { ...nothing, grant: "invalidator pay", any: "follow" },
+  reader: { ...nothing, grant: "reader default", here: `see ${reading}`, any: reading },
+  invalidator: { ...nothing, grant: "invalidator *", here: "see follow invalidate", any: "follow" },
+  writer: { ...nothing, grant: "writer def*", here: `see ${writing}`, any: reading },
   "all-writer": {
+    ...nothing,
     grant: "writer *",
-    here: "see read write",
-    any: "read",
+    here: `see ${writing}`,
+    any: reading,
     every: "write",
-    cluster: "see",
   },
-  "own-operator": {
-    grant: "operator default",
-    here: "see operate",
-    any: "",
-    every: "",
-    cluster: "see",
-  },
-  operator: {
-    grant: "operator *",
-    here: "see operate",
-    any: "",
-    every: "",
-    cluster: "see operate",
-  },
+  "own-operator": { ...nothing, grant: "operator default", here: "see operate" },
+  operator: { ...nothing, grant: "operator *", here: "see operate", cluster: "see operate" },
   root: {
     grant: "admin *",
-    here: "see read write operate",
-    any: "read",
+    here: `see operate ${writing}`,
+    any: reading,
     every: "write",
     cluster: "see operate administer",
   },
@@ -125,7 +122,7 @@ it("declares a permission for every command, and for nothing else", () => {
   const names = cases.filter(({ command }) => isClientCommand(command)).map(({ name }) => name);
   expect([...commandPermissions.keys()].sort()).toEqual(names.sort());
   const understated = cases.filter((one) => one.command.writes && one.needs?.action !== "write");
-  expect(understated.map(({ name }) => name)).toEqual([]);
+  expect(understated.map(({ name }) => name).sort()).toEqual(["flushdb", "holdfast.invalidate"]);
 });
 
 describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
@@ -356,6 +353,127 @@ it("lets no command of one tenant read or change another tenant's state", async 
   expect(await blocked).toEqual([`${secret}-jobs`, "1"]);
   expect(victims.map(({ isClosed }) => isClosed)).toEqual([false, false, false, false]);
   expect(await root.call("CONFIG", "GET", "slowlog-max-len")).toEqual(["slowlog-max-len", "4000"]);
+});
+
+describe("an invalidator", () => {
+  const key = Buffer.from("k");
+  const codec = { codec: textCodec };
+  /** Each way to invalidate the item `k`, which has the tag `t`. Rejects if it is denied. */
+  const ways: Record<string, (target: Target) => Promise<unknown>> = {
+    key: ({ items }) => items.invalidateKeys(["k"]),
+    "key list": ({ items }) => items.invalidateKeys(["absent", "k"]),
+    "key over HTTP": ({ name }) => overHttp({ namespace: name, keys: [key] }),
+    "key in the console": ({ name }) =>
+      inConsole("invalidate-key", name, key.toString("base64url")),
+    tag: ({ items }) => items.invalidateTags(["t"]),
+    "soft tag": ({ items }) => items.invalidateTags(["t"], { soft: true }),
+    "tag in two namespaces": ({ name }) =>
+      overHttp({ namespace: "default", namespaces: [name], tags: ["t"] }),
+    "tag in the console": ({ name }) => inConsole("invalidate-tag", name, "t"),
+    "tag over Redis": ({ database }) => overRedis(database, "HOLDFAST.INVALIDATE", "TAG", "t"),
+    all: ({ items }) => items.invalidateAll(),
+    FLUSHDB: ({ database }) => overRedis(database, "FLUSHDB"),
+  };
+  type Target = { name: string; database: number; items: NamespaceClient<string> };
+
+  async function post(path: string, body: unknown): Promise<void> {
+    const origin = `https://${cluster.first.node.httpAddress}`;
+    const headers = { "content-type": "application/json", origin };
+    const response = await cluster.http(tokens.get("invalidator"), path, body, headers);
+    const said = await text(response);
+    if (response.statusCode !== 200) throw new Error(said);
+  }
+  function overHttp(request: object): Promise<void> {
+    const { path, requestSerialize } = cacheServiceDefinition.invalidate;
+    return post(path, requestSerialize(request as never));
+  }
+  function inConsole(kind: string, namespace: string, target: string): Promise<void> {
+    return post("/console/action", { requestId: "0123456789abcdef", kind, namespace, target });
+  }
+  async function overRedis(database: number, ...command: string[]): Promise<void> {
+    using client = await cluster.redis(tokens.get("invalidator"), database);
+    const reply = await client.call(...command);
+    if (reply !== "OK") throw new Error(`${reply}`);
+  }
+  function connectAs(token: string | undefined) {
+    const { node, authority } = cluster.first;
+    return connect({ endpoints: [node.address], tls: { ca: authority.ca }, token });
+  }
+
+  it.each([
+    [30, "lru", undefined, /./],
+    [31, "none", "1h", /^$/],
+    [32, "volatile-lru", undefined, /^$/],
+    [33, "volatile-lru", "1h", /^key/],
+  ] as const)(
+    "removes no unevictable item (%i: %s, TTL %s)",
+    async (database, eviction, ttl, allowed) => {
+      const name = `kind-${database}`;
+      const config = { max_bytes: "16mb", redis_db: `${database}`, eviction };
+      await cluster.admin.createNamespace(name, config);
+      await cluster.untilApplied();
+      await using client = await connectAs(tokens.get("invalidator"));
+      const [owner, items] = [
+        cluster.first.admin.namespace(name, codec),
+        client.namespace(name, codec),
+      ];
+      for (const [way, invalidate] of Object.entries(ways)) {
+        await owner.set("k", "v", { tags: ["t"], ttl });
+        const outcome = await invalidate({ name, database, items }).then(() => "done", String);
+        expect([way, outcome, await owner.get("k")]).toEqual(
+          allowed.test(way)
+            ? [way, "done", undefined]
+            : [way, expect.stringContaining("needs the role writer"), "v"],
+        );
+      }
+    },
+  );
+
+  it("is told of a namespace that denies a tag, after the others are invalidated", async () => {
+    await cluster.admin.createNamespace("mixed-a", { max_bytes: "16mb", eviction: "none" });
+    await cluster.admin.createNamespace("mixed-b", { max_bytes: "16mb" });
+    const token = await cluster.createUser("mixed", ["invalidator mixed-*"]);
+    const { node, authority, admin } = cluster.first;
+    await using client = await connectAs(token);
+    const url = `https://${node.httpAddress}`;
+    const edge = connectFetch({ endpoints: [url], token, fetch: fetchTrusting(authority.ca) });
+    const owners = ["mixed-a", "mixed-b"].map((name) => admin.namespace(name, codec));
+    for (const one of [client, edge]) {
+      for (const owner of owners) await owner.set("k", "v", { tags: ["t"] });
+      await expect(one.invalidateTags(["t"])).rejects.toThrow(/mixed-a could remove unevictable/);
+      expect(await Promise.all(owners.map((owner) => owner.get("k")))).toEqual(["v", undefined]);
+    }
+  });
+
+  it("may invalidate under write-behind, but removes no row and no key of an import", async () => {
+    await cluster.admin.createNamespace("rows", { max_bytes: "16mb", write_policy: "write_behind" });
+    await cluster.admin.createNamespace("moving", { max_bytes: "16mb" });
+    await cluster.admin.setNamespace("moving", { import: "following" });
+    await cluster.untilApplied();
+    await using client = await connectAs(tokens.get("invalidator"));
+    const [rows, moving] = [client.namespace("rows"), client.namespace("moving")];
+    await Promise.all([rows.invalidateKeys(["k"]), rows.invalidateTags(["t"])]);
+    const denied = [() => rows.delete("k"), () => moving.invalidateKeys(["k"]), () => moving.invalidateAll()];
+    for (const request of denied)
+      await expect(request()).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+    await cluster.admin.deleteNamespace("rows");
+  });
+
+  it("follows invalidations on the Redis port, but no messages", async () => {
+    using listener = await cluster.redis(tokens.get("invalidator"));
+    using tracker = await cluster.redis(tokens.get("invalidator"));
+    const id = `${await listener.call("CLIENT", "ID")}`;
+    const channel = "__redis__:invalidate";
+    expect(await listener.call("SUBSCRIBE", channel, "news")).toMatch(/^-NOPERM/);
+    expect(await listener.call("SUBSCRIBE", channel)).toEqual(["subscribe", channel, 1]);
+    const options = ["REDIRECT", id, "BCAST", "PREFIX", "followed"];
+    expect(await tracker.call("CLIENT", "TRACKING", "ON", ...options)).toBe("OK");
+    await cluster.createUser("unrelated", []);
+    await cluster.first.admin.namespace("default", codec).set("followed", "v");
+    await eventually(() =>
+      expect(listener.pushed).toContainEqual(["message", channel, ["followed"]]),
+    );
+  });
 });
 
 it("lets users kill their own connections, and operators any connection", async () => {

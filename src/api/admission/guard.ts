@@ -2,6 +2,7 @@
 // current control state, so a revocation takes effect at once, even on open connections.
 
 import { createHash, timingSafeEqual } from "node:crypto";
+import { getOrCreate } from "../../base/maps.js";
 import type { NodeWarnings } from "../../driver/node-warnings.js";
 import {
   type Action,
@@ -98,10 +99,7 @@ export class Guard {
   /** Tokens that were accepted here. They work even while their address is blocked. */
   readonly #accepted = new Set<string>();
   /** Cached views, keyed by the roles that they derive from. */
-  readonly #views = new WeakMap<
-    object,
-    Record<"see" | "read" | "write", AllowedNamespaces | undefined>
-  >();
+  readonly #views = new WeakMap<object, Map<Action, AllowedNamespaces | undefined>>();
   /** An index from token id to user, for one version of `users`. */
   #owners: { readonly users: Users; readonly byToken: ReadonlyMap<string, User> } | undefined;
   readonly #listeners: (() => void)[] = [];
@@ -223,21 +221,14 @@ export class Guard {
    * object until the caller's roles change.
    * @throws {CacheError} UNAUTHENTICATED once its credentials have expired or are revoked
    */
-  view(caller: Caller, action: "see" | "read" | "write"): AllowedNamespaces | undefined {
+  view(caller: Caller, action: Action): AllowedNamespaces | undefined {
     if (caller.credential === undefined) return undefined;
     const principal = this.#check(caller);
     if (principal instanceof CacheError) throw principal;
     const key = principal.kind === "user" ? principal.grants : principal;
-    let views = this.#views.get(key);
-    if (views === undefined) {
-      views = {
-        see: allowedNamespacesOf(principal, "see"),
-        read: allowedNamespacesOf(principal, "read"),
-        write: allowedNamespacesOf(principal, "write"),
-      };
-      this.#views.set(key, views);
-    }
-    return views[action];
+    const views = getOrCreate(this.#views, key, () => new Map());
+    if (!views.has(action)) views.set(action, allowedNamespacesOf(principal, action));
+    return views.get(action);
   }
 
   /** The caller's identity now. It is looked up again when the users have changed. */

@@ -2,23 +2,25 @@
 // memory moves, namespace changes, deletions and invalidations.
 
 import type { IncomingMessage } from "node:http";
-import type { Permission } from "../../model/access.js";
-import { CacheError, invalid } from "../../model/cache-error.js";
+import type { Action as Access, Permission } from "../../model/access.js";
+import { invalid } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { unitProblems } from "../../model/setting-units.js";
 import type { Action } from "./view.js";
 import type { Viewer } from "./viewer.js";
 
 /** The permission of each action. */
-export const actionPermissions: Readonly<Record<Action["kind"], Permission>> = {
+export const actionPermissions: Readonly<
+  Record<Action["kind"], Permission & { readonly action: Access }>
+> = {
   "fail-over": { scope: "cluster", action: "operate" },
   drain: { scope: "cluster", action: "operate" },
   undrain: { scope: "cluster", action: "operate" },
   "move-memory": { scope: "cluster", action: "operate" },
   "set-policy": { scope: "namespace", action: "operate" },
   "delete-key": { scope: "namespace", action: "write" },
-  "invalidate-key": { scope: "namespace", action: "write" },
-  "invalidate-tag": { scope: "namespace", action: "write" },
+  "invalidate-key": { scope: "namespace", action: "invalidate" },
+  "invalidate-tag": { scope: "namespace", action: "invalidate" },
 };
 
 const actionKinds = Object.keys(actionPermissions).join(", ");
@@ -114,14 +116,8 @@ function parseConfig(value: unknown): Record<string, string> {
 
 /** @throws {CacheError} PERMISSION_DENIED when the viewer lacks the required role */
 export function requireAllowed(action: Action, viewer: Viewer): void {
-  const isWrite = actionPermissions[action.kind].action === "write";
-  const allows = isWrite ? viewer.canWrite : viewer.mayChange;
-  const isAllowed =
-    actionPermissions[action.kind].scope === "namespace" && "namespace" in action
-      ? allows(action.namespace)
-      : viewer.mayOperate;
-  if (isAllowed) return;
-  const who = viewer.name ?? "an anonymous user";
-  const role = isWrite ? "writer" : "operator";
-  throw new CacheError("PERMISSION_DENIED", `${who} needs the ${role} role for this action`);
+  const { scope, action: needed } = actionPermissions[action.kind];
+  const namespace = scope === "namespace" && "namespace" in action ? action.namespace : undefined;
+  const denial = viewer.denial(needed, namespace);
+  if (denial !== undefined) throw denial;
 }

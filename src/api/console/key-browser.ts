@@ -4,6 +4,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import {
   hasNamedChecksum,
@@ -119,6 +120,7 @@ export class KeyBrowser {
   /** @throws {CacheError} INVALID_ARGUMENT if the key is malformed */
   act(
     { kind, namespace, target }: ItemAction,
+    writable: AllowedNamespaces,
     respond: (error: CacheError | undefined) => void,
   ): void {
     const { cache, invalidations } = this.#deps;
@@ -132,7 +134,7 @@ export class KeyBrowser {
     }
     const [keys, tags] = kind === "invalidate-key" ? [[decodeKey(target)], []] : [[], [target]];
     const options = { wholeNamespace: false, soft: false, wait: "IN_SYNC", deadline } as const;
-    invalidations.invalidate({ namespace, keys, tags, ...options }, (result) => {
+    invalidations.invalidate({ namespace, keys, tags, writable, ...options }, (result) => {
       if (!result.ok) respond(result.error);
       else if (result.receipt.complete) respond(undefined);
       else

@@ -110,7 +110,7 @@ export class NodeConsole implements ConsoleSource {
 
   act(action: Action, viewer: Viewer, respond: (error: CacheError | undefined) => void): void {
     if ("target" in action) {
-      this.keys.act(action, respond);
+      this.keys.act(action, { has: viewer.canWrite }, respond);
       return;
     }
     const { clock } = this.#parts;

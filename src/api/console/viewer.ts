@@ -1,6 +1,8 @@
 // Derives from a console user's roles which namespaces the user may see, and which actions are
 // allowed.
 
+import type { Action } from "../../model/access.js";
+import type { CacheError } from "../../model/cache-error.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 
 /** A console user and their current permissions. */
@@ -15,6 +17,7 @@ export type Viewer = {
   canRead(namespace: string): boolean;
   canWrite(namespace: string): boolean;
   mayChange(namespace: string): boolean;
+  denial(action: Action, namespace?: string): CacheError | undefined;
 };
 
 /** @throws {CacheError} if the caller may see nothing */
@@ -31,5 +34,6 @@ export function viewerOf(caller: Caller, guard: AccessGuard): Viewer {
     readsAll: read === undefined,
     canWrite: (namespace) => guard.checkAccess(caller, "write", namespace) === undefined,
     mayChange: (namespace) => guard.checkAccess(caller, "operate", namespace) === undefined,
+    denial: (action, namespace) => guard.checkAccess(caller, action, namespace),
   };
 }

@@ -27,7 +27,7 @@ export type AccessRule = Permission & {
   readonly filter?: (response: never, visible: AllowedNamespaces) => unknown;
   /** Filters responses that reveal items, which require read permission. */
   readonly filterItems?: (response: never, read: AllowedNamespaces) => unknown;
-  /** Tells the caller which of the listed namespaces it may not write. */
+  /** Tells the caller which of the listed namespaces it may not invalidate. */
   readonly markUnwritable?: (response: never, writable: AllowedNamespaces) => unknown;
 };
 
@@ -112,9 +112,9 @@ const items: Readonly<Record<string, AccessRule>> = {
   Limit: itemRule("write"),
   Lock: itemRule("write"),
   Invalidate: {
-    ...itemRule("write"),
+    ...itemRule("invalidate"),
     requirement: ({ namespace, namespaces }: Namespaced & { readonly namespaces?: string[] }) => {
-      return { action: "write", namespace, others: namespaces };
+      return { action: "invalidate", namespace, others: namespaces };
     },
   },
   Scan: itemRule("read"),
@@ -123,9 +123,9 @@ const items: Readonly<Record<string, AccessRule>> = {
 };
 
 const invalidations: Readonly<Record<string, AccessRule>> = {
-  Subscribe: perMessage("read"),
+  Subscribe: perMessage("follow"),
   ListLinks: cluster("see"),
-  LinkHeartbeat: perMessage("write"),
+  LinkHeartbeat: perMessage("invalidate"),
   Trace: {
     ...cluster("see"),
     filter: (response: Namespaced, visible) => {
@@ -224,7 +224,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   ChangeVoters: cluster("operate"),
   CancelOperation: cluster("operate"),
   SetCluster: cluster("operate"),
-  AddLinks: cluster("write"),
+  AddLinks: cluster("invalidate"),
   RemoveLink: cluster("operate"),
   ForgetWorkers: cluster("operate"),
   UpgradeCluster: cluster("operate"),
@@ -249,8 +249,8 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
   "cache.v1.InvalidationService": invalidations,
   "cache.v1.AdminService": admin,
   "cache.v1.OriginService": {
-    Work: perMessage("write"),
-    Report: perMessage("read"),
+    Work: perMessage("invalidate"),
+    Report: perMessage("follow"),
     Import: perMessage("write"),
     SampleKeys: itemRule("read"),
     Inspect: itemRule("read"),

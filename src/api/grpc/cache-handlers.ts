@@ -185,10 +185,11 @@ function invalidateHandler(
 ): UntypedServiceImplementation[string] {
   const handle = unary<Message<"InvalidateRequest">, cache.v1.InvalidateResponse.$Properties>(
     context,
-    (request, deadline, reply, _caller, trace) => {
+    (request, deadline, reply, caller, trace) => {
       const { waitsForFailover } = backend;
       const { isAwaited, client } = reply;
-      const call = { deadline, trace, waitsForFailover, isAwaited, client };
+      const writable = context.guard.view(caller, "write");
+      const call = { deadline, trace, waitsForFailover, isAwaited, client, writable };
       runInvalidation(backend.invalidations, request, call, (result, parts) => {
         connections.forPeer(reply.peer, context.clock.now())?.recordAll(parts);
         if (result instanceof CacheError) reply.fail(result);

@@ -102,7 +102,7 @@ function guardHandler(
       response = filterResponse(
         response,
         markUnwritable,
-        markUnwritable && guard.view(caller, "write"),
+        markUnwritable && guard.view(caller, "invalidate"),
       );
       response = filterResponse(response, rule.filter, rule.filter && guard.view(caller, "see"));
       response = filterResponse(

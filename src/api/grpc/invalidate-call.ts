@@ -1,6 +1,7 @@
 // Runs a gRPC invalidation, for the unary method and for request streams.
 
 import { cache } from "../../gen/messages.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { FrameWriter } from "../../protocol/wire/frame-writer.js";
 import { resultField } from "../../protocol/wire/reply-frames.js";
@@ -30,9 +31,11 @@ export function runInvalidation(
   request: cache.v1.InvalidateRequest,
   {
     client,
+    writable,
     ...call
   }: Parameters<typeof parseInvalidation>[1] & {
     readonly client?: ConnectedClient | undefined;
+    readonly writable: AllowedNamespaces | undefined;
   },
   done: (result: InvalidationReceipt | CacheError, parts: InvalidationReceipt["parts"]) => void,
 ): void {
@@ -42,7 +45,7 @@ export function runInvalidation(
     return;
   }
   const startedAt = performance.now();
-  invalidations.invalidate({ ...requested, sender: client }, (result) => {
+  invalidations.invalidate({ ...requested, sender: client, writable }, (result) => {
     const ms = performance.now() - startedAt;
     if (client?.isSlow(ms)) {
       const { namespace, namespaces, tags, keys } = requested;

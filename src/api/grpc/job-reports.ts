@@ -3,13 +3,14 @@
 
 import { oneLine } from "../../base/one-line.js";
 import type { cache } from "../../gen/messages.js";
+import type { ItemAction } from "../../model/access.js";
 import { namespaceProblem } from "../../model/argument-check.js";
 import { limits } from "../../model/limits.js";
 import { reservationTerm } from "../../model/relay.js";
 import { type JobKind, type JobReport, jobKinds } from "../../model/worker-jobs.js";
 
 /** Whether the worker's user has a permission on a namespace, or without one on any. */
-export type Permits = (action: "read" | "write", namespace?: string) => boolean;
+export type Permits = (action: ItemAction, namespace?: string) => boolean;
 
 const nameLengthMax = 200;
 const jobsMax = jobKinds.length * limits.namespacesMax;
@@ -24,8 +25,7 @@ export function reportedJobs(
     .slice(0, jobsMax)
     .flatMap(({ kind, name, active, problem, namespaces }): JobReport | never[] => {
       // A later release may have more kinds.
-      if (!isJobKind(kind) || !(kind === "purge" ? permits("read") : permits("write", name)))
-        return [];
+      if (!isJobKind(kind) || !mayReport(kind, name, permits)) return [];
       const cause = problem && oneLine(`worker ${worker.name}: ${problem}`);
       const owner = kind === "purge" ? user : undefined;
       const job = { kind, name: jobName(name), user: owner, active, problem: cause };
@@ -33,6 +33,22 @@ export function reportedJobs(
       const listed = namespaces.slice(0, limits.namespacesMax);
       return { namespaces: listed.filter((one) => namespaceProblem(one) === undefined), ...job };
     });
+}
+
+function mayReport(kind: JobKind, name: string, permits: Permits): boolean {
+  if (kind === "purge") return permits("follow");
+  return permits(kind === "cdc" ? "invalidate" : "write", name);
+}
+
+/**
+ * An origin worker offers tasks for every table that it maps. Where its user may only invalidate,
+ * it gets none, and only follows the table's changes.
+ */
+export function dropForbiddenOffers(worker: cache.v1.OriginWorker, permits: Permits): void {
+  const isKept = (name: string): boolean => permits("write", name) || !permits("invalidate", name);
+  worker.loadsFor = worker.loadsFor.filter(isKept);
+  worker.writesFor = worker.writesFor.filter(isKept);
+  worker.flushesFor = worker.flushesFor.filter(isKept);
 }
 
 export function jobName(reported: string): string {

@@ -45,10 +45,11 @@ export function linkHandlers(
     linkHeartbeat: unary<cache.v1.LinkHeartbeatRequest, cache.v1.LinkHeartbeatResponse.$Properties>(
       context,
       (request, deadline, reply, caller) => {
-        const has = (name?: string): boolean => guard.allows(caller, "write", name);
+        const has = (name?: string): boolean => guard.allows(caller, "invalidate", name);
         const writable = has() ? undefined : { has };
         if (!incomingLinks.isAuthorized(writable)) {
-          throw new CacheError("PERMISSION_DENIED", "a link needs the role writer in its target");
+          const text = "a link needs the role invalidator or writer in its target";
+          throw new CacheError("PERMISSION_DENIED", text);
         }
         const beat = parseHeartbeat(request);
         incomingLinks.heartbeat(beat, { by: caller.name, writable, deadline }, (result) => {

@@ -6,6 +6,7 @@ import { oneLine } from "../../base/one-line.js";
 import type { Random } from "../../base/random.js";
 import type { NodeWarnings } from "../../driver/node-warnings.js";
 import type { cache } from "../../gen/messages.js";
+import type { ItemAction } from "../../model/access.js";
 import { CacheError, invalid } from "../../model/cache-error.js";
 import type { FlushPart, FlushRow } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
@@ -22,7 +23,7 @@ import { type RefusedItems, settleRefused } from "../../service/origin/refused-i
 import { sampleKeys } from "../../service/origin/sample-keys.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
-import { isOutdated, type Permits, reportedJobs } from "./job-reports.js";
+import { dropForbiddenOffers, isOutdated, type Permits, reportedJobs } from "./job-reports.js";
 import { checkRange, namespaceName } from "./request-fields.js";
 import { type CallContext, type Reply, unary } from "./unary.js";
 
@@ -39,7 +40,7 @@ export type OriginBackend = {
 };
 
 const path = "/cache.v1.OriginService/Work";
-const noRoleText = "a worker needs the role reader on a namespace";
+const noRoleText = "a worker needs the role reader or invalidator on a namespace";
 
 export class OriginStreams {
   readonly #context: CallContext;
@@ -154,7 +155,7 @@ export class OriginStreams {
   }
 
   /** Without a namespace, whether the caller has the permission on any. */
-  #permits(call: Call, action: "read" | "write", namespace?: string): boolean {
+  #permits(call: Call, action: ItemAction, namespace?: string): boolean {
     const allowed = this.#context.guard.view(callerOf(call), action);
     if (allowed === undefined) return true;
     if (namespace !== undefined) return allowed.has(namespace);
@@ -192,8 +193,9 @@ export class OriginStreams {
       if (!this.#calls.has(call)) return;
       try {
         if (worker) {
+          dropForbiddenOffers(worker, permits);
           this.#authorize(call, worker);
-          if (!takesTasks && !permits("read"))
+          if (!takesTasks && !permits("follow"))
             throw new CacheError("PERMISSION_DENIED", noRoleText);
           if (isOutdated(worker)) throw this.#refuseOutdated(worker);
           if (accepted === undefined) call.write({});

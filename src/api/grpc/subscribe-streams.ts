@@ -6,7 +6,7 @@ import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grp
 import { getOrCreate } from "../../base/maps.js";
 import { cache } from "../../gen/messages.js";
 import { invalidationServiceDefinition } from "../../gen/services.js";
-import type { AllowedNamespaces } from "../../model/access.js";
+import type { AllowedNamespaces, ItemAction } from "../../model/access.js";
 import { epoch, sequence, shardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { followedOf } from "../../model/links.js";
@@ -71,6 +71,7 @@ export class SubscribeStreams {
     const { guard } = this.#context;
     const caller = callerOf(call);
     let subscription: SubscriptionHandle | undefined;
+    let action: ItemAction = "follow";
     let view: AllowedNamespaces | undefined;
     const onClose = (): void => {
       this.#calls.delete(call);
@@ -86,12 +87,12 @@ export class SubscribeStreams {
       call.emit("error", errorStatus(this.#context.errors.report(error, path)));
     };
     /**
-     * A subscriber receives only what it may currently read. If its roles change, it must
+     * A subscriber receives only what it may currently follow. If its roles change, it must
      * resubscribe.
      */
     const send = (notification: Notification): boolean => {
       try {
-        if (guard.view(caller, "read") === view)
+        if (guard.view(caller, action) === view)
           return call.write(encodeNotification(notification));
         onClose();
         call.end();
@@ -104,8 +105,11 @@ export class SubscribeStreams {
       try {
         const request = decodeRequest(frame);
         if (subscription === undefined) {
-          view = guard.view(caller, "read");
-          subscription = this.#subscriptions.open({ send, ...this.#authorize(caller, request) });
+          // The SDK's near cache serves values for as long as it is subscribed.
+          action = request.onDemand ? "read" : "follow";
+          view = guard.view(caller, action);
+          const subscriber = this.#authorize(caller, request, action);
+          subscription = this.#subscriptions.open({ send, ...subscriber });
         }
         applyRequest(subscription, request);
       } catch (error) {
@@ -115,18 +119,22 @@ export class SubscribeStreams {
   };
 
   /** @throws {CacheError} PERMISSION_DENIED when the caller may not subscribe */
-  #authorize(caller: Caller, request: cache.v1.SubscribeRequest): Omit<Subscriber, "send"> {
+  #authorize(
+    caller: Caller,
+    request: cache.v1.SubscribeRequest,
+    action: ItemAction,
+  ): Omit<Subscriber, "send"> {
     const { guard } = this.#context;
     const { namespaces, ...subscriber } = subscriberOf(request);
-    const refusals = Array.from(namespaces ?? [], (one) => guard.checkAccess(caller, "read", one));
+    const refusals = Array.from(namespaces ?? [], (one) => guard.checkAccess(caller, action, one));
     const refusal = refusals.find((one) => one !== undefined);
     // An on-demand near cache keeps its other namespaces when it loses the role on one.
     const acceptsPart = subscriber.isOnDemand && isNearCache(subscriber);
     if (refusal !== undefined && !(acceptsPart && refusals.includes(undefined))) throw refusal;
     // A link reads every linked namespace, and its reports complete other callers' receipts.
-    const denied = subscriber.link && guard.checkAccess(caller, "write", undefined);
+    const denied = subscriber.link && guard.checkAccess(caller, "invalidate", undefined);
     if (denied) throw denied;
-    const readable = guard.view(caller, "read");
+    const readable = guard.view(caller, action);
     const isPartial = namespaces === undefined || refusal !== undefined;
     const user = readable && isPartial ? { name: caller.name ?? "", readable } : undefined;
     const isPurger = subscriber.neverLapses && subscriber.ignoresKeys;

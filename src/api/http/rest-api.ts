@@ -194,7 +194,7 @@ export class RestApi {
   /** @throws {CommandError | CacheError} when there is no such database for the caller */
   #select(caller: Caller, number: string): Database {
     const selected = this.#options.redis.database(number);
-    const denied = this.#options.guard.checkAccess(caller, "read", selected.namespace);
+    const denied = this.#options.guard.checkAccess(caller, "follow", selected.namespace);
     if (denied !== undefined) throw denied;
     return selected;
   }

@@ -29,7 +29,7 @@ import type { ConnectionOptions, SharedDeps } from "./connection-options.js";
 import { withCrossSlotAdvice } from "./cross-slot-advice.js";
 import { FirstUse, notCreatedError } from "./database/first-use.js";
 import type { Viewer } from "./peers.js";
-import { checkPermission, readsAnyDatabase } from "./permissions.js";
+import { checkPermission, mayListen } from "./permissions.js";
 import { applyCaching } from "./push/tracking.js";
 import { type ReplyEntry, ReplyQueue } from "./reply-queue.js";
 import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
@@ -149,7 +149,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     const denied = awaited && checkPermission(this, this.namespace, awaited.command, awaited.args);
     if (denied !== undefined) this.waits.end(denied);
     // Disconnect, or the client would silently miss messages and keep stale values.
-    if ((this.isSubscriber || this.tracker !== undefined) && !readsAnyDatabase(this)) this.end();
+    if (!mayListen(this)) this.end();
     this.recheckTracking();
   }
 

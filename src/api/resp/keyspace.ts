@@ -236,6 +236,7 @@ export class Keyspace {
   invalidate(
     namespace: string,
     tags: readonly string[] | "everything",
+    caller: { may(action: "write", namespace: string): boolean },
   ): Promise<InvalidationReceipt | CacheError> {
     const { invalidations } = this.#options;
     const isFlush = tags === "everything";
@@ -244,6 +245,7 @@ export class Keyspace {
       keys: [],
       tags: isFlush ? [] : tags,
       wholeNamespace: isFlush,
+      writable: { has: (name) => caller.may("write", name) },
       soft: false,
       wait: "IN_SYNC",
       deadline: this.#deadline(),

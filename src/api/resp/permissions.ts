@@ -1,12 +1,13 @@
 // The permission that each Redis command requires (RBAC), and the check that enforces it. A command
 // without an entry is denied to everyone, so a new command cannot be left open by accident.
 
-import type { Permission } from "../../model/access.js";
+import type { Action, Permission } from "../../model/access.js";
 import { type ErrorReply, errorReply } from "../../protocol/resp/reply.js";
 import { isHelp } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
 import { callName } from "./command-stats.js";
+import { invalidationChannel } from "./reply-queue.js";
 
 export type CommandPermission = Permission & {
   /**
@@ -24,6 +25,7 @@ const seeNode: CommandPermission = { scope: "node", action: "see" };
 const operateNode: CommandPermission = { scope: "node", action: "operate" };
 const seeCluster: CommandPermission = { scope: "cluster", action: "see" };
 const readAny: CommandPermission = { scope: "cluster", action: "read", databases: "any" };
+const followAny: CommandPermission = { ...readAny, action: "follow" };
 
 /** Commands by permission. `name|subcommand` where a command has subcommands. */
 const commandsByPermission: readonly (readonly [CommandPermission, commands: string])[] = [
@@ -35,13 +37,14 @@ const commandsByPermission: readonly (readonly [CommandPermission, commands: str
      client|id client|getname client|setname client|setinfo client|info client|reply
      client|caching client|getredir client|trackinginfo client|no-evict client|no-touch`,
   ],
-  [{ ...read, databases: "argument" }, "select"],
+  [{ scope: "namespace", action: "follow", databases: "argument" }, "select"],
   [read, "scan keys dbsize randomkey watch eval_ro evalsha_ro holdfast.load"],
   [
     write,
-    `flushdb eval evalsha publish spublish holdfast.invalidate holdfast.limit holdfast.lock|take
-     holdfast.lock|renew holdfast.lock|leave holdfast.fill`,
+    `eval evalsha publish spublish holdfast.limit holdfast.lock|take holdfast.lock|renew
+     holdfast.lock|leave holdfast.fill`,
   ],
+  [{ scope: "namespace", action: "invalidate" }, "flushdb holdfast.invalidate"],
   // These show or affect only what belongs to the caller; see client-visibility.ts. CONFIG SET
   // checks each setting that it would change.
   [
@@ -57,7 +60,8 @@ const commandsByPermission: readonly (readonly [CommandPermission, commands: str
      pubsub|numpat`,
   ],
   // Each message and invalidation is checked against the database that it comes from.
-  [readAny, "subscribe psubscribe ssubscribe client|tracking script|load script|exists"],
+  [followAny, "client|tracking"],
+  [readAny, "subscribe psubscribe ssubscribe script|load script|exists"],
   [{ scope: "cluster", action: "write", databases: "every" }, "flushall"],
   [{ scope: "node", action: "administer" }, "monitor"],
   [{ scope: "cluster", action: "operate" }, "script|flush"],
@@ -74,6 +78,8 @@ export const commandPermissions: ReadonlyMap<string, CommandPermission> = new Ma
 export function permissionOf(command: Command, args: Args): CommandPermission | undefined {
   if (!isClientCommand(command)) return command.writes === true ? write : read;
   if (command.parts !== undefined && isHelp(args)) return ownConnection;
+  if (command.name === "subscribe" && args.slice(1).map(textOf).every(isInvalidations))
+    return followAny;
   return commandPermissions.get(callName(command, args));
 }
 
@@ -100,7 +106,7 @@ export function checkPermission(
       return target === undefined ? client.denial("see") : client.denial(action, target);
     }
     case "any":
-      return readsAnyDatabase(client) ? undefined : client.denial(action, namespace);
+      return mayInAnyDatabase(client, action) ? undefined : client.denial(action, namespace);
     case "every": {
       const denied = databases.all().find(([, name]) => !client.may(action, name));
       return denied && client.denial(action, denied[1]);
@@ -113,7 +119,19 @@ export function checkPermission(
   }
 }
 
-export function readsAnyDatabase(client: Client): boolean {
-  if (client.may("read", client.namespace)) return true;
-  return client.services.databases.namespaces().some((name) => client.may("read", name));
+/** Whether a client may keep its subscriptions and its tracking. */
+export function mayListen(client: Client): boolean {
+  if (!client.isSubscriber) return !client.tracker || mayInAnyDatabase(client, "follow");
+  const { channel, pattern, shard } = client.subscribed;
+  const hasMessages = pattern.size + shard.size > 0 || !channel.values().every(isInvalidations);
+  return mayInAnyDatabase(client, hasMessages ? "read" : "follow");
+}
+
+function isInvalidations(channel: string): boolean {
+  return channel === invalidationChannel;
+}
+
+function mayInAnyDatabase(client: Client, action: Action): boolean {
+  if (client.may(action, client.namespace)) return true;
+  return client.services.databases.namespaces().some((name) => client.may(action, name));
 }

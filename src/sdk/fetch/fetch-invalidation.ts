@@ -52,17 +52,18 @@ export class FetchInvalidation {
     const targets = names.filter((name) => !skipped.includes(name));
     const done = targets.length > 1 ? await this.#send(targets).catch(ignoreSingleFailure) : [];
     const covered = [...done];
+    let denial: CacheError | undefined;
     // One denied or deleted namespace fails the round, so the rest are invalidated one by one.
     for (const name of targets.filter((one) => !done.includes(one))) {
       await this.#send([name]).then(
         () => covered.push(name),
         (error: CacheError) => {
           ignoreSingleFailure(error);
-          if (error.code === "PERMISSION_DENIED") skipped.push(name);
-          if (skipped.length === names.length) throw error;
+          if (error.code === "PERMISSION_DENIED") denial ??= error;
         },
       );
     }
+    if (denial) throw denial;
     const hasHidden = listed.number(pb.ListNamespacesResponse_hasHidden) === 1;
     return withCoverage(this.#receipt, covered, skipped, hasHidden);
   }

@@ -17,6 +17,7 @@ import type {
   FlushNamespace,
   SetNamespace,
 } from "../../core/control/commands/command.js";
+import { grantsIn } from "../../core/control/commands/users.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import { totalReplicas } from "../../core/control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
@@ -44,6 +45,7 @@ import {
   parseNamespaceAssignments,
   withDefaultSize,
 } from "../../model/namespace-schema.js";
+import { roleVersionError } from "../../model/user.js";
 import { reportedReturns } from "./awaited-nodes.js";
 import { ControlReader, flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { DelayMeter } from "./delay-meter.js";
@@ -227,6 +229,11 @@ export class AdminService {
     options: AdminChangeOptions,
     respond: (changed: ChangeResult) => void,
   ): void {
+    const error = roleVersionError(grantsIn(command), this.#node.state.clusterVersion);
+    if (error !== undefined) {
+      respond({ ok: false, error });
+      return;
+    }
     if (options.dryRun === true) {
       this.#dryRun(command, options.deadline, respond);
       return;

@@ -19,6 +19,7 @@ import { deletionRisk, type Risk, settingsRisk } from "../../model/item-loss.js"
 import { limits } from "../../model/limits.js";
 import { checkNamespaceConfig } from "../../model/namespace-schema.js";
 import { type Policy, type PolicyChange, parsePolicy } from "../../model/policy.js";
+import { roleVersionError } from "../../model/user.js";
 import {
   type AdminChangeOptions,
   type AdminService,
@@ -134,7 +135,8 @@ export class Policies {
     options: Pick<AdminChangeOptions, "deadline" | "dryRun">,
     respond: Respond<Plan>,
   ): void {
-    const plan = planOf(request, state);
+    const grants = request.policy.users?.flatMap((user) => user.grants) ?? [];
+    const plan = roleVersionError(grants, state.clusterVersion) ?? planOf(request, state);
     if (plan instanceof CacheError) {
       respond(plan);
       return;

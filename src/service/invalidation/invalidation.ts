@@ -3,6 +3,7 @@
 
 import { after, type Instant } from "../../base/time.js";
 import { isIrreplaceable } from "../../core/control/commands/policy.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import { countProblem, type Problem, tagsProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { InvalidateShardRequest } from "../../model/data-request.js";
@@ -49,6 +50,8 @@ export type Invalidation = WaitOptions & {
   /** Whether it is withheld from linked clusters, and does not wait for them. */
   readonly local?: InvalidateShardRequest["local"];
   readonly fromLink?: boolean;
+  /** The namespaces that the caller may write; undefined means all. See invalidator-limits.ts. */
+  readonly writable?: AllowedNamespaces | undefined;
   /** The caller's connection, whose waiting writes are not overtaken. */
   readonly sender?: Sender | undefined;
   /** The caller's region, if specified. Default: that of this node. */
@@ -412,7 +415,7 @@ function withMissing(part: ReceiptPart, missing: readonly string[] = []): Receip
   return { ...part, missing, error: new CacheError("INDETERMINATE", text) };
 }
 
-function problemOf({ keys, tags, wholeNamespace }: Invalidation): Problem | undefined {
+export function problemOf({ keys, tags, wholeNamespace }: Invalidation): Problem | undefined {
   const kinds = Number(keys.length > 0) + Number(tags.length > 0) + Number(wholeNamespace);
   if (kinds !== 1) {
     const message = "specify exactly one of keys, tags or the whole namespace";

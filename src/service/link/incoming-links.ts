@@ -24,7 +24,7 @@ import type { DataNode } from "../data-node.js";
 
 type Sender = {
   readonly by: string | undefined;
-  /** The namespaces that the sender may write; undefined means all. */
+  /** The namespaces that the sender may invalidate; undefined means all. */
   readonly writable: AllowedNamespaces | undefined;
   readonly deadline: Instant;
 };
@@ -79,7 +79,7 @@ export class IncomingLinks {
     node.onTick(() => void this.#syncLinks());
   }
 
-  /** Whether a user who may write these namespaces can be a link's worker. */
+  /** Whether a user who may invalidate these namespaces can be a link's worker. */
   isAuthorized(writable: Sender["writable"]): boolean {
     return !writable || [...this.#node.state.namespaces.keys()].some((name) => writable.has(name));
   }

@@ -61,7 +61,7 @@ export type ServiceOptions = {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 };
 
-/** Options of an {@link OriginWorker}. On a secured cluster, its user needs the writer role. */
+/** Options of an {@link OriginWorker}. Its user needs `writer`, or for CDC alone `invalidator`. */
 export type OriginOptions = WorkerOptions & {
   /** The URL of the primary, or of a replica (PostgreSQL 16+): "postgres://user@host/database". */
   readonly postgres?: string | undefined;

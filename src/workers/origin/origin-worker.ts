@@ -125,7 +125,7 @@ const inspectionSample = 50;
 
 const rejectedText =
   "the cache rejects this worker's credentials, so it leaves the replication slot to other " +
-  "workers; give it a valid token with the writer role";
+  "workers; give it a valid token with the invalidator or writer role";
 
 /**
  * Connects the cache to its origin. The worker invalidates items when their PostgreSQL rows change

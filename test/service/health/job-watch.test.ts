@@ -143,7 +143,7 @@ describe("purge jobs of several users", () => {
           const worker = new cache.v1.OriginWorker({ name: "w", jobs: [job] });
           watch.report(
             job,
-            reportedJobs(worker, (action) => action === "read", user),
+            reportedJobs(worker, (action) => action === "follow", user),
             instant(now),
           );
         }
@@ -195,7 +195,8 @@ describe("a worker's report", () => {
   it("claims only the jobs that its user may do", () => {
     const jobs = [...jobKinds, "later"].map((kind) => ({ kind, name, ...working }));
     const kindsFor = (action: string) => reportOf({ jobs }, action).map(({ kind }) => kind);
-    expect(kindsFor("read")).toEqual(["purge"]);
-    expect(kindsFor("write")).toEqual(["origin", "import", "cdc"]);
+    expect(kindsFor("follow")).toEqual(["purge"]);
+    expect(kindsFor("invalidate")).toEqual(["cdc"]);
+    expect(kindsFor("write")).toEqual(["origin", "import"]);
   });
 });

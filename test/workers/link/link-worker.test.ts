@@ -296,11 +296,16 @@ it("refuses settings and merges that would endanger other regions", async () => 
   );
 });
 
-it("needs the role writer in a secured source", async () => {
+it("needs only the role invalidator in secured clusters", async () => {
   await using secure = await startSecureNode();
   const { admin } = secure.admin;
   await eventually(() => admin.setNamespace("default", { link: "deletes", ttl_max: "1h" }));
-  const start = async (role: "reader" | "writer", onWarning = noopLogger.onWarning) => {
+  await using target = await startSecureNode();
+  await target.admin.admin.setNamespace("default", { link: "deletes", ttl_max: "1h" });
+  await target.admin.admin.users.create("link", [{ role: "invalidator", namespaces: "default" }]);
+  const { token } = await target.admin.admin.users.newToken("link");
+  const targets = { us: { cache: target.node.address, tls: { ca: target.authority.ca }, token } };
+  const start = async (role: "reader" | "invalidator", onWarning = noopLogger.onWarning) => {
     const name = `${role}-${(await admin.users.list()).length}`;
     await admin.users.create(name, [{ role, namespaces: "*" }]);
     const tls = {
@@ -308,17 +313,20 @@ it("needs the role writer in a secured source", async () => {
       ...(await secure.authority.issue({ kind: "user", name })),
     };
     const overrides = { cache: secure.node.address, tls, state: join(folder, "secure.json") };
-    return LinkWorker.start({ ...options, ...overrides }, { ...noopLogger, onWarning });
+    return LinkWorker.start({ ...options, ...overrides, targets }, { ...noopLogger, onWarning });
   };
-  await expect(start("reader")).rejects.toThrow("role writer on *");
-  await (await start("writer")).close();
+  await expect(start("reader")).rejects.toThrow("role invalidator on *");
+  await (await start("invalidator")).close();
   const warnings: unknown[] = [];
   const reader = await start("reader", (...warning: unknown[]) => void warnings.push(warning));
-  await eventually(() => expect(JSON.stringify(warnings)).toContain("role writer on *"));
+  await eventually(() => expect(JSON.stringify(warnings)).toContain("role invalidator on *"));
   await reader.close();
-  await using writer = await start("writer");
-  await untilIdle(writer);
-  await itemsOf(us, "default").set("k", "old");
+  await using linking = await start("invalidator");
+  await untilIdle(linking);
+  await itemsOf(target.admin, "default").set("k", "old");
   await itemsOf(secure.admin, "default").invalidateKeys(["k"], { wait: "all" });
-  expect(await itemsOf(us, "default").get("k")).toBeUndefined();
+  expect(await itemsOf(target.admin, "default").get("k")).toBeUndefined();
+  await eventually(async () =>
+    expect(await target.admin.admin.incomingLinks()).toMatchObject([{ connected: true }]),
+  );
 });

@@ -9,7 +9,7 @@ import { postgresBinDir, TestPostgres } from "./own-postgres.js";
 describe.skipIf(postgresBinDir() === undefined)("the worker that follows the WAL", () => {
   let postgres: TestPostgres;
   let secure: SecureNode;
-  const role = { role: "writer", namespaces: "default" } as const;
+  const role = { role: "invalidator", namespaces: "default" } as const;
 
   beforeAll(async () => {
     // With temporary slots, a takeover without the position would flush the namespace.
@@ -26,9 +26,13 @@ describe.skipIf(postgresBinDir() === undefined)("the worker that follows the WAL
   const untilState = (worker: OriginWorker, state: string) =>
     eventually(() => expect(worker.status()).toMatchObject({ state }));
 
-  async function start(user: string, state: string): Promise<OriginWorker> {
+  async function start(age: string, kind: string, state: string): Promise<OriginWorker> {
     const { users } = secure.admin.admin;
-    await users.create(user, [role, { role: "reader", namespaces: "*" }]);
+    const user = `${age}-${kind}`;
+    await users.create(
+      user,
+      kind === "role" ? [role, { role: "reader", namespaces: "*" }] : [role],
+    );
     const worker = await OriginWorker.start({
       cache: secure.node.address,
       tls: { ca: secure.authority.ca },
@@ -43,8 +47,8 @@ describe.skipIf(postgresBinDir() === undefined)("the worker that follows the WAL
   it.each(["token", "role"])("hands its position over once its %s is revoked", async (kind) => {
     const { users } = secure.admin.admin;
     const prices = secure.admin.namespace("default", { codec: text });
-    await using first = await start(`old-${kind}`, "following");
-    await using second = await start(`new-${kind}`, "waiting");
+    await using first = await start("old", kind, "following");
+    await using second = await start("new", kind, "waiting");
     for (const key of ["1", "2"]) await prices.getOrLoad(key, () => "100");
     await (kind === "token" ? users.delete("old-token") : users.ungrant("old-role", [role]));
     await postgres.sql("UPDATE prices SET cents = cents + 1 WHERE id = 1");
@@ -52,6 +56,7 @@ describe.skipIf(postgresBinDir() === undefined)("the worker that follows the WAL
     await eventually(async () =>
       expect(await prices.getMany(["1", "2"])).toEqual([undefined, "100"]),
     );
+    expect(second.status()).toMatchObject({ isReady: true, trouble: undefined });
     expect(first.status()).toMatchObject({ state: "failing", isReady: false });
     if (kind === "token") return;
     await users.grant("old-role", [role]);

@@ -18,7 +18,7 @@ beforeAll(async () => {
   for (const name of ["pages", "users", "queries"])
     await admin.createNamespace(name, { max_bytes: "1mb" });
   for (const [user, namespaces] of Object.entries({ cdn: "*", team: "pages" })) {
-    await admin.users.create(user, [{ role: "reader", namespaces }]);
+    await admin.users.create(user, [{ role: user === "cdn" ? "invalidator" : "reader", namespaces }]);
     tokens.set(user, (await admin.users.newToken(user)).token);
   }
 });

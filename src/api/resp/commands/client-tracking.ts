@@ -125,9 +125,9 @@ async function enableTracking(client: Client, options: TrackingOptions): Promise
   let isBroken = false;
   const tracker: Tracker = {
     ...options,
-    // As in Redis, a client is notified of keys in all databases that it may read.
+    // As in Redis, a client is notified of keys in all databases that it may follow.
     tracksNamespace: (namespace) =>
-      client.may("read", namespace) && (!client.isImporter || namespace === client.namespace),
+      client.may("follow", namespace) && (!client.isImporter || namespace === client.namespace),
     ownWrites: new OwnChanges(),
     changed: [],
     caching: undefined,

@@ -45,7 +45,7 @@ async function flush(client: Client, args: Args, all: readonly string[]): Promis
   if (args.length > 2 || !["", "SYNC", "ASYNC"].includes(mode)) return errorReply(syntaxError);
   for (const namespace of all) {
     if (client.services.databases.isUnused(namespace)) continue;
-    const receipt = await client.services.keyspace.invalidate(namespace, "everything");
+    const receipt = await client.services.keyspace.invalidate(namespace, "everything", client);
     if (receipt instanceof CacheError) return errorOf(receipt);
     client.readYourWrites.recordAll(receipt.parts);
     const failed = receipt.parts.find(({ error }) => error !== undefined)?.error;

@@ -14,7 +14,7 @@ function tagsIn(args: Args): string[] {
 
 async function invalidate(client: Client, args: Args): Promise<Reply> {
   if (upper(args[1]) !== "TAG" || args.length < 3) return errorReply(syntaxError);
-  const receipt = await client.services.keyspace.invalidate(client.namespace, tagsIn(args));
+  const receipt = await client.services.keyspace.invalidate(client.namespace, tagsIn(args), client);
   if (receipt instanceof CacheError) return errorOf(receipt);
   client.readYourWrites.recordAll(receipt.parts);
   const failed = receipt.parts.find(({ error }) => error !== undefined)?.error;

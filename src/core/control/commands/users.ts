@@ -17,6 +17,7 @@ import type { Draft } from "../state/draft.js";
 import type {
   AddToken,
   ChangeGrants,
+  Command,
   CommandResult,
   CreateUser,
   DeleteUser,
@@ -24,6 +25,13 @@ import type {
 } from "./command.js";
 import { hasDetailedHistory } from "./history-details.js";
 import { done, refused } from "./outcome.js";
+
+/** Every grant that a command names. */
+export function grantsIn(command: Command): readonly Grant[] {
+  if (command.kind === "create-user") return command.grants;
+  if (command.kind === "change-grants") return [...command.add, ...command.remove];
+  return command.kind === "apply-policy" ? command.users.flatMap(({ grants }) => grants) : [];
+}
 
 export function applyCreateUser(draft: Draft, { name, grants }: CreateUser): CommandResult {
   const problem = userNameProblem(name) ?? validateGrants(grants);

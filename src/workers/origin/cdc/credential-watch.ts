@@ -47,7 +47,7 @@ export class CredentialWatch {
     while (await this.isRejected(signal));
   }
 
-  /** A worker that may still write one namespace is of more use with the slot than without. */
+  /** A worker that may still invalidate one namespace is of more use with the slot than without. */
   async isRejected(signal: AbortSignal): Promise<boolean> {
     const { admin, namespaces, isDenied } = this.#deps;
     if (signal.aborted || !(isDenied() || performance.now() < this.#suspectUntil)) return false;
