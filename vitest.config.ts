@@ -45,7 +45,7 @@ const longFiles = {
     "test/platform/peer/tcp-peer-transport.test.ts",
     "test/api/{accepted-writes,internal-errors,large-requests,unread-replies}.test.ts",
     "test/security/{grpc-access,listeners,permissions,url-passwords}.test.ts",
-    "test/security/{certificate-lifetime,near-roles}.test.ts",
+    "test/security/{certificate-expiry,certificate-lifetime,near-roles,role-version}.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",
     "test/redis/lua/differential.test.ts",

@@ -2,11 +2,14 @@
 // roles and their tokens.
 
 import type { Command } from "commander";
+import { CacheError } from "../../src/model/cache-error.js";
 import { adminName, grantProblem, isRole, roles, userNameProblem } from "../../src/model/user.js";
-import type { GrantView, UserView } from "../../src/sdk/index.js";
-import { UsageError } from "../exit-code.js";
+import type { GrantView, TokenUseView, UserView } from "../../src/sdk/index.js";
+import type { Context } from "../context.js";
+import { type ExitCode, UsageError } from "../exit-code.js";
 import { table, timeText } from "../output/table.js";
 import { argument, type Call, collect, durationOption, type RegisterVerb } from "../verb.js";
+import { fetchTokenUses, silenceNote, useSummary, usesText } from "./token-uses.js";
 
 const namespacesHelp = "names, prefixes such as 'team-*', or '*' for all and the cluster itself";
 
@@ -14,7 +17,10 @@ export function addUser(program: Command, register: RegisterVerb): void {
   const user = program.command("user").description("manage users, roles (RBAC) and tokens");
   register(user.command("list").description("list users"), async (context) => {
     const users = await context.query("users", (admin, options) => admin.users.list(options));
-    return context.emit(users.map(userRecord), () => usersTable(users));
+    const hasTokens = users.some(({ tokens }) => tokens.length > 0);
+    const used = hasTokens ? await fetchTokenUses(context) : undefined;
+    const text = (): string => usersTable(users, used?.uses ?? []) + silenceNote(used);
+    return context.emit(users.map(userRecord), text);
   });
   const create = user
     .command("create")
@@ -61,6 +67,7 @@ type RevokeFlags = {
   readonly token?: readonly string[];
   readonly allTokens?: boolean;
   readonly certificates?: boolean;
+  readonly dryRun?: boolean;
 };
 
 function addRevoke(user: Command, register: RegisterVerb): void {
@@ -72,30 +79,62 @@ function addRevoke(user: Command, register: RegisterVerb): void {
     .argument("[namespaces...]", "the namespaces, exactly as they were granted")
     .option("--token <id>", "token ID: the 12 characters after hf_ (repeatable)", collect)
     .option("--all-tokens", "revoke all of the user's tokens")
-    .option("--certificates", "revoke all certificates issued to the user so far");
+    .option("--certificates", "revoke all certificates issued to the user so far")
+    .option("--dry-run", "show who uses the tokens without revoking them");
   register<RevokeFlags>(revoke, async (context, call) => {
     const name = parseName(call);
-    const { token = [], allTokens = false, certificates = false } = call.options;
-    const { users } = context.client.admin;
+    const { token = [], allTokens = false, certificates = false, dryRun } = call.options;
     const isCredential = token.length > 0 || allTokens || certificates;
     if (isCredential === call.args.length > 1) {
       throw new UsageError(
         "specify either a role with namespaces, or --token, --all-tokens or --certificates",
       );
     }
-    const grants = isCredential ? [] : parseGrants(call);
+    if (dryRun && token.length === 0 && !allTokens)
+      throw new UsageError("--dry-run requires --token or --all-tokens");
+    if (isCredential) return revokeCredentials(context, name, call.options);
+    const [grants, { users }] = [parseGrants(call), context.client.admin];
     // Read first, since users may revoke their own permission to read this.
-    const before = isCredential ? [] : await context.withProgress("fetching users", users.list());
+    const before = await context.withProgress("fetching users", users.list());
     const held = before.find((one) => one.name === name)?.grants ?? [];
-    const work = isCredential
-      ? users.revoke(name, { tokens: allTokens ? "all" : token, certificates })
-      : users.ungrant(name, grants);
-    await context.change(`changing user ${name}`, work);
-    const record = { name, revoked: grants, tokens: allTokens ? "all" : token, certificates };
-    return context.emit(record, () =>
-      isCredential ? `revoked credentials of ${name}` : revocationText(name, grants, held),
-    );
+    await context.change(`changing user ${name}`, users.ungrant(name, grants));
+    const record = { name, revoked: grants, tokens: [], certificates };
+    return context.emit(record, () => revocationText(name, grants, held));
   });
+}
+
+async function revokeCredentials(
+  context: Context,
+  name: string,
+  { token = [], allTokens = false, certificates = false, dryRun = false }: RevokeFlags,
+): Promise<ExitCode> {
+  const { users } = context.client.admin;
+  const tokens = allTokens ? "all" : token;
+  const ids = allTokens || dryRun ? await existingTokens(context, name, tokens) : token;
+  const used = ids.length > 0 ? await fetchTokenUses(context, ids) : { uses: [], silentNodes: [] };
+  if (!dryRun) {
+    await context.change(`changing user ${name}`, users.revoke(name, { tokens, certificates }));
+  }
+  const record = { name, revoked: [], tokens, certificates, dryRun, ...used };
+  const result = dryRun ? "dry run: nothing was revoked" : `revoked credentials of ${name}`;
+  return context.emit(record, () => (ids.length > 0 ? `${result}\n${usesText(used)}` : result));
+}
+
+/** @throws {CacheError} NOT_FOUND for a mistyped user or ID, which would otherwise look unused */
+async function existingTokens(
+  context: Context,
+  name: string,
+  tokens: readonly string[] | "all",
+): Promise<readonly string[]> {
+  const all = await context.withProgress("fetching users", context.client.admin.users.list());
+  const user = all.find((one) => one.name === name);
+  if (user === undefined && name !== adminName)
+    throw new CacheError("NOT_FOUND", `user "${name}" does not exist`);
+  const held = user?.tokens.map(({ id }) => id) ?? [];
+  if (tokens === "all") return held;
+  const missing = tokens.find((id) => !held.includes(id));
+  if (missing === undefined) return tokens;
+  throw new CacheError("NOT_FOUND", `user ${name} has no token ${missing}`);
 }
 
 /** Only an exact match is revoked, so another role may still give the same access. */
@@ -159,10 +198,11 @@ function userRecord({ tokens, ...user }: UserView) {
   return { ...user, tokens: tokens.map((one) => ({ ...one, expiresAt: one.expiresAt ?? null })) };
 }
 
-function usersTable(users: readonly UserView[]): string {
+function usersTable(users: readonly UserView[], uses: readonly TokenUseView[]): string {
   const tokenText = ({ id, expiresAt }: UserView["tokens"][number]): string => {
-    if (expiresAt === undefined) return id;
-    return `${id} ${expiresAt <= Date.now() ? "expired" : `until ${timeText(expiresAt)}`}`;
+    const use = useSummary(uses.filter(({ token }) => token === id));
+    if (expiresAt === undefined) return id + use;
+    return `${id} ${expiresAt <= Date.now() ? "expired" : `until ${timeText(expiresAt)}`}${use}`;
   };
   const rows = users.map(({ name, grants, tokens }) => [
     name,

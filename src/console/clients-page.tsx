@@ -72,7 +72,7 @@ function Clients({ clients, clientCount }: ClientsView) {
       <p class="quiet">
         {plural(clientCount, "connection")}
         {listed < clientCount && `, of which the busiest ${listed} are counted`}, grouped by host,
-        name, user and library.
+        name, user, token and library.
       </p>
       {clients.length > 0 && (
         <TextTable
@@ -84,7 +84,7 @@ function Clients({ clients, clientCount }: ClientsView) {
             [one.name, one.library].filter((part) => part !== "").join(", ") || "unnamed",
             one.host,
             one.protocols.join(", "),
-            one.user,
+            one.token === "" ? one.user : `${one.user} (token ${one.token})`,
             one.namespaces.join(", "),
             String(one.connections),
             String(one.requests),

@@ -114,6 +114,8 @@ export const methods = [
   "client-activity",
   "holdings",
   "key-holds",
+  "client-activity-11",
+  "token-uses",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -8244,6 +8244,225 @@ export namespace cache {
         }
 
         /**
+         * Properties of a ListTokenUsesRequest.
+         * @deprecated Use cache.v1.ListTokenUsesRequest.$Properties instead.
+         */
+        interface IListTokenUsesRequest extends cache.v1.ListTokenUsesRequest.$Properties {
+        }
+
+        /** Represents a ListTokenUsesRequest. */
+        class ListTokenUsesRequest {
+
+            /**
+             * Constructs a new ListTokenUsesRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ListTokenUsesRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new ListTokenUsesRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListTokenUsesRequest instance
+             */
+            static create(properties: cache.v1.ListTokenUsesRequest.$Shape): cache.v1.ListTokenUsesRequest & cache.v1.ListTokenUsesRequest.$Shape;
+            static create(properties?: cache.v1.ListTokenUsesRequest.$Properties): cache.v1.ListTokenUsesRequest;
+
+            /**
+             * Encodes the specified ListTokenUsesRequest message. Does not implicitly {@link cache.v1.ListTokenUsesRequest.verify|verify} messages.
+             * @param message ListTokenUsesRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ListTokenUsesRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListTokenUsesRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ListTokenUsesRequest & cache.v1.ListTokenUsesRequest.$Shape} ListTokenUsesRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ListTokenUsesRequest & cache.v1.ListTokenUsesRequest.$Shape;
+        }
+
+        namespace ListTokenUsesRequest {
+
+            /** Properties of a ListTokenUsesRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListTokenUsesRequest. */
+            type $Shape = cache.v1.ListTokenUsesRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListTokenUsesResponse.
+         * @deprecated Use cache.v1.ListTokenUsesResponse.$Properties instead.
+         */
+        interface IListTokenUsesResponse extends cache.v1.ListTokenUsesResponse.$Properties {
+        }
+
+        /** Represents a ListTokenUsesResponse. */
+        class ListTokenUsesResponse {
+
+            /**
+             * Constructs a new ListTokenUsesResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.ListTokenUsesResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListTokenUsesResponse uses. */
+            uses: cache.v1.ListTokenUsesResponse.Use[];
+
+            /** The nodes that did not respond, whose clients are missing. */
+            silentNodes: string[];
+
+            /**
+             * Creates a new ListTokenUsesResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListTokenUsesResponse instance
+             */
+            static create(properties: cache.v1.ListTokenUsesResponse.$Shape): cache.v1.ListTokenUsesResponse & cache.v1.ListTokenUsesResponse.$Shape;
+            static create(properties?: cache.v1.ListTokenUsesResponse.$Properties): cache.v1.ListTokenUsesResponse;
+
+            /**
+             * Encodes the specified ListTokenUsesResponse message. Does not implicitly {@link cache.v1.ListTokenUsesResponse.verify|verify} messages.
+             * @param message ListTokenUsesResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.ListTokenUsesResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListTokenUsesResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.ListTokenUsesResponse & cache.v1.ListTokenUsesResponse.$Shape} ListTokenUsesResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ListTokenUsesResponse & cache.v1.ListTokenUsesResponse.$Shape;
+        }
+
+        namespace ListTokenUsesResponse {
+
+            /** Properties of a ListTokenUsesResponse. */
+            interface $Properties {
+
+                /** ListTokenUsesResponse uses */
+                uses?: (cache.v1.ListTokenUsesResponse.Use.$Properties[]|null)|undefined;
+
+                /** The nodes that did not respond, whose clients are missing. */
+                silentNodes?: (string[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListTokenUsesResponse. */
+            type $Shape = cache.v1.ListTokenUsesResponse.$Properties;
+
+            /**
+             * Properties of a Use.
+             * @deprecated Use cache.v1.ListTokenUsesResponse.Use.$Properties instead.
+             */
+            interface IUse extends cache.v1.ListTokenUsesResponse.Use.$Properties {
+            }
+
+            /** The use of one token from one host. */
+            class Use {
+
+                /**
+                 * Constructs a new Use.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: cache.v1.ListTokenUsesResponse.Use.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** The token's ID. */
+                token: string;
+
+                /** Use host. */
+                host: string;
+
+                /** Open connections. */
+                connections: number;
+
+                /**
+                 * Unix time in milliseconds at which the token was last presented. Each node remembers one host
+                 * per token until it restarts; other hosts have 0.
+                 */
+                lastLoginAt: number;
+
+                /**
+                 * Creates a new Use instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Use instance
+                 */
+                static create(properties: cache.v1.ListTokenUsesResponse.Use.$Shape): cache.v1.ListTokenUsesResponse.Use & cache.v1.ListTokenUsesResponse.Use.$Shape;
+                static create(properties?: cache.v1.ListTokenUsesResponse.Use.$Properties): cache.v1.ListTokenUsesResponse.Use;
+
+                /**
+                 * Encodes the specified Use message. Does not implicitly {@link cache.v1.ListTokenUsesResponse.Use.verify|verify} messages.
+                 * @param message Use message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: cache.v1.ListTokenUsesResponse.Use.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Use message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {cache.v1.ListTokenUsesResponse.Use & cache.v1.ListTokenUsesResponse.Use.$Shape} Use
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.ListTokenUsesResponse.Use & cache.v1.ListTokenUsesResponse.Use.$Shape;
+            }
+
+            namespace Use {
+
+                /** Properties of a Use. */
+                interface $Properties {
+
+                    /** The token's ID. */
+                    token?: (string|null)|undefined;
+
+                    /** Use host */
+                    host?: (string|null)|undefined;
+
+                    /** Open connections. */
+                    connections?: (number|null)|undefined;
+
+                    /**
+                     * Unix time in milliseconds at which the token was last presented. Each node remembers one host
+                     * per token until it restarts; other hosts have 0.
+                     */
+                    lastLoginAt?: (number|null)|undefined;
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Use. */
+                type $Shape = cache.v1.ListTokenUsesResponse.Use.$Properties;
+            }
+        }
+
+        /**
          * Properties of a CreateUserRequest.
          * @deprecated Use cache.v1.CreateUserRequest.$Properties instead.
          */

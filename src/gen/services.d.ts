@@ -77,6 +77,7 @@ export declare const adminServiceDefinition: {
   readonly upgradeCluster: MethodDefinition<typeof cache.v1.UpgradeClusterRequest, typeof cache.v1.AdminChange, false, false>;
   readonly backUpCluster: MethodDefinition<typeof cache.v1.BackUpClusterRequest, typeof cache.v1.ClusterBackup, false, false>;
   readonly listUsers: MethodDefinition<typeof cache.v1.ListUsersRequest, typeof cache.v1.ListUsersResponse, false, false>;
+  readonly listTokenUses: MethodDefinition<typeof cache.v1.ListTokenUsesRequest, typeof cache.v1.ListTokenUsesResponse, false, false>;
   readonly createUser: MethodDefinition<typeof cache.v1.CreateUserRequest, typeof cache.v1.AdminChange, false, false>;
   readonly deleteUser: MethodDefinition<typeof cache.v1.DeleteUserRequest, typeof cache.v1.AdminChange, false, false>;
   readonly changeGrants: MethodDefinition<typeof cache.v1.ChangeGrantsRequest, typeof cache.v1.AdminChange, false, false>;

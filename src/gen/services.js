@@ -416,6 +416,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.ListUsersResponse.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.ListUsersResponse.decode(bytes),
   },
+  listTokenUses: {
+    path: "/cache.v1.AdminService/ListTokenUses",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.ListTokenUsesRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.ListTokenUsesRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.ListTokenUsesResponse.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.ListTokenUsesResponse.decode(bytes),
+  },
   createUser: {
     path: "/cache.v1.AdminService/CreateUser",
     requestStream: false,

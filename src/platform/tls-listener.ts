@@ -5,6 +5,7 @@ import { constants } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server } from "node:tls";
 import type { Logger } from "../ports/logger.js";
+import { announceCertificateEnding } from "./certificate-watch.js";
 import { HandshakeQueue } from "./handshake-queue.js";
 import type { TlsMaterial } from "./tls-material.js";
 
@@ -75,6 +76,13 @@ export class TlsListener {
     });
     server.on("secureConnection", (socket) => {
       socket.on("error", ignoreError);
+      if (socket.authorized) {
+        material.connections.add(socket.getPeerCertificate(true), {
+          isOpen: () => !socket.destroyed,
+          drain: () => announceCertificateEnding(socket),
+          close: () => socket.destroy(),
+        });
+      }
       onSocket(socket);
     });
     server.on("tlsClientError", (error, socket) => {

@@ -1,5 +1,4 @@
-// Loads a node's certificate, key and CA certificate, and reloads them when the files change. Open
-// connections are not affected.
+// Loads a node's certificate, key and CA certificate, and reloads them when the files change.
 
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
@@ -18,6 +17,7 @@ import {
   parseCertificates,
   parseKeyPair,
 } from "../protocol/tls/pem.js";
+import { CertificateWatch } from "./certificate-watch.js";
 
 export type TlsPaths = { readonly cert: string; readonly key: string; readonly ca: string };
 
@@ -42,6 +42,8 @@ type LoadedMaterial = {
   readonly options: SecureContextOptions;
   readonly context: SecureContext;
   readonly texts: readonly string[];
+  /** The fingerprints of the trusted CA certificates. */
+  readonly authorities: ReadonlySet<string>;
   readonly name: CertificateIdentity | undefined;
   /** The period in which the certificate and all its issuers are valid. */
   readonly notBefore: number;
@@ -56,6 +58,8 @@ type LoadedMaterial = {
 };
 
 export class TlsMaterial implements Disposable {
+  /** The open connections whose other side has a certificate. */
+  readonly connections = new CertificateWatch(() => this.#loaded.authorities);
   readonly #paths: TlsPaths;
   readonly #listeners = new Set<(options: SecureContextOptions) => void>();
   #loaded: LoadedMaterial;
@@ -143,6 +147,7 @@ export class TlsMaterial implements Disposable {
     clearTimeout(this.#pollTimer);
     this.#pollTimer = undefined;
     this.#listeners.clear();
+    this.connections[Symbol.dispose]();
   }
 
   /** Reloads the files. Returns whether they had changed. */
@@ -220,6 +225,7 @@ function parseMaterial(
   return {
     options,
     context: contextOf(options, paths),
+    authorities: new Set(authorities.map(({ fingerprint256 }) => fingerprint256)),
     name: parseCertificateIdentity(leaf.subjectAltName ?? "", Date.parse(leaf.validFrom) / 1000),
     notBefore: Math.max(...path.map(({ validFrom }) => Date.parse(validFrom))),
     expiresAt,

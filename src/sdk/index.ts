@@ -62,6 +62,8 @@ export type { SettingValues } from "./admin/setting-values.js";
 export type {
   GrantView,
   NewToken,
+  TokenUsesView,
+  TokenUseView,
   TokenView,
   UserAdmin,
   UserView,

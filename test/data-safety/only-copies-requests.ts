@@ -80,6 +80,7 @@ const queries = {
   listLosses: plain,
   listRegions: plain,
   listUsers: plain,
+  listTokenUses: plain,
   raftStatus: plain,
   reloadNode: plain,
   getCluster: plain,

@@ -213,6 +213,7 @@ export class OnlyCopies {
         // A simulated node has neither a configuration file nor a Redis listener.
         reload: () => ({ inEffect: [], needRestart: [] }),
         rejections: () => Promise.resolve({}),
+        tokenUses: { list: (_deadline, respond) => respond({ uses: [], silentNodes: [] }) },
         redisUrl: "",
       },
     );

@@ -1,9 +1,11 @@
 // Managing certificates, profiles and users from the command line without leaking secrets.
+
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { connect } from "../../src/sdk/index.js";
 import { runCertificates } from "../../src/server/certificates/program.js";
 import { cachectl, type Run } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
@@ -101,6 +103,31 @@ describe("cachectl", () => {
     expect((await run("--profile admin history")).out).toMatch(
       /user-revoke.* admin +ana: all tokens/,
     );
+  });
+
+  it("shows who uses a token before and when it is revoked, but never its secret", async () => {
+    const { users } = secure.admin.admin;
+    await users.create("shop", [{ role: "reader", namespaces: "*" }]);
+    const [old, next] = [await users.newToken("shop"), await users.newToken("shop")];
+    const revoke = (id: string, flags = "") =>
+      run(`--profile admin user revoke shop --token ${id}${flags}`);
+    const target = { endpoints: [secure.node.address], tls: { ca: secure.authority.ca } };
+    const app = await connect({ ...target, token: old.token });
+    await app.namespace("default").get("k");
+    const row = (connections: string) => new RegExp(`\\n${old.id} +127.0.0.1 +${connections} `);
+    expect((await revoke(old.id, " --dry-run")).out).toMatch(row("[1-9]"));
+    expect((await revoke(next.id, " --dry-run")).out).toContain("no client has used");
+    expect((await revoke("0123456789ab", " --dry-run")).err).toContain("has no token");
+    const listed = new RegExp(`${old.id} \\(\\d connected\\), ${next.id}\\n`);
+    expect((await run("--profile admin user list")).out).toMatch(listed);
+    await app.namespace("default").get("k");
+    await app.close();
+    await eventually(async () =>
+      expect((await revoke(old.id, " --dry-run")).out).toMatch(row("0")),
+    );
+    const { out } = await revoke(old.id);
+    expect(out).toMatch(row("0"));
+    expect(out).not.toContain(old.token.slice(-43));
   });
 
   it("records who requested a change of the Raft group, unless it was refused", async () => {

@@ -110,6 +110,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
   "add a link to another cluster (`invalidator` on `*`)": ["AddLinks"],
   "users, roles and tokens": [
     ...["ListUsers", "CreateUser", "DeleteUser", "ChangeGrants", "AddToken", "RevokeAccess"],
+    "ListTokenUses",
   ],
   "links between nodes": ["PeerService/Exchange"],
 };

@@ -1,5 +1,6 @@
 // Every Redis command and HTTP route, for every role, over every protocol that carries it. The
 // cases are generated from the declared permissions; those of gRPC are in grpc-access.test.ts.
+
 import { json, text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { actionPermissions } from "../../src/api/console/actions.js";
@@ -15,6 +16,7 @@ import {
 } from "../../src/api/resp/permissions.js";
 import { cacheServiceDefinition } from "../../src/gen/services.js";
 import type { Permission } from "../../src/model/access.js";
+import { tokenIdOf } from "../../src/model/user.js";
 import { bytesOf } from "../../src/redis/types/args.js";
 import { connect as connectFetch } from "../../src/sdk/fetch.js";
 import { connect, type NamespaceClient, text as textCodec } from "../../src/sdk/index.js";
@@ -446,14 +448,21 @@ describe("an invalidator", () => {
   });
 
   it("may invalidate under write-behind, but removes no row and no key of an import", async () => {
-    await cluster.admin.createNamespace("rows", { max_bytes: "16mb", write_policy: "write_behind" });
+    await cluster.admin.createNamespace("rows", {
+      max_bytes: "16mb",
+      write_policy: "write_behind",
+    });
     await cluster.admin.createNamespace("moving", { max_bytes: "16mb" });
     await cluster.admin.setNamespace("moving", { import: "following" });
     await cluster.untilApplied();
     await using client = await connectAs(tokens.get("invalidator"));
     const [rows, moving] = [client.namespace("rows"), client.namespace("moving")];
     await Promise.all([rows.invalidateKeys(["k"]), rows.invalidateTags(["t"])]);
-    const denied = [() => rows.delete("k"), () => moving.invalidateKeys(["k"]), () => moving.invalidateAll()];
+    const denied = [
+      () => rows.delete("k"),
+      () => moving.invalidateKeys(["k"]),
+      () => moving.invalidateAll(),
+    ];
     for (const request of denied)
       await expect(request()).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
     await cluster.admin.deleteNamespace("rows");
@@ -474,6 +483,21 @@ describe("an invalidator", () => {
       expect(listener.pushed).toContainEqual(["message", channel, ["followed"]]),
     );
   });
+});
+
+it("names the token of each connection on all nodes, without its secret", async () => {
+  const token = await cluster.createUser("rotating", ["reader default"]);
+  const id = tokenIdOf(token);
+  using first = await cluster.redis(token);
+  using _second = await cluster.redis(token, 0, "second");
+  const lines = `${await first.call("CLIENT", "LIST")}`;
+  expect(lines.split(` token=${id}`)).toHaveLength(3);
+  const page = await text(await cluster.http(cluster.root, "/console/clients"));
+  const used = { token: id, connections: 2 };
+  expect(JSON.parse(page).clients).toContainEqual(expect.objectContaining(used));
+  const { uses, silentNodes } = await cluster.admin.users.tokenUses();
+  expect([uses.filter((one) => one.token === id), silentNodes]).toMatchObject([[used], []]);
+  expect(lines + page + JSON.stringify(uses)).not.toContain(token.slice(-43));
 });
 
 it("lets users kill their own connections, and operators any connection", async () => {

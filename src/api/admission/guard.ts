@@ -50,6 +50,9 @@ export type GuardOptions = {
 /** A token in use is reported for the last fifth of its lifetime, and for at most two weeks. */
 const expiryNotice = { share: 0.2, msMax: 14 * 24 * 3_600_000, repeatMs: 60_000 };
 
+/** `at` is Unix time in milliseconds. */
+type Login = { readonly address: string; readonly at: number };
+
 type Credential =
   | { readonly kind: "token"; readonly token: string; readonly user: string | undefined }
   | { readonly kind: "certificate"; readonly subject: CertificateIdentity };
@@ -71,6 +74,11 @@ export class Caller {
   constructor(name: string | undefined, credential: Credential | undefined) {
     this.name = name;
     this.credential = credential;
+  }
+
+  /** The public part of the caller's token, if it used one. */
+  get tokenId(): string | undefined {
+    return this.credential?.kind === "token" ? tokenIdOf(this.credential.token) : undefined;
   }
 }
 
@@ -96,8 +104,8 @@ export const openGuard: AccessGuard = {
 export class Guard {
   readonly #options: GuardOptions;
   readonly #failedLogins = new FailedLogins();
-  /** Tokens that were accepted here. They work even while their address is blocked. */
-  readonly #accepted = new Set<string>();
+  /** The last login of each token here. These tokens work even while their address is blocked. */
+  readonly #accepted = new Map<string, Login>();
   /** Cached views, keyed by the roles that they derive from. */
   readonly #views = new WeakMap<object, Map<Action, AllowedNamespaces | undefined>>();
   /** An index from token id to user, for one version of `users`. */
@@ -113,6 +121,11 @@ export class Guard {
   /** Whether access is unrestricted. */
   get isOpen(): boolean {
     return this.#options.authMode === "nobody";
+  }
+
+  /** By token ID. */
+  get lastLogins(): ReadonlyMap<string, Login> {
+    return this.#accepted;
   }
 
   /**
@@ -160,7 +173,7 @@ export class Guard {
       }
       throw rejection;
     }
-    if (id !== undefined) this.#accepted.add(id);
+    if (id !== undefined) this.#accepted.set(id, { address, at: clock.wall() });
     return caller;
   }
 
@@ -317,7 +330,7 @@ export class Guard {
       );
       const byToken = new Map(rows);
       this.#owners = { users, byToken };
-      for (const id of this.#accepted) if (!byToken.has(id)) this.#accepted.delete(id);
+      for (const id of this.#accepted.keys()) if (!byToken.has(id)) this.#accepted.delete(id);
     }
     return this.#owners.byToken;
   }

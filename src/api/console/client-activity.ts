@@ -3,7 +3,16 @@
 
 import { utf8 } from "../../base/bytes.js";
 import { getOrCreate } from "../../base/maps.js";
-import { counter, flag, list, message, struct, text } from "../../base/schema.js";
+import {
+  counter,
+  flag,
+  list,
+  message,
+  since,
+  struct,
+  text,
+  type ValueOf,
+} from "../../base/schema.js";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { remedyFor } from "../../model/redis-rejections.js";
@@ -20,6 +29,7 @@ import type { Viewer } from "./viewer.js";
 const request = message(
   struct({ user: text(), namespaces: list(text()), mayOperate: flag, readsAll: flag }),
 );
+const tokensVersion = 11;
 const common = { node: text(), namespace: text(), command: text() };
 const client = struct({
   ...common,
@@ -30,12 +40,15 @@ const client = struct({
   ageMs: counter(),
   protocol: text(),
   requests: counter(),
+  token: since(tokensVersion, text(), ""),
 });
 const slowCommand = struct({ ...common, client: text(), time: counter(), us: counter() });
-const report = message(
-  struct({ clientCount: counter(), clients: list(client), slow: list(slowCommand) }),
-);
-type Report = ReturnType<typeof report.decode>;
+const report = struct({ clientCount: counter(), clients: list(client), slow: list(slowCommand) });
+const formats = [
+  { method: "client-activity", codec: message(report) },
+  { method: "client-activity-11", codec: message(report, undefined, tokensVersion) },
+] as const;
+type Report = ValueOf<typeof report>;
 
 const timeoutMs = 1000;
 const clientsPerNodeMax = 500;
@@ -49,9 +62,11 @@ export class ClientActivity {
   constructor(node: NodeDriver, redis: Pick<RedisListener, "services" | "rejections">) {
     this.#node = node;
     this.#redis = redis;
-    node.calls.serve("client-activity", ({ payload, reply }) => {
-      reply(report.encode(this.#report(request.decode(payload))));
-    });
+    for (const { method, codec } of formats) {
+      node.calls.serve(method, ({ payload, reply }) => {
+        reply(codec.encode(this.#report(request.decode(payload))));
+      });
+    }
   }
 
   async view(viewer: Viewer): Promise<ClientsView> {
@@ -64,12 +79,8 @@ export class ClientActivity {
       .filter((node) => node.id !== self && node.state !== "GONE")
       .map(({ id }) => id);
     const deadline = after(options.ports.clock.now(), timeoutMs);
-    const call = {
-      method: "client-activity",
-      payload: request.encode(access),
-      deadline,
-      decode: report.decode,
-    } as const;
+    const { method, codec } = formats[state.clusterVersion < tokensVersion ? 0 : 1];
+    const call = { method, payload: request.encode(access), deadline, decode: codec.decode };
     const counts = this.#redis.rejections(seesAll ? undefined : { has: canSee });
     const silentNodes = await new Promise<readonly string[]>((done) => {
       queryNodes(calls, others, call, { onResponse: (_from, one) => reports.push(one), done });
@@ -103,6 +114,7 @@ export class ClientActivity {
         command: one.lastCommand,
         address: one.address,
         user: one.caller?.name ?? "",
+        token: one.caller?.tokenId ?? "",
         ageMs: Math.max(0, Date.now() - one.since),
         requests: one.requests,
         ...("protocol" in one
@@ -123,15 +135,22 @@ export class ClientActivity {
 
 /** An application has a pool of connections, or one or two to every node. */
 function groupedClients(connections: Report["clients"]): ClientView[] {
-  type Group = Pick<ClientView, "host" | "name" | "user" | "library">;
+  type Group = Pick<ClientView, "host" | "name" | "user" | "token" | "library">;
   const groups = new Map<string, Group & { readonly members: Report["clients"][number][] }>();
   for (const one of connections.toSorted((a, b) => b.requests - a.requests)) {
-    const { name, user, protocol } = one;
+    const { name, user, token, protocol } = one;
     const host = one.address.replace(/:\d+$/, "");
     // gRPC appends its own version to the agent, which the SDK's other connections lack.
     const library = protocol === "grpc" ? one.library.replace(/ grpc-\S+$/, "") : one.library;
-    const key = JSON.stringify([host, name, user, library, protocol === "redis"]);
-    getOrCreate(groups, key, () => ({ host, name, user, library, members: [] })).members.push(one);
+    const key = JSON.stringify([host, name, user, token, library, protocol === "redis"]);
+    getOrCreate(groups, key, () => ({
+      host,
+      name,
+      user,
+      token,
+      library,
+      members: [],
+    })).members.push(one);
   }
   const clients = [...groups.values()].map(({ members, ...group }) => {
     const distinct = (field: "node" | "namespace" | "protocol"): string[] =>

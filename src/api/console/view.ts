@@ -232,6 +232,8 @@ export type ClientView = {
   readonly host: string;
   readonly name: string;
   readonly user: string;
+  /** The ID of its token; empty without one. */
+  readonly token: string;
   /** The Redis library or the user agent. */
   readonly library: string;
   readonly nodes: readonly string[];

@@ -236,6 +236,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   ApplyPolicy: policy,
   ReloadNode: { scope: "node", action: "operate" },
   ListUsers: cluster("administer"),
+  ListTokenUses: cluster("administer"),
   CreateUser: cluster("administer"),
   DeleteUser: cluster("administer"),
   ChangeGrants: cluster("administer"),

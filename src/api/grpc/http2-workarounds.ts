@@ -4,6 +4,7 @@
 import type { Http2Server, Http2Session, IncomingHttpHeaders } from "node:http2";
 import type { Socket } from "node:net";
 import type { Server } from "@grpc/grpc-js";
+import { onCertificateEnding } from "../../platform/certificate-watch.js";
 
 /** Just below 2³¹ milliseconds. */
 const secondsMax = 2_147_000;
@@ -31,7 +32,10 @@ export function trackSessions(server: Server): ReadonlySet<Http2Session> {
   for (const http2Server of http2ServersOf(server)) {
     // Node.js creates the session in its own listener for the connection.
     http2Server.prependListener("connection", (socket: Socket) => {
-      http2Server.once("session", (session) => sockets.set(session, socket));
+      http2Server.once("session", (session) => {
+        sockets.set(session, socket);
+        onCertificateEnding(socket, () => closeGracefully(session));
+      });
     });
     http2Server.on("session", (session) => {
       sessions.add(session);

@@ -11,6 +11,7 @@ import {
   peerServiceDefinition,
 } from "../../gen/services.js";
 import { limits } from "../../model/limits.js";
+import { onCertificateEnding } from "../../platform/certificate-watch.js";
 import { sessionOf } from "../../platform/grpc-session.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import type { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
@@ -104,6 +105,13 @@ function sharePort(server: Server, frames: FrameListener): SharedPort {
     http2: (socket) => injector.injectConnection(socket),
     frames: (socket) => frames.accept(socket),
   });
+}
+
+function rawPeerHandler(serve: (stream: FrameStream, caller: Caller) => void): StreamHandler {
+  return (stream, caller, socket) => {
+    onCertificateEnding(socket, () => stream.end());
+    serve(stream, caller);
+  };
 }
 
 type StreamCall = ServerDuplexStream<Buffer, Buffer>;
@@ -212,7 +220,7 @@ export class GrpcServer {
     addReflection(server);
     const handlers = new Map<string, StreamHandler>([
       [sessionMethod.path, this.#rawSessionHandler(options.clients)],
-      [exchangeMethod.path, servePeer],
+      [exchangeMethod.path, rawPeerHandler(servePeer)],
     ]);
     const callOptions = { guard: context.guard, clusterId: options.relay.clusterId };
     this.#frames = new FrameListener({ ...callOptions, handlers, frameBytesMax: receivedBytesMax });
@@ -224,7 +232,13 @@ export class GrpcServer {
     const session = sessionOf(call);
     const socket = session && socketOf(session);
     const buffers = socket && new ClientBuffers(this.#accounting, socket);
-    this.#requestStreams.accept(acceptCall(call), callerOf(call), clientOf(call), buffers);
+    const finish = this.#requestStreams.accept(
+      acceptCall(call),
+      callerOf(call),
+      clientOf(call),
+      buffers,
+    );
+    if (socket) call.once("close", onCertificateEnding(socket, finish));
   }
 
   #rawSessionHandler(clients: ConnectedClients): StreamHandler {
@@ -232,7 +246,7 @@ export class GrpcServer {
       const client = clients.of(socket, () => ({ protocol: "sdk", socket, agent }));
       client.caller = caller;
       const buffers = new ClientBuffers(this.#accounting, socket);
-      this.#requestStreams.accept(stream, caller, client, buffers);
+      onCertificateEnding(socket, this.#requestStreams.accept(stream, caller, client, buffers));
     };
   }
 

@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import type { ErrorReporter } from "../../driver/internal-errors.js";
 import type { Action, AllowedNamespaces, Permission } from "../../model/access.js";
 import type { CacheError } from "../../model/cache-error.js";
+import { onCertificateEnding } from "../../platform/certificate-watch.js";
 import { sparingDescriptors } from "../../platform/descriptor-watch.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
 import { authenticateRequest } from "../admission/caller.js";
@@ -103,6 +104,8 @@ const idleMsMax = 620_000;
 const checksPerTimeout = 5;
 
 export class HttpServer {
+  /** Connections that close after their next response. */
+  readonly #draining = new WeakSet<Socket>();
   readonly #server: Server<typeof IncomingMessage, typeof CountedResponse>;
   readonly #sources: HttpSources;
 
@@ -127,7 +130,10 @@ export class HttpServer {
       });
     }, sources.buffers);
     const options = { ServerResponse: CountedResponse, ...timing };
-    this.#server = createServer(options, (_request, response) => serve(response));
+    this.#server = createServer(options, ({ socket }, response) => {
+      if (this.#draining.has(socket)) response.shouldKeepAlive = false;
+      serve(response);
+    });
     this.#server.on("clientError", (_error, socket) => socket.destroy());
   }
 
@@ -162,6 +168,7 @@ export class HttpServer {
     const listeners = this.#server.listeners("connection");
     this.#server.removeAllListeners("connection");
     const receive = (socket: Socket): void => {
+      onCertificateEnding(socket, () => this.#draining.add(socket));
       // A handshake may end after `close`, which would then wait as long as its client continues.
       if (!this.#server.listening) socket.destroy();
       else for (const listener of listeners) listener.call(this.#server, socket);

@@ -16,7 +16,8 @@ export function visibleClients(
 
 export function clientLines(services: Services, viewer: Viewer | undefined): string[] {
   return visibleClients(services, viewer).map((client) => {
-    const line = `${clientInfoLine(client)} tot-cmds=${client.requests}`;
+    const token = client.caller?.tokenId;
+    const line = `${clientInfoLine(client)} tot-cmds=${client.requests}${token ? ` token=${token}` : ""}`;
     return "protocol" in client ? `${line} protocol=${client.protocol}` : line;
   });
 }

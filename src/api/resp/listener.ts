@@ -10,6 +10,7 @@ import { denialReason } from "../../model/access.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { findUser } from "../../model/user.js";
+import { onCertificateEnding } from "../../platform/certificate-watch.js";
 import { openFilesMax, sparingDescriptors } from "../../platform/descriptor-watch.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
 import type { Clock } from "../../ports/clock.js";
@@ -279,14 +280,15 @@ export class RedisListener {
     }
     const wire =
       this.#options.secured === undefined ? directSocket(socket, this.#deferred) : socket;
-    this.serve(wire, kind, localAddress);
+    const connection = this.serve(wire, kind, localAddress);
+    onCertificateEnding(socket, () => connection.end());
   }
 
   /** Serves a client that has connected to one of the ports. */
-  serve(wire: Transport, kind: PortKind, address: string): void {
+  serve(wire: Transport, kind: PortKind, address: string): Connection {
     this.#openPorts.add(kind);
     const options = { id: ++this.#lastId, kind, localAddress: address, services: this.#services };
-    this.#register(wire, new Connection(wire, options, this.#shared));
+    return this.#register(wire, new Connection(wire, options, this.#shared));
   }
 
   #register(wire: Transport, connection: Connection): Connection {

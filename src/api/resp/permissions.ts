@@ -123,7 +123,7 @@ export function checkPermission(
 export function mayListen(client: Client): boolean {
   if (!client.isSubscriber) return !client.tracker || mayInAnyDatabase(client, "follow");
   const { channel, pattern, shard } = client.subscribed;
-  const hasMessages = pattern.size + shard.size > 0 || !channel.values().every(isInvalidations);
+  const hasMessages = pattern.size + shard.size > 0 || ![...channel].every(isInvalidations);
   return mayInAnyDatabase(client, hasMessages ? "read" : "follow");
 }
 

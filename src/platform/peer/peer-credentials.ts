@@ -1,6 +1,7 @@
 // Mutual TLS for outgoing peer connections: presents this node's certificate and accepts only that
 // of the expected peer.
 
+import type { DetailedPeerCertificate } from "node:tls";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { coversNodeId, parseCertificateIdentity } from "../../model/certificate-identity.js";
 import type { NodeId } from "../../model/ids.js";
@@ -11,15 +12,23 @@ import type { TlsMaterial } from "../tls-material.js";
 /**
  * The TLS options for one connection, from the current certificates.
  * @param peer the node; undefined means any node of the cluster
+ * @param onVerified receives the peer's certificate
  */
-export function tlsOptionsFor(material: TlsMaterial, peer?: NodeId): DialSecurity {
+export function tlsOptionsFor(
+  material: TlsMaterial,
+  peer?: NodeId,
+  onVerified?: (certificate: DetailedPeerCertificate) => void,
+): DialSecurity {
   return {
     secureContext: material.context,
     // Node certificates identify nodes rather than hosts, so addresses may change.
-    checkServerIdentity: (_host, { subjectaltname }) => {
-      const identity = parseCertificateIdentity(subjectaltname ?? "", 0);
-      if (identity?.kind === "node" && (peer === undefined || coversNodeId(identity, peer)))
+    checkServerIdentity: (_host, certificate) => {
+      const identity = parseCertificateIdentity(certificate.subjectaltname ?? "", 0);
+      if (identity?.kind === "node" && (peer === undefined || coversNodeId(identity, peer))) {
+        // Node.js passes the whole chain.
+        onVerified?.(certificate as DetailedPeerCertificate);
         return undefined;
+      }
       const subject = identity === undefined ? "no node" : `${identity.kind} ${identity.name}`;
       return new Error(`its certificate names ${subject}, not ${peer ?? "a node"}`);
     },

@@ -1,6 +1,7 @@
 // Implements the `PeerTransport` interface with one bidirectional frame stream per pair of nodes
 // (ADR 39). This file accepts connections; peer-link.ts sends.
 
+import type { DetailedPeerCertificate } from "node:tls";
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { coversNodeId, type NodeCertificateIdentity } from "../../model/certificate-identity.js";
@@ -70,6 +71,8 @@ export class TcpPeerTransport implements PeerTransport {
   #removed: ReadonlySet<NodeId> = new Set();
   /** How far each peer's wall clock is ahead of the local monotonic one. It outlasts the peer. */
   readonly #clockOffsets = new Map<NodeId, number>();
+  /** The certificate of each peer that is being dialed, from the TLS handshake until its hello. */
+  readonly #dialedCertificates = new Map<NodeId, DetailedPeerCertificate>();
   readonly #info: PeerInfo;
   readonly #handshake: Handshake;
   #handler: Handler | undefined;
@@ -269,11 +272,22 @@ export class TcpPeerTransport implements PeerTransport {
   #open(options: Omit<ConnectionOptions, "events">): PeerConnection {
     const connection = new PeerConnection({ ...options, events: this.#events });
     this.#connections.add(connection);
-    const { peer, hello } = options;
+    const { peer, hello, isDialed } = options;
+    if (isDialed) this.#watchCertificate(peer, connection);
     if (hello.wallMs > 0 && this.#links.has(peer)) {
       this.#clockOffsets.set(peer, hello.wallMs - performance.now());
     }
     return connection;
+  }
+
+  /** The listener does the same for accepted connections. */
+  #watchCertificate(peer: NodeId, connection: PeerConnection): void {
+    const certificate = this.#dialedCertificates.get(peer);
+    this.#dialedCertificates.delete(peer);
+    if (certificate === undefined) return;
+    const end = (): void => connection.end();
+    const isOpen = (): boolean => this.#connections.has(connection);
+    this.#options.tls?.material.connections.add(certificate, { isOpen, drain: end, close: end });
   }
 
   /** The connections on which messages from this node ID are accepted. */
@@ -287,7 +301,9 @@ export class TcpPeerTransport implements PeerTransport {
   #securityFor(peer: NodeId, rounds: number): DialSecurity | undefined {
     const { tls } = this.#options;
     const isPlain = tls === undefined || (tls.allowPlaintext && Math.floor(rounds) % 2 === 1);
-    return isPlain ? undefined : tlsOptionsFor(tls.material, peer);
+    this.#dialedCertificates.delete(peer);
+    if (isPlain) return undefined;
+    return tlsOptionsFor(tls.material, peer, (one) => this.#dialedCertificates.set(peer, one));
   }
 
   /** Responds to a peer's hello, or rejects the stream. */

@@ -90,6 +90,7 @@ export const adminSignatures = {
 
 export const userSignatures = {
   list: [common],
+  tokenUses: [common],
   create: [null, null, common],
   delete: [null, common],
   grant: [null, null, common],

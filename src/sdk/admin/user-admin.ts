@@ -35,6 +35,23 @@ export type UserView = {
   readonly certificatesSince: number;
 };
 
+/** The use of one token from one host. */
+export type TokenUseView = {
+  /** The token's ID. */
+  readonly token: string;
+  readonly host: string;
+  /** Open connections. */
+  readonly connections: number;
+  /** Unix time in milliseconds. Each node remembers the last host of a token until it restarts. */
+  readonly lastLoginAt: number | undefined;
+};
+
+/** Who uses tokens. The clients of `silentNodes`, which did not respond, are missing. */
+export type TokenUsesView = {
+  readonly uses: readonly TokenUseView[];
+  readonly silentNodes: readonly string[];
+};
+
 /** A newly created token. Its secret cannot be retrieved later. */
 export type NewToken = { readonly id: string; readonly token: string };
 
@@ -55,6 +72,18 @@ export class UserAdmin {
   async list(options: AdminOptions = {}): Promise<readonly UserView[]> {
     const reply = await this.#parts.query(admin.listUsers, {}, options);
     return reply.users.map(userViewOf);
+  }
+
+  /** Lists the hosts that use each token, which shows when an old one can be revoked. */
+  async tokenUses(options: AdminOptions = {}): Promise<TokenUsesView> {
+    const reply = await this.#parts.query(admin.listTokenUses, {}, options);
+    const uses = reply.uses.map((one) => ({
+      token: one.token ?? "",
+      host: one.host ?? "",
+      connections: one.connections ?? 0,
+      lastLoginAt: one.lastLoginAt || undefined,
+    }));
+    return { uses, silentNodes: reply.silentNodes };
   }
 
   /** Creates a user. The name has 1 to 64 characters from `a-z 0-9 . _ -`. */

@@ -65,12 +65,15 @@ export function advertisedListener(listen: string, advertise: string): string {
   return `${hostOf(advertise)}${listen.slice(listen.lastIndexOf(":"))}`;
 }
 
+/** Whether only this machine can reach a listener. An empty address means that there is none. */
+export function isLocalOnly(one: string): boolean {
+  const host = hostOf(one);
+  return one === "" || host === "localhost" || host === "[::1]" || /^127(?:\.\d+){3}$/.test(host);
+}
+
 /** Without TLS nothing is authenticated, so by default only this machine may connect. */
 export function requireLoopback(one: string): void {
-  const host = hostOf(one);
-  if (one === "" || host === "localhost" || host === "[::1]" || /^127(?:\.\d+){3}$/.test(host)) {
-    return;
-  }
+  if (isLocalOnly(one)) return;
   throw new UsageError(
     `${one} is reachable from other machines and has no authentication; ` +
       "enable TLS (--tls-cert, --tls-key, --tls-ca; see `holdfast cert --help`), " +

@@ -141,7 +141,10 @@ export const nodeFields: Readonly<Record<string, NodeField>> = {
     ...toggle,
     help: "also accept unauthenticated plaintext connections, while migrating to TLS",
   },
-  insecure: { ...toggle, help: "allow non-loopback listeners without TLS or authentication" },
+  insecure: {
+    ...toggle,
+    help: "run without TLS or authentication, even with users or remote clients",
+  },
   insecureListen: { ...toggle, help: "alias of --insecure" },
 };
 

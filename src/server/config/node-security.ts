@@ -2,12 +2,16 @@
 
 import { Guard } from "../../api/admission/guard.js";
 import type { NodeDriver } from "../../driver/node.js";
+import { replayStoredLog } from "../../driver/raft/recover-cluster.js";
+import type { DataDirectory } from "../../driver/raft/start-decision.js";
+import { CacheError } from "../../model/cache-error.js";
 import { type CertificateIdentity, coversNodeId } from "../../model/certificate-identity.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { TlsListener } from "../../platform/tls-listener.js";
 import { TlsFileError, TlsMaterial } from "../../platform/tls-material.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
+import { isLocalOnly } from "./address.js";
 import { UsageError } from "./flags.js";
 import type { NodeConfig } from "./node-config.js";
 
@@ -43,6 +47,29 @@ export async function loadTlsMaterial(
     `${tls.cert} is for ${nameText(name)}, not for node ${id}; ` +
       `create a certificate with \`holdfast cert node ${id}\`${hint}`,
   );
+}
+
+/**
+ * Without TLS a node ignores users and serves everybody, which a forgotten flag must not cause. The
+ * log is replayed here, since the node itself applies it only after it has begun to listen.
+ * @throws {UsageError} when the cluster has users, and the node neither TLS nor `--insecure`
+ */
+export function requireTlsForUsers(config: NodeConfig, { stored }: DataDirectory): void {
+  if (config.tls !== undefined || config.insecureListen || !hasUsers(stored)) return;
+  throw new UsageError(
+    "this cluster has users, but without TLS the node would give everyone full access; " +
+      "pass --tls-cert, --tls-key and --tls-ca, or --insecure to run without authentication",
+  );
+}
+
+function hasUsers(stored: DataDirectory["stored"]): boolean {
+  try {
+    return replayStoredLog(stored).state.users.size > 0;
+  } catch (error) {
+    // The node stops at the same entry, with a better explanation.
+    if (error instanceof CacheError) return false;
+    throw error;
+  }
 }
 
 export async function openTls(
@@ -91,11 +118,17 @@ export function createGuard(
 }
 
 /** The startup warning about an insecure configuration, if any. */
-export function securityWarning({ tls, insecureListen }: NodeConfig): string | undefined {
+export function securityWarning({
+  tls,
+  listen,
+  http,
+  redis,
+  redisProxy,
+}: NodeConfig): string | undefined {
   if (tls?.optional === true) {
     return "--tls-optional: unauthenticated plaintext connections still have full access";
   }
-  if (tls !== undefined || !insecureListen) return undefined;
+  if (tls !== undefined || [listen, http, redis, redisProxy].every(isLocalOnly)) return undefined;
   return "INSECURE: anyone who can reach this node has full access (--insecure)";
 }
 

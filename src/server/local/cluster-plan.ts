@@ -217,6 +217,8 @@ function configOf(
     nodes: options.nodes,
     log: join(node.directory, "node.log"),
     ...(options.memory === undefined ? {} : { memory: options.memory }),
+    // The launcher itself remembers that a cluster was secured.
+    insecure: !options.secure,
     ...(options.secure ? tlsFieldsOf(options, node) : {}),
   };
 }

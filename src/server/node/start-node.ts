@@ -6,6 +6,7 @@ import type { BufferAccounting } from "../../api/admission/client-memory.js";
 import type { AccessGuard } from "../../api/admission/guard.js";
 import { RateLimiters } from "../../api/admission/rate-limiter.js";
 import { RequestQueue } from "../../api/admission/request-queue.js";
+import { TokenUses } from "../../api/admission/token-uses.js";
 import { TurnBudget } from "../../api/admission/turn-budget.js";
 import type { Console } from "../../api/console/console.js";
 import { createConsole } from "../../api/console/create-console.js";
@@ -14,6 +15,7 @@ import type { RelayBackend } from "../../api/grpc/node-relay.js";
 import { GrpcServer } from "../../api/grpc/server.js";
 import { RestApi } from "../../api/http/rest-api.js";
 import { HttpServer } from "../../api/http/server.js";
+import { visibleClients } from "../../api/resp/client-list.js";
 import { ItemInspector } from "../../api/resp/item-inspector.js";
 import { RedisListener, type RedisListenerOptions } from "../../api/resp/listener.js";
 import { Latencies } from "../../base/latencies.js";
@@ -50,7 +52,12 @@ import type { Flushes } from "../../service/origin/flushes.js";
 import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { advertisedListener } from "../config/address.js";
 import type { NodeConfig } from "../config/node-config.js";
-import { createGuard, openTls, securityWarning } from "../config/node-security.js";
+import {
+  createGuard,
+  openTls,
+  requireTlsForUsers,
+  securityWarning,
+} from "../config/node-security.js";
 import { StepEngine } from "../step-engine.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
@@ -117,6 +124,7 @@ export async function startNode(
     const checkpoint = await CurrentCheckpoint.open(given.data);
     const prepared = await prepareStart(given, opened, (line) => given.print?.(line));
     const config = { ...given, ...prepared.config };
+    requireTlsForUsers(config, opened);
     const metrics = new PrometheusMetrics();
     const logger = openPinoLogger({
       level: config.logLevel,
@@ -193,6 +201,8 @@ async function compose(
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const local = { inspector, exports: new ShardExports(node), reload: () => reload.run() };
+  const connections = () => visibleClients(redis.services, undefined);
+  const tokenUses = new TokenUses({ node, guard, connections });
   const grpc = new GrpcServer({
     context: {
       ...common,
@@ -207,7 +217,7 @@ async function compose(
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
     topology: topologyOf(node),
-    admin: { ...backend, ...local, ...redisStatus(redis, config, tls !== undefined) },
+    admin: { tokenUses, ...backend, ...local, ...redisStatus(redis, config, tls !== undefined) },
     origins,
     imports: { gate: data.imports, redis },
     relay: relayOf(node, config, tls?.material),

@@ -47,7 +47,9 @@ it("a single node serves under any flags, and names those that it ignores", asyn
   await Promise.all([first.serves(), other.serves()]);
   expect((await ask(["a"], "user create shop writer *")).code).toBe(0);
   await first.stop();
+  await expect(start("a")).rejects.toThrow("this cluster has users, but without TLS");
   const again = await start("a", {
+    insecure: "true",
     id: "typo",
     join: addresses["b"],
     shards: "3",

@@ -18,7 +18,9 @@ beforeAll(async () => {
   for (const name of ["pages", "users", "queries"])
     await admin.createNamespace(name, { max_bytes: "1mb" });
   for (const [user, namespaces] of Object.entries({ cdn: "*", team: "pages" })) {
-    await admin.users.create(user, [{ role: user === "cdn" ? "invalidator" : "reader", namespaces }]);
+    await admin.users.create(user, [
+      { role: user === "cdn" ? "invalidator" : "reader", namespaces },
+    ]);
     tokens.set(user, (await admin.users.newToken(user)).token);
   }
 });

@@ -23,6 +23,7 @@ import type { Resharding } from "../../../service/admin/resharding.js";
 import type { ShardExports } from "../../../service/admin/shard-exports.js";
 import type { ShardVerifications } from "../../../service/admin/shard-verification.js";
 import type { MemoryReports } from "../../../service/memory/memory-reports.js";
+import type { TokenUses } from "../../admission/token-uses.js";
 import type { ItemInspector } from "../../resp/item-inspector.js";
 import { requestError, throwUnimplemented } from "../request-fields.js";
 import { nodeStateOf } from "../topology-messages.js";
@@ -83,6 +84,7 @@ export type NodeBackend = AdminBackend & {
   readonly reload: () => ReloadReport;
   readonly inspector: ItemInspector;
   readonly exports: ShardExports;
+  readonly tokenUses: Pick<TokenUses, "list">;
   /** Empty without a listener for standalone Redis clients. */
   readonly redisUrl: string;
   readonly rejections: (

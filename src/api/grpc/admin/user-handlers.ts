@@ -5,6 +5,7 @@ import type { cache } from "../../../gen/messages.js";
 import { type Grant, isRole, roles, type User } from "../../../model/user.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ChangePropagation } from "../../../service/admin/change-propagation.js";
+import type { TokenUses } from "../../admission/token-uses.js";
 import { requestError } from "../request-fields.js";
 import { type CallContext, unary } from "../unary.js";
 import { changeHandler, respondWith } from "./admin-change.js";
@@ -13,12 +14,13 @@ import { asOfMessage } from "./admin-messages.js";
 type Backend = {
   readonly admin: Pick<AdminService, "read">;
   readonly users: Pick<ChangePropagation, "change">;
+  readonly tokenUses: Pick<TokenUses, "list">;
   readonly self: string;
 };
 
 export function userHandlers(
   context: CallContext,
-  { admin, users, self }: Backend,
+  { admin, users, tokenUses, self }: Backend,
 ): UntypedServiceImplementation {
   return {
     listUsers: unary<unknown, cache.v1.ListUsersResponse.$Properties>(
@@ -31,6 +33,10 @@ export function userHandlers(
           }));
         });
       },
+    ),
+    listTokenUses: unary<unknown, cache.v1.ListTokenUsesResponse.$Properties>(
+      context,
+      (_request, deadline, reply) => tokenUses.list(deadline, (result) => reply.ok(result)),
     ),
     createUser: changeHandler<cache.v1.CreateUserRequest>(context, (request, options, respond) => {
       const grants = request.grants.map(grantOf);

@@ -20,12 +20,13 @@ export class RequestStreams {
     this.#backend = backend;
   }
 
+  /** @returns a function that ends the stream once its pending operations have responses */
   accept(
     stream: FrameStream,
     caller: Caller,
     client: ConnectedClient | undefined,
     buffers?: ClientBuffers,
-  ): void {
+  ): () => void {
     const requests: RequestStream = new RequestStream(stream, caller, {
       client,
       buffers,
@@ -39,6 +40,7 @@ export class RequestStreams {
       },
     });
     this.#streams.add(requests);
+    return () => requests.finish();
   }
 
   get isEmpty(): boolean {
