@@ -61,7 +61,7 @@ it.each<[string, LinkInvalidateOptions]>([
   // The role was revoked after the namespaces were listed.
   const listed = { names: names.slice(0, 2), unwritable: [] };
   vi.spyOn(client.admin, "namespaceNames").mockResolvedValue(listed);
-  expect((await client.invalidateTags(["t"], options)).skipped).toEqual(["pages-1"]);
+  await expect(client.invalidateTags(["t"], options)).rejects.toThrow("namespace pages-1");
   expect(await remaining()).toEqual(names.slice(1));
 });
 

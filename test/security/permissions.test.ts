@@ -366,7 +366,7 @@ describe("an invalidator", () => {
     "key list": ({ items }) => items.invalidateKeys(["absent", "k"]),
     "key over HTTP": ({ name }) => overHttp({ namespace: name, keys: [key] }),
     "key in the console": ({ name }) =>
-      inConsole("invalidate-key", name, key.toString("base64url")),
+      inConsole("invalidate-key", name, key.toString("base64")),
     tag: ({ items }) => items.invalidateTags(["t"]),
     "soft tag": ({ items }) => items.invalidateTags(["t"], { soft: true }),
     "tag in two namespaces": ({ name }) =>
@@ -450,6 +450,7 @@ describe("an invalidator", () => {
   it("may invalidate under write-behind, but removes no row and no key of an import", async () => {
     await cluster.admin.createNamespace("rows", {
       max_bytes: "16mb",
+      origin: "read_through",
       write_policy: "write_behind",
     });
     await cluster.admin.createNamespace("moving", { max_bytes: "16mb" });

@@ -16,8 +16,9 @@ export function visibleClients(
 
 export function clientLines(services: Services, viewer: Viewer | undefined): string[] {
   return visibleClients(services, viewer).map((client) => {
-    const token = client.caller?.tokenId;
-    const line = `${clientInfoLine(client)} tot-cmds=${client.requests}${token ? ` token=${token}` : ""}`;
+    const id = client.caller?.tokenId;
+    const token = id === undefined ? "" : ` token=${id}`;
+    const line = `${clientInfoLine(client)} tot-cmds=${client.requests}${token}`;
     return "protocol" in client ? `${line} protocol=${client.protocol}` : line;
   });
 }

@@ -41,5 +41,5 @@ function isPurgedBy(
   if (name === undefined) return true;
   // Any reader may register a job, which must not block the namespaces of other teams.
   const { grants = [] } = state.users.get(name) ?? {};
-  return allowedNamespacesOf({ kind: "user", name, grants }, "read")?.has(namespace) ?? true;
+  return allowedNamespacesOf({ kind: "user", name, grants }, "follow")?.has(namespace) ?? true;
 }
