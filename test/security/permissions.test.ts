@@ -365,8 +365,7 @@ describe("an invalidator", () => {
     key: ({ items }) => items.invalidateKeys(["k"]),
     "key list": ({ items }) => items.invalidateKeys(["absent", "k"]),
     "key over HTTP": ({ name }) => overHttp({ namespace: name, keys: [key] }),
-    "key in the console": ({ name }) =>
-      inConsole("invalidate-key", name, key.toString("base64")),
+    "key in the console": ({ name }) => inConsole("invalidate-key", name, key.toString("base64")),
     tag: ({ items }) => items.invalidateTags(["t"]),
     "soft tag": ({ items }) => items.invalidateTags(["t"], { soft: true }),
     "tag in two namespaces": ({ name }) =>

@@ -327,6 +327,6 @@ it("needs only the role invalidator in secured clusters", async () => {
   await itemsOf(secure.admin, "default").invalidateKeys(["k"], { wait: "all" });
   expect(await itemsOf(target.admin, "default").get("k")).toBeUndefined();
   await eventually(async () =>
-    expect(await target.admin.admin.incomingLinks()).toMatchObject([{ connected: true }]),
+    expect(await target.admin.admin.incomingLinks()).toMatchObject([{ isConnected: true }]),
   );
 });
