@@ -61,9 +61,8 @@ function writeArchives() {
   // Helm and npm would give their archives the same name.
   helm(["package", "ops/helm", "--destination", target]);
   renameSync(join(target, `${name}-${version}.tgz`), join(target, `${name}-chart-${version}.tgz`));
-  // This also builds dist/ for the main package.
   npm(["run", "pack:client", "--", "--pack-destination", target]);
-  npm(["pack", "--ignore-scripts", "--pack-destination", target]);
+  npm(["pack", "--pack-destination", target]);
 }
 
 /** The `name@version` of this package, and of each locked package that users get with it. */

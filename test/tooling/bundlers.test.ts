@@ -1,9 +1,18 @@
 // The client works in bundled applications: each bundler, both module systems, both packages.
+// The main package also has nothing that works only in a checkout.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -53,8 +62,7 @@ beforeAll(async () => {
   mkdirSync(join(repoRoot, "test/frameworks/.test-results"), { recursive: true });
   folder = mkdtempSync(join(repoRoot, "test/frameworks/.test-results/bundlers-"));
   cluster = await FakeCluster.start({ nodes: 1 });
-  await run(["npm", "run", "--silent", "prepare"], repoRoot);
-  const packFlags = ["--silent", "--ignore-scripts", "--pack-destination", folder];
+  const packFlags = ["--silent", "--pack-destination", folder];
   await run(["npm", "pack", ...packFlags], repoRoot);
   await run(["npm", "run", "--silent", "pack:client", "--", ...packFlags], repoRoot);
   for (const name of packages) {
@@ -69,6 +77,39 @@ beforeAll(async () => {
 afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
   rmSync(folder, { recursive: true, force: true });
+});
+
+const packed = (path = ""): string => join(folder, "node_modules/holdfast", path);
+const readPacked = (path: string): string => readFileSync(packed(path), "utf8");
+
+function packedFiles(pattern: RegExp): string[] {
+  const names = readdirSync(packed(), { recursive: true, encoding: "utf8" });
+  return names.filter((name) => pattern.test(name));
+}
+
+it("packs a manual whose links lead to packed files", () => {
+  const links = packedFiles(/\.md$/).flatMap((page) => {
+    const prose = readPacked(page).replace(/```.*?```/gs, "");
+    const paths = prose.match(/(?<=\]\()[^\s:#)]+(?=[#)])/g) ?? [];
+    return paths.map((path) => ({ page, path: join(dirname(page), path) }));
+  });
+  expect(links).toContainEqual({ page: "README.md", path: join("docs", "tutorial.md") });
+  expect(links.filter(({ path }) => !existsSync(packed(path)))).toEqual([]);
+});
+
+it("packs no source map, and no reference to one", () => {
+  expect(packedFiles(/\.map$/)).toEqual([]);
+  const hasReference = (name: string) => /^\/\/# sourceMappingURL/m.test(readPacked(name));
+  expect(packedFiles(/\.(?:c?js|d\.c?ts)$/).filter(hasReference)).toEqual([]);
+});
+
+it("packs only scripts and programs that run", async () => {
+  const { scripts, bin } = JSON.parse(readPacked("package.json"));
+  expect(Object.keys(scripts)).toEqual(["start"]);
+  expect(await run(["npm", "start", "--", "--help"], packed())).toContain("--nodes");
+  for (const path of Object.values<string>(bin)) {
+    expect(await run([process.execPath, packed(path), "--version"])).toContain(releaseVersion());
+  }
 });
 
 it.each(["esbuild", "webpack", "rollup"])("works in bundles of %s", async (tool) => {
