@@ -73,8 +73,8 @@ it("has only valid ADR links, as do all other files", () => {
 
 const markdownFiles = sources().filter((name) => /^(?!docs\/api\/).*\.md$/.test(name));
 
-it("keeps the manual's pages within 3,500 words, except two references", () => {
-  const exempt = ["docs/reference/cli.md", "docs/reference/redis-compatibility.md"];
+it("keeps the manual's pages within 3,500 words, except one reference", () => {
+  const exempt = ["docs/reference/redis-compatibility.md"];
   const tooLong = markdownFiles
     .filter((page) => page.startsWith("docs/") && !exempt.includes(page))
     .map((page) => ({ page, words: readFileSync(page, "utf8").trim().split(/\s+/).length }))

@@ -1,5 +1,5 @@
 // Generates the tables of docs/reference/cli.md from the commander program in cli/program.ts.
-import { type Command, Help } from "commander";
+import { type Command, Help, type Option } from "commander";
 import { it } from "vitest";
 import { exitCodes } from "../../../cli/exit-code.js";
 import { makeProgram } from "../../../cli/program.js";
@@ -23,52 +23,38 @@ function subcommandsOf(command: Command): Command[] {
   return help.visibleCommands(command).filter((one) => command.commands.includes(one));
 }
 
+function optionsOf(command: Command): Option[] {
+  return help.visibleOptions(command).filter((one) => command.options.includes(one));
+}
+
 function optionRows(command: Command): Row[] {
-  const options = help.visibleOptions(command).filter((one) => command.options.includes(one));
-  return options.map((option) => [
+  return optionsOf(command).map((option) => [
     code(option.flags),
     markdown(`${help.optionDescription(option)}${option.mandatory ? " (required)" : ""}`),
   ]);
 }
 
-/** Options that mean the same in at least three commands, which are described once. */
-function sharedOptions(): Row[] {
-  const rowsBelow = (command: Command): Row[] =>
-    subcommandsOf(command).flatMap((one) => [...optionRows(one), ...rowsBelow(one)]);
-  const rows = rowsBelow(program);
-  const texts = rows.map(String);
-  const frequent = rows.filter((row) => texts.filter((text) => text === String(row)).length >= 3);
-  return [...new Map(frequent)];
+/** A command's arguments and options, such as `<id> --to <node> [--dry-run]`. */
+function synopsisOf(command: Command): string[] {
+  const args = command.registeredArguments.map((argument) => {
+    const name = `${argument.name()}${argument.variadic ? "..." : ""}`;
+    return argument.required ? `<${name}>` : `[${name}]`;
+  });
+  const options = optionsOf(command)
+    // The page says once that operations are awaited.
+    .filter(({ description }) => description !== "wait for completion (the default)")
+    .map(({ flags, long, mandatory }) => (mandatory ? flags.replace(/^-\w, /, "") : `[${long}]`));
+  return [...args, ...options];
 }
 
-const shared = sharedOptions();
-const isShared = (row: Row): boolean => shared.map(String).includes(String(row));
-
-/** The rows of a command and its subcommands: each usage, then its arguments and options. */
+/** The rows of a command and its subcommands. */
 function commandRows(command: Command, parents: readonly string[]): Row[] {
   const path = [...parents, command.name()];
   const subcommands = subcommandsOf(command);
-  const args = command.registeredArguments.map((argument): Row => {
-    const name = `${argument.name()}${argument.variadic ? "..." : ""}`;
-    return [argument.required ? `<${name}>` : `[${name}]`, help.argumentDescription(argument)];
-  });
-  // The page says once that operations are awaited.
-  const options = optionRows(command).filter(
-    ([, text]) => text !== "wait for completion (the default)",
-  );
-  const details = [
-    ...args
-      .filter(([, text]) => !["", "node ID", "shard ID"].includes(text))
-      .map(([name, text]) => [code(name), markdown(text)]),
-    ...options.filter((row) => !isShared(row)),
-  ].map(([name, text]): Row => [`&emsp;${name}`, text ?? ""]);
-  const usage = [
-    `**${code([...path, ...args.map(([name]) => name)].join(" "))}**`,
-    ...options.filter(isShared).map(([flags]) => `[${flags.replace(/ <.*>/, "")}]`),
-  ].join(" ");
+  const usage = [`**${code(path.join(" "))}**`, ...synopsisOf(command).map(code)].join(" ");
   const isGroup = subcommands.length > 0 && !runnable.has(command);
   return [
-    ...(isGroup ? [] : [[usage, markdown(command.description())] as const, ...details]),
+    ...(isGroup ? [] : [[usage, markdown(command.description())] as const]),
     ...subcommands.flatMap((one) => commandRows(one, path)),
   ];
 }
@@ -79,11 +65,10 @@ it("lists every global option", () => {
 
 it("lists every command with its arguments and options", () => {
   const section = (title: string, rows: readonly Row[]): string =>
-    `### ${title}\n\n${table(["Usage", "Description"], rows)}`;
+    `### ${title}\n\n${rows.map(([usage, text]) => `- ${usage}: ${text}\n`).join("")}`;
   const groups = subcommandsOf(program).filter((one) => subcommandsOf(one).length > 1);
   const others = subcommandsOf(program).filter((one) => !groups.includes(one));
   const sections = [
-    section("Shared options, shown in brackets below", shared),
     section(
       "General commands",
       others.flatMap((one) => commandRows(one, [])),

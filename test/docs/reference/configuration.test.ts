@@ -15,14 +15,19 @@ import { code, expectSection, table } from "../generated.js";
 
 const page = "docs/reference/configuration.md";
 
-it("lists every flag of a node with its field in the file", () => {
+it("lists every flag of a node", () => {
   const rows = Object.entries(nodeFlags).map(([flag, spec]) => {
-    const field = Object.entries(nodeFields).find(([name]) => flagNameOf(name) === flag);
-    const inFile = field ? `${code(field[0])}: ${field[1].type.name}` : "–";
     const usage = spec.value === undefined ? `--${flag}` : `--${flag} ${spec.value}`;
-    return [code(usage), inFile, flagDescription(spec)];
+    return [code(usage), flagDescription(spec)];
   });
-  expectSection(page, "flags", table(["Flag", "Field", "Description"], rows));
+  expectSection(page, "flags", table(["Flag", "Description"], rows));
+});
+
+it("names the flags that have no field in the file", () => {
+  const fields = Object.keys(nodeFields).map(flagNameOf);
+  const tasks = ["format", "recover-from", "skip-journal", "use-journal", "version", "help"];
+  const others = Object.keys(nodeFlags).filter((flag) => !fields.includes(flag));
+  expect(others).toEqual(["config", ...tasks]);
 });
 
 const defaults: Readonly<Record<(typeof clusterSettingNames)[number], string | number>> = {

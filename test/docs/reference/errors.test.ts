@@ -7,12 +7,11 @@ import { code, expectSection, table } from "../generated.js";
 it("lists every error code", () => {
   const rows = Object.entries(errorTable).map(([name, row]) => [
     code(name),
-    row.outcome,
-    row.retryable ? "yes" : "no",
+    row.retryable ? `${row.outcome}, retryable` : row.outcome,
     String(status[row.grpcStatus]),
     code(row.redisPrefix),
     row.meaning,
   ]);
-  const headers = ["Code", "Outcome", "Retryable", "gRPC status", "Redis prefix", "Meaning"];
+  const headers = ["Code", "Outcome", "gRPC status", "Redis prefix", "Meaning"];
   expectSection("docs/reference/errors.md", "errors", table(headers, rows));
 });

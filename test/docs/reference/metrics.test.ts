@@ -43,6 +43,7 @@ function labelsOf(name: string): string[] {
   return labels?.split(" ") ?? [];
 }
 
+/** The rule that the page states. */
 function typeOf(name: string): string {
   if (/_(?:request|sync)_seconds$/.test(name)) return "histogram";
   return name.endsWith("_total") ? "counter" : "gauge";
@@ -61,10 +62,10 @@ it.each(["node", "origin worker", "purge worker", "link worker"])(
       .filter((name) => programOf(name) === program)
       .toSorted()
       .map((name) => {
-        const labels = labelsOf(name).map(code).join(", ");
-        return [code(name), typeOf(name), labels, metricHelp[name] ?? ""];
+        const labels = labelsOf(name).join();
+        return [code(labels === "" ? name : `${name}{${labels}}`), metricHelp[name] ?? ""];
       });
-    expectSection(page, program, table(["Metric", "Type", "Labels", "Meaning"], rows));
+    expectSection(page, program, table(["Metric and labels", "Meaning"], rows));
   },
 );
 
