@@ -77,7 +77,7 @@ export const coordinationMutants: readonly Mutant[] = [
     name: "lock-flushed",
     rule: "§17 a lock in use survives the invalidation of its namespace",
     at: "locks-survive-flushes",
-    change: replaced("isLockInUse(items.fields(item).value)", "false"),
+    change: replaced("isLockInUse(items.value(item))", "false"),
     test: "test/core/cache/locks.test.ts",
   },
   {

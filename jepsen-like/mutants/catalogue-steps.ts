@@ -96,6 +96,20 @@ export const stepMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "scan-misses-shared-hash",
+    rule: "§9 a scan lists every key that exists throughout, even if a deleted key had its hash",
+    at: "scan-keeps-shared-hash",
+    change: replaced("this.#findAt(namespace, hash) === 0", "true"),
+    test: "test/core/cache/namespace-scans.test.ts",
+  },
+  {
+    name: "scan-misses-waiting-items",
+    rule: "§9 a scan lists the keys that a split or merge has not moved yet",
+    at: "scan-claims-waiting-items",
+    change: replaced("state.waitingItems === undefined", "true"),
+    test: "test/core/cache/namespace-scans.test.ts",
+  },
+  {
     name: "near-cache-hears-half-a-step",
     rule: "§16 near caches receive all changes of an atomic operation together",
     at: "near-cache-gets-whole-step",

@@ -30,8 +30,12 @@ export const codedResult = message(counter(), { what: "a result", format: codedR
 
 /** An item as a step sees it, including changes that the step makes after getting it. */
 export type StepItem = {
-  /** Valid until the step ends. Do not modify it. */
+  /** Valid until the step ends. Do not modify it. Reading it may copy the whole value. */
   readonly value: Uint8Array;
+  /** The length of the value. */
+  readonly length: number;
+  /** A part of the value, at the cost of that part. Bounds beyond its end are clamped. */
+  range(start: number, end: number): Uint8Array;
   /** The sequence of the record that wrote it; 0 means this step did. */
   readonly version: Sequence;
   /** Shard time; 0 means never. */
@@ -41,7 +45,7 @@ export type StepItem = {
   readonly bytes: number;
   /** The recent access frequency, 0 to 15. */
   readonly frequency: number;
-  /** Whether it is a write-behind row that may lack columns. Reading its `value` throws. */
+  /** Whether it is a write-behind row that may lack columns. Reading any of its value throws. */
   readonly isPartialRow?: boolean;
 };
 
@@ -141,7 +145,7 @@ export type StepItems = PlainItems & {
   wait(wait: StepWait): void;
   /**
    * Lists keys of the namespace in this shard, including the step's own changes. It examines about
-   * `visits` items of any namespace. Only a single-slot namespace has all its keys here.
+   * `visits` of its items. Only a single-slot namespace has all its keys here.
    * @param pattern see glob.ts; not empty
    */
   keys(cursor: number, visits: number, pattern: Uint8Array): StepKeys;

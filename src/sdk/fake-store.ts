@@ -288,7 +288,8 @@ export class FakeStore {
         if (item === undefined) return undefined;
         const { value, version } = item;
         const rest = { expiresAt: 0 as ShardTime, bytes: 0, frequency: 0, tags: [] };
-        return { value, version: version as Sequence, ...rest };
+        const range = (start: number, end: number) => value.subarray(start, end);
+        return { value, length: value.length, range, version: version as Sequence, ...rest };
       },
       set: (_key, value, { ttl }) => {
         this.#put(name, { ...metadata, value, expiresAt: this.now + Number(ttl) });

@@ -101,7 +101,7 @@ export function countAtMost(
   const range: Handle[] = [];
   let [to, live] = [0, 0];
   for (let visited = 0; to < scanEnd && visited < visits; visited += Math.max(1, range.length)) {
-    to = state.range(to, range, visits - visited);
+    to = state.scans.range(namespace, to, range, visits - visited);
     for (const item of range) {
       if (state.items.owner(item) !== namespace.owner) continue;
       const itsScope = state.items.expiresAt(item) === 0 ? "permanent" : "expiring";
@@ -130,12 +130,16 @@ export function countStale(
 /** See {@link ShardStore.hasTaggedOriginals}. */
 export function hasTaggedOriginals(state: ShardState, id: NamespaceId): boolean {
   const { items } = state;
-  if ((state.usedNamespace(id)?.items ?? 0) === 0) return false;
-  for (const item of state.all()) {
-    const namespace = state.ownerOf(item);
-    if (namespace.id !== id || !items.isTagged(item)) continue;
-    if (!namespace.pins(items.expiresAt(item)) || state.isDead(namespace, item)) continue;
-    if (items.optionalFields(item).isLoaded !== true) return true;
+  const namespace = state.usedNamespace(id);
+  if (namespace === undefined || namespace.items === 0) return false;
+  const range: Handle[] = [];
+  for (let to = 0; to < scanEnd; ) {
+    to = state.scans.range(namespace, to, range, Number.POSITIVE_INFINITY);
+    for (const item of range) {
+      if (items.owner(item) !== namespace.owner || !items.isTagged(item)) continue;
+      if (!namespace.pins(items.expiresAt(item)) || state.isDead(namespace, item)) continue;
+      if (items.optionalFields(item).isLoaded !== true) return true;
+    }
   }
   return false;
 }

@@ -25,7 +25,7 @@ export function fillResult(
 ): boolean {
   if (item === none || !state.isLive(namespace, item, now)) {
     // ⚑ miss-waits-for-replicas
-    out.dependsOn = state.missDependency(namespace, hash >>> 0, item);
+    out.setMiss(state.missDependency(namespace, hash >>> 0, item));
     namespace.countLookup(none, hash >>> 0, now, isUse);
     return false;
   }
@@ -85,11 +85,7 @@ function readItem(state: ShardState, namespace: Namespace, item: Handle, out: Re
   const row = state.dirty.isEmpty ? undefined : unflushedRow(state, namespace, item);
   state.items.readInto(item, out);
   out.partialId = row?.partialId;
-  if (row?.value === undefined) return;
-  out.bytes = row.value;
-  out.view = viewOf(row.value);
-  out.start = 0;
-  out.length = row.value.length;
+  if (row?.value !== undefined) out.setValue(row.value, viewOf(row.value), 0, row.value.length);
 }
 
 type UnflushedRow = {

@@ -3,7 +3,11 @@
 
 import { hashIn } from "../../base/hash.js";
 import type { ValueOf } from "../../base/schema.js";
-import { isLockInUse, isRateLimit } from "../../model/coordination/coordinate.js";
+import {
+  isLockInUse,
+  isRateLimit,
+  mayBeCoordination,
+} from "../../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../../model/data-record.js";
 import type { FastPathItem } from "../../model/fast-path-item.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
@@ -30,7 +34,9 @@ import { type Handle, none } from "./eviction/item-access.js";
 import { ShardOrder } from "./eviction/shard-order.js";
 import { type SoftMark, SoftStamps } from "./expiry/soft-stamps.js";
 import { InvalidationStamps } from "./expiry/stamps.js";
+import { NamespaceHashes } from "./index/namespace-hashes.js";
 import type { ItemLayout } from "./item/item-layout.js";
+import { valueRangeOf } from "./item/item-parts.js";
 import { seedOf } from "./key-hash.js";
 import { LargeSizes } from "./large-sizes.js";
 import type { NodeMemory } from "./node-memory.js";
@@ -113,6 +119,8 @@ export class Namespace {
   /** Created for the first sampled item. */
   idle: IdleSample | undefined = undefined;
   readonly large = new LargeSizes();
+  /** See namespace-scans.ts. */
+  readonly hashes = new NamespaceHashes();
   /** Counters since the replica was opened. Current contents are counted separately. */
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
   /** The recent load duration in ms, measured while this replica was primary; 0 if unknown. */
@@ -298,8 +306,9 @@ export class Namespace {
   #isLockInUse(item: Handle): boolean {
     const items = this.#items;
     if (items.expiresAt(item) === 0 || items.isTagged(item)) return false;
+    if (!mayBeCoordination(valueRangeOf(items, item, 0, 1))) return false;
     // ⚑ locks-survive-flushes
-    return items.bytes(item) <= lockBytesMax && isLockInUse(items.fields(item).value);
+    return items.bytes(item) <= lockBytesMax && isLockInUse(items.value(item));
   }
 
   /** The soft invalidation that made the item stale, or undefined. */

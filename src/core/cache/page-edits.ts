@@ -8,6 +8,7 @@ import type { PageChange, PageEdit } from "../../model/data-record.js";
 import { rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import { type Handle, none } from "./eviction/item-access.js";
+import { valueLengthOf } from "./item/item-parts.js";
 import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
 import type { ShardState } from "./shard-state.js";
@@ -27,8 +28,7 @@ export function fitsInPlace(
   edits: readonly PageEdit[],
   sequence: Sequence,
 ): boolean {
-  items.locate(page);
-  let { length } = items;
+  let length = valueLengthOf(items, page);
   let peak = length;
   for (const { at, removed, added } of edits) {
     // The bytes after the page belong to other items.

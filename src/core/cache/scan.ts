@@ -2,6 +2,7 @@
 // a key's hash never changes. Hot path: `npm run bench -- reshard`.
 
 import { Writer } from "../../base/binary.js";
+import { emptyBytes } from "../../base/bytes.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { ItemRun, itemWeight } from "../../model/item-run.js";
@@ -15,6 +16,7 @@ import type {
 } from "../../model/shard-store.js";
 import { scanEnd } from "../../model/shard-store.js";
 import type { Handle } from "./eviction/item-access.js";
+import { valueRangeOf } from "./item/item-parts.js";
 import { writeContents, writeRareFields } from "./item/item-transfer.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
@@ -170,6 +172,9 @@ export function trimRange(state: ShardState, from: number, to: number): void {
   }
 }
 
+/** The cost of skipping a page or another namespace's item, relative to examining a key. */
+const otherItemCost = 1 / 8;
+
 /** The keys of a namespace's live items from a hash on; see {@link KeyQuery}. */
 export function scanKeys(
   state: ShardState,
@@ -183,15 +188,16 @@ export function scanKeys(
   const { items } = state;
   let dependsOn = 0 as Sequence;
   let to = from;
-  for (let scanned = 0; to < scanEnd && scanned < looks; scanned += Math.max(1, range.length)) {
-    to = state.range(to, range, looks - scanned);
+  for (let scanned = 0; to < scanEnd && scanned < looks; scanned += range.length === 0 ? 1 : 0) {
+    to = state.scans.range(namespace, to, range, Math.ceil(looks - scanned));
     for (const item of range) {
-      if (items.owner(item) !== namespace.owner || !state.isLive(namespace, item, now)) continue;
+      const isOwn = items.owner(item) === namespace.owner;
+      scanned += isOwn ? 1 : otherItemCost;
+      if (!isOwn || !state.isLive(namespace, item, now)) continue;
       const key = items.key(item);
       if (!startsWith(key, prefix) || (pattern.length > 0 && !matchesGlob(pattern, key))) continue;
-      items.locate(item);
-      const { source, start, length } = items;
-      entries.push({ key, head: source.slice(start, start + Math.min(length, headBytes)) });
+      const head = headBytes === 0 ? emptyBytes : valueRangeOf(items, item, 0, headBytes);
+      entries.push({ key, head });
       // ⚑ scan-waits-for-replicas
       if (items.insync(item) && items.version(item) > dependsOn) dependsOn = items.version(item);
     }

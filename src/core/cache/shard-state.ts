@@ -29,6 +29,7 @@ import { LinkLog } from "./link-log.js";
 import { LoadLeases } from "./load-leases.js";
 import { MergeHistory } from "./merge-history.js";
 import type { Namespace } from "./namespace.js";
+import { NamespaceScans } from "./namespace-scans.js";
 import { NamespaceTable } from "./namespace-table.js";
 import type { NodeMemory } from "./node-memory.js";
 import { PageGroups } from "./page-groups.js";
@@ -74,6 +75,7 @@ export class ShardState {
   index: HashIndex;
   expirations = new Expirations();
   readonly namespaces: NamespaceTable;
+  readonly scans: NamespaceScans = new NamespaceScans(this);
   readonly watchlist: BudgetWatchlist;
   keyStamps: KeyStamps;
   readonly tags: TagStamps;
@@ -506,6 +508,7 @@ export class ShardState {
     this.tags.dropNamespace(removed.id);
     this.dirty.remove(removed.id);
     this.watchlist.remove(removed);
+    this.scans.remove(removed);
     const items: Handle[] = [];
     removed.order.visitAll((item) => items.push(item));
     for (const item of items) this.remove(item, false);
@@ -540,6 +543,7 @@ export class ShardState {
     this.index = new HashIndex(this.items, this.memory.segments);
     this.pages.clear();
     this.watchlist.clear();
+    this.scans.remove();
     this.expirations = new Expirations();
     this.keyStamps = new KeyStamps(this.limits.keyStampBuckets);
     this.tags.clear();
@@ -611,6 +615,7 @@ export class ShardState {
       this.pages.addPage(namespace, this.items.key(item), this.items.bytes(item), removedAt);
       return;
     }
+    this.scans.onAdded(namespace, hash);
     countResize(this, namespace, hash, 0, this.items.bytes(item));
     countPersistent(this, namespace, persistentBytes(this, item));
   }
@@ -624,6 +629,7 @@ export class ShardState {
     }
     const pages = this.#pagesOf(item);
     if (pages !== undefined) this.pages.release(pages, this.items.key(item), this.last);
+    this.scans.onRemoved(namespace, hash);
     countResize(this, namespace, hash, this.items.bytes(item), 0);
     countPersistent(this, namespace, -persistentBytes(this, item));
   }

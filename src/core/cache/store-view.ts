@@ -5,7 +5,9 @@ import { assert } from "../../base/assert.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import type { StoredFields } from "./item/item-extras.js";
+import { metadataOf } from "./item/item-parts.js";
 import type { Namespace } from "./namespace.js";
+import { viewOf } from "./page-edits.js";
 import type { ShardState } from "./shard-state.js";
 import { encodeSharedTables } from "./tables-codec.js";
 
@@ -75,7 +77,7 @@ export class StoreView {
       namespace: namespace.id,
       namespaceName: namespace.settings.name,
       key: items.key(item),
-      fields: items.fields(item),
+      fields: { value: viewOf(this.#state, item), ...metadataOf(items, item) },
       endsAt: items.endsAt(item),
       isStale: namespace.softenedBy(item) !== undefined,
     };
@@ -115,6 +117,12 @@ function checkPages(state: ShardState): void {
 function checkNamespace(state: ShardState, namespace: Namespace, items: readonly Handle[]): void {
   namespace.order.checkInvariants(items);
   assert(namespace.items === items.length, "the namespace counts its items");
+  const { hashes } = namespace;
+  const known = new Set(items.map((item) => state.items.computeHash(item)));
+  hashes.visit(0, Number.POSITIVE_INFINITY, (hash) => {
+    assert(known.delete(hash), "the namespace lists only hashes of its items");
+  });
+  for (const hash of known) assert(hash >= hashes.knownTo, "the namespace lists its hashes");
   let bytes = 0;
   let persistent = 0;
   for (const item of items) {

@@ -34,6 +34,8 @@ export type Commit = {
 
 /** Items up to this size are sent with their value. */
 const eagerBytesMax = 8192;
+/** Of a larger one, this much is sent, which tells its type. */
+const headBytes = 16;
 /** A response ends with the read that exceeds this size. */
 const responseBytes = 512 * 1024;
 
@@ -88,7 +90,11 @@ export class ReadSet {
     const hasPages = pages !== undefined;
     const isEager = hasPages || (bytes <= eagerBytesMax && !item.isPartialRow);
     const value = isEager ? item.value : undefined;
-    return { kind: "item", version, expiresAt, bytes, frequency, tags, hasPages, value };
+    const hasSummary = !isEager && !item.isPartialRow;
+    const summary = hasSummary
+      ? { length: item.length, head: item.range(0, headBytes) }
+      : undefined;
+    return { kind: "item", version, expiresAt, bytes, frequency, tags, hasPages, value, summary };
   }
 
   /** Does the part of the commit that does not depend on the shard, in slices. */

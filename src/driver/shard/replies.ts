@@ -32,7 +32,7 @@ export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext
   return {
     kind: "get",
     status: hit ? "HIT" : "MISS",
-    value: hit ? read.bytes.slice(read.start, read.start + read.length) : emptyBytes,
+    value: hit ? read.copy() : emptyBytes,
     version: hit ? read.version : 0,
     ttlMs: hit ? remainingTtl(read.expiresAt, now) : undefined,
     ageMs: hit ? Math.max(0, Math.floor(now - read.writtenAt)) : 0,

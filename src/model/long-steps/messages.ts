@@ -62,6 +62,8 @@ const fetchResult = union({
     hasPages: flag,
     /** Absent if it is large: many operations only delete the item. */
     value: optional(bytes),
+    /** In place of a large value: its length and first bytes. */
+    summary: optional(struct({ length: counter(), head: bytes })),
   }),
   contents: struct({ value: bytes }),
   keys: struct({ keys: list(bytes), cursor: counter() }),

@@ -58,12 +58,12 @@ function setbit(items: Items, [, key = none, offsetArg, given]: Args): Reply {
 
 /** The bits between two offsets, which may be in bytes, and relative to the end. */
 function bitsBetween(
-  value: Uint8Array,
+  bytes: number,
   { from, to, unit }: { readonly from: number; readonly to: number; readonly unit: string },
 ): readonly [from: number, end: number] {
   if (!["", "BYTE", "BIT"].includes(unit)) throw new CommandError(syntaxError);
   const width = unit === "BIT" ? 1 : 8;
-  const length = (value.length * 8) / width;
+  const length = (bytes * 8) / width;
   const fromStart = (at: number) => Math.max(0, at < 0 ? length + at : at);
   const end = Math.min(fromStart(to), length - 1) + 1;
   return [Math.min(fromStart(from), end) * width, end * width];
@@ -79,14 +79,28 @@ function bitcount(items: Items, args: Args): Reply {
   const [, key = none, start, stop, unit] = args;
   if (args.length === 3 || args.length > 5) throw new CommandError(syntaxError);
   const [from, to] = start === undefined ? [0, -1] : [integerOf(start), integerOf(stop)];
-  const value = items.text(key) ?? none;
-  let count = 0;
-  let [at, end] = bitsBetween(value, { from, to, unit: upper(unit) });
+  const [first, last] = bitsBetween(items.textLength(key) ?? 0, { from, to, unit: upper(unit) });
   if (from < 0 && to < 0 && from > to) return 0;
+  const value = items.textRange(key, first >>> 3, Math.ceil(last / 8));
+  const end = last - (first & ~7);
+  let at = first & 7;
+  let count = 0;
   for (; at < end && (at & 7) !== 0; at++) count += bitAt(value, at);
   for (; at + 8 <= end; at += 8) count += popCounts[value[at >>> 3] ?? 0] ?? 0;
   for (; at < end; at++) count += bitAt(value, at);
   return count;
+}
+
+const firstSearchBits = 4096;
+
+/** The first offset from `from` to below `end` that has this bit, or −1. */
+function findBit(value: Uint8Array, bit: number, from: number, end: number): number {
+  const skippedByte = bit === 1 ? 0x00 : 0xff;
+  for (let at = from; at < end; at++) {
+    while ((at & 7) === 0 && at + 8 < end && value[at >>> 3] === skippedByte) at += 8;
+    if (bitAt(value, at) === bit) return at;
+  }
+  return -1;
 }
 
 function bitpos(items: Items, args: Args): Reply {
@@ -96,13 +110,15 @@ function bitpos(items: Items, args: Args): Reply {
   if (args.length > 6) throw new CommandError(syntaxError);
   const from = start === undefined ? 0 : integerOf(start);
   const to = stop === undefined ? -1 : integerOf(stop);
-  const value = items.text(key);
-  const [first, end] = bitsBetween(value ?? none, { from, to, unit: upper(unit) });
-  if (value === undefined) return bit === 1 ? -1 : 0;
-  const skippedByte = bit === 1 ? 0x00 : 0xff;
-  for (let at = first; at < end; at++) {
-    while ((at & 7) === 0 && at + 8 < end && value[at >>> 3] === skippedByte) at += 8;
-    if (bitAt(value, at) === bit) return at;
+  const length = items.textLength(key);
+  const [first, end] = bitsBetween(length ?? 0, { from, to, unit: upper(unit) });
+  if (length === undefined) return bit === 1 ? -1 : 0;
+  // Most searches end early, so the string is read in parts that double in size.
+  for (let at = first, bits = firstSearchBits; at < end; at += bits, bits *= 2) {
+    const [base, partEnd] = [at & ~7, Math.min(end, at + bits)];
+    const part = items.textRange(key, base / 8, Math.ceil(partEnd / 8));
+    const found = findBit(part, bit, at - base, partEnd - base);
+    if (found >= 0) return base + found;
   }
   // Without an end argument, the string is treated as padded with zeros.
   return bit === 0 && stop === undefined && first < end ? end : -1;
@@ -268,7 +284,7 @@ export const bitCommands = itemCommands("bitmap", {
     {
       run: (items, [, key = none, at]) => {
         const offset = offsetOf(at);
-        return bitAt(items.text(key) ?? none, offset);
+        return bitAt(items.textRange(key, offset >>> 3, (offset >>> 3) + 1), offset & 7);
       },
     },
   ],

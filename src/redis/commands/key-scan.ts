@@ -26,7 +26,7 @@ export type ScanOptions = {
   readonly hasTypes: boolean;
 };
 
-/** Pages and items of the shard's other namespaces also count as visits. */
+/** The minimum number of items that a call examines, to amortize its cost. */
 const visitsMin = 64;
 
 /** @throws {CommandError} when the arguments of a SCAN are malformed */

@@ -1,6 +1,7 @@
 // Redis commands on keys of any type, such as DEL, EXPIRE, TTL, RENAME, COPY and OBJECT.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
+import type { StepItem } from "../../model/atomic-operation.js";
 import { ok, type Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
@@ -117,15 +118,15 @@ const smallListBytes = 8192;
 const largeEncodings = { hash: "hashtable", set: "hashtable", zset: "skiplist" } as const;
 
 /** The encoding that Redis would use for a value. Tools depend on it. */
-function encodingOf(items: Items, key: Uint8Array, value: Uint8Array): string {
+function encodingOf(items: Items, key: Uint8Array, item: StepItem): string {
   const kind = items.kind(key);
   if (kind === "string" || kind === "none") {
-    if (isInteger(textOf(value.subarray(0, 21)))) return "int";
-    return value.length <= 44 ? "embstr" : "raw";
+    if (isInteger(textOf(item.range(0, 21)))) return "int";
+    return item.length <= 44 ? "embstr" : "raw";
   }
   if (kind === "stream") return "stream";
   if (kind === "list") {
-    const isSmall = isPaged(value) ? isShort(items.list(key)) : value.length <= smallListBytes;
+    const isSmall = isPaged(item.value) ? isShort(items.list(key)) : item.length <= smallListBytes;
     return isSmall ? "listpack" : "quicklist";
   }
   if (sizeOf(items, key, kind) > smallSizes.hash) return largeEncodings[kind];
@@ -164,7 +165,7 @@ function object(items: Items, [, subcommand = none, key = none]: Args): Reply {
   const name = upper(subcommand);
   const item = items.item(key);
   if (item === undefined) return null;
-  if (name === "ENCODING") return encodingOf(items, key, item.value);
+  if (name === "ENCODING") return encodingOf(items, key, item);
   if (name === "FREQ") return item.frequency;
   if (name === "REFCOUNT") return 1;
   throw new CommandError(

@@ -16,7 +16,7 @@ import {
   upper,
   wrongArity,
 } from "../types/args.js";
-import { decimalOf, sumText } from "../types/decimals.js";
+import { decimalLengthMax, decimalOf, sumText } from "../types/decimals.js";
 import { boundedTtl, type Items, type Ttl } from "../types/items.js";
 import { everyKey, type ItemCommand, itemCommands } from "./command.js";
 
@@ -87,8 +87,9 @@ function isConditionMet(
   if (condition === undefined) return true;
   if (typeof condition === "string")
     return (items.item(key) === undefined) === (condition === "NX");
-  const current = items.text(key);
-  return (current !== undefined && bytesEqual(current, condition.value)) === condition.isEqual;
+  const { value, isEqual } = condition;
+  const isSameLength = items.textLength(key) === value.length;
+  return (isSameLength && bytesEqual(items.text(key) ?? none, value)) === isEqual;
 }
 
 /**
@@ -186,8 +187,14 @@ function setWithTtl(unit: Unit, command: string) {
   };
 }
 
+/** The text of a number. A longer string is cut, but stays too long for one. */
+function numberText(items: Items, key: Uint8Array): Uint8Array | undefined {
+  const isLong = (items.textLength(key) ?? 0) > decimalLengthMax;
+  return isLong ? items.textRange(key, 0, decimalLengthMax + 1) : items.text(key);
+}
+
 function add(items: Items, key: Uint8Array, delta: bigint): Reply {
-  const current = items.text(key);
+  const current = numberText(items, key);
   const result = (current === undefined ? 0n : bigintOf(current)) + delta;
   if (BigInt.asIntN(64, result) !== result) {
     throw new CommandError("ERR increment or decrement would overflow");
@@ -217,16 +224,20 @@ function getex(items: Items, args: Args): Reply {
   return value;
 }
 
-/** The part from `start` to `end`, inclusive; negative indexes count from the end. */
+/** The bounds of the part from `start` to `end`, inclusive; negative indexes count from the end. */
+function boundsOf(length: number, start: number, end: number): [start: number, end: number] {
+  if (start < 0 && end < 0 && start > end) return [0, 0];
+  const fromStart = (at: number) => (at < 0 ? Math.max(0, length + at) : at);
+  return [fromStart(start), fromStart(end) + 1];
+}
+
 export function rangeOf(value: Uint8Array, start: number, end: number): Uint8Array {
-  if (start < 0 && end < 0 && start > end) return none;
-  const fromStart = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at);
-  return value.subarray(fromStart(start), fromStart(end) + 1);
+  return value.subarray(...boundsOf(value.length, start, end));
 }
 
 const getrange: ItemCommand["run"] = (items, [, key = none, start, end]) => {
   const [from, to] = [integerOf(start), integerOf(end)];
-  return rangeOf(items.text(key) ?? none, from, to);
+  return items.textRange(key, ...boundsOf(items.textLength(key) ?? 0, from, to));
 };
 
 function setrange(items: Items, [, key = none, at, part = none]: Args): Reply {
@@ -349,7 +360,7 @@ export const stringCommands = itemCommands("string", {
   strlen: [
     2,
     "Returns the length of a string.",
-    { run: (items, [, key = none]) => items.text(key)?.length ?? 0 },
+    { run: (items, [, key = none]) => items.textLength(key) ?? 0 },
   ],
   getrange: [4, "Returns a substring.", { run: getrange }],
   substr: [4, "Returns a substring; an older name of GETRANGE.", { run: getrange }],
@@ -395,7 +406,7 @@ export const stringCommands = itemCommands("string", {
       writes: true,
       run: (items, [, key = none, by]) => {
         const floatError = "ERR value is not a valid float";
-        const current = items.text(key);
+        const current = numberText(items, key);
         const old = current === undefined ? 0n : decimalOf(current, floatError);
         const sum = sumText(old, decimalOf(by, floatError), infinityError);
         const text = utf8(sum);

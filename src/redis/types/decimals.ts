@@ -10,11 +10,11 @@ const displayScale = 17;
 const scale = 40;
 /** The largest power of ten that Redis's numbers can represent. */
 const powerMax = 4932;
-const lengthMax = 255;
+export const decimalLengthMax = 255;
 
 /** @throws {CommandError} with `failure` when the argument is not a number */
 export function decimalOf(arg: Uint8Array | undefined, failure: string): Decimal {
-  const text = arg === undefined || arg.length > lengthMax ? "" : textOf(arg);
+  const text = arg === undefined || arg.length > decimalLengthMax ? "" : textOf(arg);
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return "infinite";
   const parts = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text);
   const [, sign = "", integer = "", fraction = "", power = "0"] = parts ?? [];
@@ -22,7 +22,7 @@ export function decimalOf(arg: Uint8Array | undefined, failure: string): Decimal
   if (digits === "") throw new CommandError(failure);
   const value = BigInt(digits);
   const exponent = Number(power) - fraction.length + scale;
-  if (value === 0n || exponent < -lengthMax) return 0n;
+  if (value === 0n || exponent < -decimalLengthMax) return 0n;
   if (exponent > powerMax + scale) return "infinite";
   const scaled = exponent < 0 ? value / 10n ** BigInt(-exponent) : value * 10n ** BigInt(exponent);
   return sign === "-" ? -scaled : scaled;

@@ -2,6 +2,7 @@
 // TTLs.
 
 import { DecodeError } from "../../base/binary.js";
+import { emptyBytes } from "../../base/bytes.js";
 import type { Random } from "../../base/random.js";
 import type { StepItem, StepItems, StepKeys, StepWrite } from "../../model/atomic-operation.js";
 import { limits } from "../../model/limits.js";
@@ -29,6 +30,7 @@ import {
   decodeStream,
   encodePaged,
   expiresWithElements,
+  headBytes,
   isPaged,
   kindOf,
   type ValueKind,
@@ -232,14 +234,26 @@ export class Items {
   }
 
   kind(key: Uint8Array): ValueKind | "none" {
-    if (this.#items.get(key)?.isPartialRow) return "string";
-    const value = this.#value(key);
-    return value === undefined ? "none" : kindOf(value);
+    const item = this.#items.get(key);
+    if (item === undefined) return "none";
+    return item.isPartialRow ? "string" : kindOf(headOf(item));
   }
 
   /** @throws {CommandError} when the value is not a string */
   text(key: Uint8Array): Uint8Array | undefined {
     return this.#valueOf(key, "string");
+  }
+
+  /** Like `text(key)?.length`, without reading the string. */
+  textLength(key: Uint8Array): number | undefined {
+    return this.#itemOf(key, "string")?.length;
+  }
+
+  /** Like `text(key).subarray(start, end)`, reading only that part. A missing key is empty. */
+  textRange(key: Uint8Array, start: number, end: number): Uint8Array {
+    const part = this.#itemOf(key, "string")?.range(start, end) ?? emptyBytes;
+    if (part.length >= chargedBytesMin) this.work.chargeBytes(part.length);
+    return part;
   }
 
   // A missing key is an empty collection. A key of another type throws a CommandError.
@@ -367,7 +381,7 @@ export class Items {
     const { trees, lastDeadline } = hash;
     const current = this.#items.get(key);
     const expiresAt = ownExpiry ?? (current === undefined ? 0 : keyExpiryOf(current));
-    const didExpire = current !== undefined && expiresWithElements(current.value);
+    const didExpire = current !== undefined && expiresWithElements(headOf(current));
     const keyExpiresAt = lastDeadline === undefined ? undefined : expiresAt;
     const value = encodePaged("hash", { ...trees.state, keyExpiresAt });
     this.#recordChange(key);
@@ -507,7 +521,7 @@ export class Items {
     const item = this.#items.get(key);
     if (item === undefined) return false;
     if (ms !== "none" && ms <= 0) return this.invalidate(key);
-    if (expiresWithElements(item.value)) {
+    if (expiresWithElements(headOf(item))) {
       this.#putExpiring(key, this.expiringHash(key), ms === "none" ? 0 : this.now + boundedTtl(ms));
       return true;
     }
@@ -528,8 +542,8 @@ export class Items {
   }
 
   /** Charges for the first read of a large value, which copies it. */
-  #value(key: Uint8Array): Uint8Array | undefined {
-    const value = this.#items.get(key)?.value;
+  #valueOf(key: Uint8Array, kind: ValueKind): Uint8Array | undefined {
+    const value = this.#itemOf(key, kind)?.value;
     if (value === undefined || value.length < chargedBytesMin || value === this.#charged)
       return value;
     this.#charged = value;
@@ -537,11 +551,16 @@ export class Items {
     return value;
   }
 
-  #valueOf(key: Uint8Array, kind: ValueKind): Uint8Array | undefined {
-    const value = this.#value(key);
-    if (value !== undefined && kindOf(value) !== kind) throw new CommandError(wrongType);
-    return value;
+  #itemOf(key: Uint8Array, kind: ValueKind): StepItem | undefined {
+    const item = this.#items.get(key);
+    if (item !== undefined && kindOf(headOf(item)) !== kind) throw new CommandError(wrongType);
+    return item;
   }
+}
+
+/** Enough of a value to tell its type. A small one is read whole, as most commands need it. */
+function headOf(item: StepItem): Uint8Array {
+  return item.length <= inlineBytesMax ? item.value : item.range(0, headBytes);
 }
 
 /** The decoded form of a collection that is not in pages. */
@@ -551,7 +570,7 @@ function decodedFormOf<Inline>(collection: Elements<unknown>): Inline {
 
 /** The shard time at which a key expires; 0 means never. */
 function keyExpiryOf(item: StepItem): number {
-  return !item.isPartialRow && expiresWithElements(item.value)
+  return !item.isPartialRow && expiresWithElements(headOf(item))
     ? (decodeOrThrow(decodePaged, item.value).keyExpiresAt ?? 0)
     : item.expiresAt;
 }

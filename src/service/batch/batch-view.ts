@@ -44,7 +44,7 @@ export class BatchView implements StepItems, StepItem {
   /** Set when a command reads pages. Its caller clears it. */
   hasReadPages = false;
   key: Uint8Array = emptyBytes;
-  value: Uint8Array = emptyBytes;
+  length = 0;
   version = 0 as Sequence;
   /**
    * The current key's primary. Undefined if it is remote, or local but not serving. The view is
@@ -58,6 +58,8 @@ export class BatchView implements StepItems, StepItem {
   #client = noClient;
   #clientEnd = clientAt;
   readonly #scratchView = viewOf(this.#scratch);
+  /** Undefined until a stored value is read whole. */
+  #value: Uint8Array | undefined = undefined;
   #route!: FastPathRoute;
   #scope: KeyScope = "key";
   #isRead = false;
@@ -107,7 +109,7 @@ export class BatchView implements StepItems, StepItem {
     if (identity !== undefined) this.#setIdentity(identity);
     const isSet = this.change === "set";
     item.valueAt = item.keyEnd;
-    item.valueEnd = item.keyEnd + (isSet ? this.value.length : 0);
+    item.valueEnd = item.keyEnd + (isSet ? this.length : 0);
     if (isSet) copyBytes(this.#scratch, item.valueAt, this.value);
     return this.shard.change(this.change, item, this.#expiry, now);
   }
@@ -145,6 +147,18 @@ export class BatchView implements StepItems, StepItem {
     return this.#expiry === 0 ? this.#expiry : this.#stepTime(this.#expiry);
   }
 
+  get value(): Uint8Array {
+    this.#value ??= this.range(0, this.length);
+    return this.#value;
+  }
+
+  range(start: number, end: number): Uint8Array {
+    if (this.#value !== undefined) return this.#value.subarray(start, end);
+    const to = Math.min(end, this.length);
+    if (to - start > valueBytesMax) decline();
+    return this.#batch.result.range(Math.min(start, to), to);
+  }
+
   get(key: Uint8Array): StepItem | undefined {
     if (key !== this.key) this.#switchToKey(key);
     if (this.#areUses && !this.#isUsed && this.change === undefined) this.#exists = undefined;
@@ -169,7 +183,8 @@ export class BatchView implements StepItems, StepItem {
     if (key !== this.key) this.#switchToKey(key);
     if (ttl !== "keep") this.#expireIn(ttl);
     else if (this.get(key) === undefined) this.#expireIn("default");
-    this.value = value;
+    this.#value = value;
+    this.length = value.length;
     this.version = 0 as Sequence;
     this.#exists = true;
     this.change = "set";
@@ -264,8 +279,8 @@ export class BatchView implements StepItems, StepItem {
     else shard.store.uncount(this.#route.id, isHit);
     this.#storedExpiry = isHit ? result.expiresAt : -1;
     if (!isHit) return false;
-    if (result.length > valueBytesMax) decline();
-    this.value = result.value;
+    this.#value = undefined;
+    this.length = result.length;
     this.version = result.version;
     this.#expiry = result.expiresAt;
     return true;

@@ -68,6 +68,12 @@ it("lists deferred keys", () => {
   expect(shard.store.keys(namespace, 0, query, shardTime(shard.now)).entries).toHaveLength(1);
 });
 
+it("counts deferred keys in a scan of all namespaces", () => {
+  const shard = shardWith();
+  run(shard, true, setAll("new"));
+  expect(shard.store.countLive(2 * count, shardTime(shard.now))).toBe(count);
+});
+
 it("does not sweep an item whose new TTL is deferred", () => {
   const shard = shardWith();
   run(shard, false, setAll("old", 10));

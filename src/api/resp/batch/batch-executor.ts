@@ -147,13 +147,13 @@ export class BatchExecutor implements FrameExecutor {
   #get(shard: ShardFastPath, replies: ReplyWriter, isForwarded: boolean): Sequence | undefined {
     const { item, result, now } = this.batch;
     if (!shard.read(item, result, now, this.route.isReadThrough)) return undefined;
-    const { isHit, bytes, view, start, length } = result;
+    const { isHit, start, length } = result;
     const isTooLarge = isForwarded && length > forwardedValueBytesMax;
     if (!isHit) replies.null();
-    else if (isTooLarge || kindOf(bytes, start, start + length) !== "string") {
+    else if (isTooLarge || kindOf(result.bytes, start, start + length) !== "string") {
       shard.store.uncount(item.namespace, true);
       return undefined;
-    } else replies.bulkFrom(view, start, length);
+    } else replies.bulkFrom(result.view, start, length);
     return noSequence;
   }
 

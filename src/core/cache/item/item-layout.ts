@@ -45,7 +45,6 @@ import {
   readOptionalFields,
   readStampDelta,
   readTagCount,
-  type StoredFields,
   writeCheckedAt,
 } from "./item-extras.js";
 import {
@@ -102,7 +101,7 @@ export class ItemLayout implements SharedItems {
   readonly allocator: ItemAllocator;
   readonly #epochs = new EpochCodes();
   readonly #pieces: Pieces;
-  readonly #large: LargeItems;
+  readonly large: LargeItems;
   /** The key hash seed of each owner. */
   #seeds = new Uint32Array(64);
   /** Caches the last looked-up item and its key hash, as a signed integer. */
@@ -121,7 +120,7 @@ export class ItemLayout implements SharedItems {
     this.#bytes = arena.bytes;
     this.#views = arena.views;
     this.#pieces = new Pieces(arena);
-    this.#large = new LargeItems(this.#pieces);
+    this.large = new LargeItems(this.#pieces);
     this.allocator = new ItemAllocator(arena, this.#pieces);
   }
 
@@ -160,7 +159,7 @@ export class ItemLayout implements SharedItems {
         this.#arena.free(item);
         return none;
       }
-      this.#large.write(item, first, { head, key, extras, value });
+      this.large.write(item, first, { head, key, extras, value });
     }
     const at = (item & slotMask) << 1;
     const words = this.#words[item >>> regionShift]!;
@@ -231,7 +230,7 @@ export class ItemLayout implements SharedItems {
    * slot.
    */
   overwrite(item: Handle, fields: ItemContent, version: Sequence): boolean {
-    if (this.#isLarge(item)) return false;
+    if (this.isLarge(item)) return false;
     this.locateKey(item);
     const { source: bytes, start: key, length: keyLength } = this;
     const { value } = fields;
@@ -259,7 +258,7 @@ export class ItemLayout implements SharedItems {
 
   /** Whether a value can be edited in its slot, growing to `peak` bytes and ending at `length`. */
   isEditable(item: Handle, length: number, peak: number): boolean {
-    if (this.hasExtras(item) || this.#isLarge(item)) return false;
+    if (this.hasExtras(item) || this.isLarge(item)) return false;
     this.locateKey(item);
     const keyLength = this.length;
     const head = ((this.#word(item, 4) >>> keyShift) & keyMask) === 0 ? headBytes : 0;
@@ -286,7 +285,7 @@ export class ItemLayout implements SharedItems {
   free(item: Handle): void {
     if (item === this.#lastItem) this.#lastItem = none;
     this.#epochs.remove((this.#word(item, 5) >>> epochShift) & epochMask);
-    if (this.#isLarge(item)) this.#large.free(item);
+    if (this.isLarge(item)) this.large.free(item);
     this.#arena.free(item);
   }
 
@@ -306,7 +305,7 @@ export class ItemLayout implements SharedItems {
       return false;
     }
     this.#lastItem = none;
-    if (this.#isLarge(to)) this.#large.onMoved(to);
+    if (this.isLarge(to)) this.large.onMoved(to);
     return true;
   }
 
@@ -369,11 +368,11 @@ export class ItemLayout implements SharedItems {
 
   /** Fills in a read result for an item, except for its write time. */
   readInto(item: Handle, out: ReadResult): void {
-    this.locate(item);
-    out.bytes = this.source;
-    out.view = this.sourceView(item);
-    out.start = this.start;
-    out.length = this.length;
+    if (this.isLarge(item)) out.setLarge(this.large, item, this.large.valueLength(item));
+    else {
+      this.locate(item);
+      out.setValue(this.source, this.#views[item >>> regionShift]!, this.start, this.length);
+    }
     out.version = this.version(item);
     out.expiresAt = this.expiresAt(item);
     out.dependsOn = this.insync(item) ? out.version : (0 as Sequence);
@@ -514,7 +513,7 @@ export class ItemLayout implements SharedItems {
   setCheckedAt(item: Handle, sequence: Sequence): void {
     const at = this.#locateExtras(item);
     writeCheckedAt(this.source, at, sequence);
-    if (this.#isLarge(item)) this.#large.setExtras(item, this.source);
+    if (this.isLarge(item)) this.large.setExtras(item, this.source.subarray(at, at + this.length));
   }
 
   bytes(item: Handle): number {
@@ -527,8 +526,8 @@ export class ItemLayout implements SharedItems {
     const extras = this.#locateExtras(item);
     if (extras >= 0) return readFootprint(this.source, extras);
     this.locateKey(item);
-    const value = this.#isLarge(item)
-      ? this.#large.valueLength(item)
+    const value = this.isLarge(item)
+      ? this.large.valueLength(item)
       : readValueLength(this.source, this.start - headBytes);
     return plainFootprint(this.length + value);
   }
@@ -542,14 +541,17 @@ export class ItemLayout implements SharedItems {
     const at = (item & slotMask) << 1;
     const word = this.#words[item >>> regionShift]![at + 4]!;
     const length = (word >>> keyShift) & keyMask;
-    if (length === 0 && this.#isLarge(item)) return readKeyHash(this.#large.head(item), 0);
+    if (length === 0 && this.isLarge(item)) return this.large.keyHash(item);
     const bytes = this.#bytes[item >>> regionShift]!;
     const start = (at << 2) + headerBytes;
     if (length === 0) return readKeyHash(bytes, start);
     return hashRange(bytes, start, start + length, this.#seeds[word >>> ownerShift]!);
   }
 
-  /** Finds the value: `length` bytes of `source` from `start` on. Valid until the next call. */
+  /**
+   * Finds the value: `length` bytes of `source` from `start` on. Valid until the next call. This
+   * copies a large value; item-parts.ts reads less.
+   */
   locate(item: Handle): void {
     const at = (item & slotMask) << 1;
     const words = this.#words[item >>> regionShift]!;
@@ -558,8 +560,8 @@ export class ItemLayout implements SharedItems {
       this.source = this.#bytes[item >>> regionShift]!;
       this.start = (at << 2) + headerBytes + length;
       this.length = words[at + 5]! >>> valueShift;
-    } else if (this.#isLarge(item)) {
-      this.#setSource(this.#large.value(item));
+    } else if (this.isLarge(item)) {
+      this.#setSource(this.large.value(item));
     } else {
       this.locateKey(item);
       const head = this.start - headBytes;
@@ -570,7 +572,7 @@ export class ItemLayout implements SharedItems {
 
   /** Like {@link locate}, but see {@link LargeItems.sample}. */
   locateSample(item: Handle, seed: number): void {
-    if (this.#isLarge(item)) this.#setSource(this.#large.sample(item, seed));
+    if (this.isLarge(item)) this.#setSource(this.large.sample(item, seed));
     else this.locate(item);
   }
 
@@ -581,7 +583,7 @@ export class ItemLayout implements SharedItems {
 
   value(item: Handle): Uint8Array {
     this.locate(item);
-    if (this.#isLarge(item)) return this.source;
+    if (this.isLarge(item)) return this.source;
     return this.source.slice(this.start, this.start + this.length);
   }
 
@@ -589,26 +591,6 @@ export class ItemLayout implements SharedItems {
   sourceView(item: Handle): DataView {
     const region = item >>> regionShift;
     return this.source === this.#bytes[region] ? this.#views[region]! : viewOf(this.source);
-  }
-
-  /** The item's fields, for replication. The value is valid until any item changes. */
-  fields(item: Handle): StoredFields {
-    const { tags, optionalFields } = this.extras(item);
-    this.locate(item);
-    const { source, start, length } = this;
-    // Steps call this for every item, and spreading objects is slow.
-    return {
-      value: source.subarray(start, start + length),
-      version: this.version(item),
-      stamp: this.stamp(item),
-      expiresAt: this.expiresAt(item),
-      tags,
-      insync: this.insync(item),
-      graceMs: optionalFields.graceMs,
-      sourceVersion: optionalFields.sourceVersion,
-      pages: optionalFields.pages,
-      isLoaded: optionalFields.isLoaded,
-    };
   }
 
   hasEpochCode(version: Sequence): boolean {
@@ -626,7 +608,7 @@ export class ItemLayout implements SharedItems {
     return this.#epochs.codeOf(Math.floor(version / two32));
   }
 
-  #isLarge(item: Handle): boolean {
+  isLarge(item: Handle): boolean {
     const hasHead = ((this.#word(item, 4) >>> keyShift) & keyMask) === 0;
     return hasHead && this.#word(item, 5) >>> valueShift === large;
   }
@@ -658,8 +640,8 @@ export class ItemLayout implements SharedItems {
 
   /** Finds the key, like {@link locate} for the value. */
   locateKey(item: Handle): void {
-    if (this.#isLarge(item)) {
-      this.#setSource(this.#large.key(item));
+    if (this.isLarge(item)) {
+      this.large.locateKey(item, this);
       return;
     }
     const at = (item & slotMask) << 1;
@@ -682,9 +664,9 @@ export class ItemLayout implements SharedItems {
   /** The start of the extras in `source`, or −1. */
   #locateExtras(item: Handle): number {
     if (!this.hasExtras(item)) return -1;
-    if (this.#isLarge(item)) {
-      this.#setSource(this.#large.extras(item));
-      return 0;
+    if (this.isLarge(item)) {
+      this.large.locateExtras(item, this);
+      return this.start;
     }
     this.locate(item);
     return this.start + this.length;

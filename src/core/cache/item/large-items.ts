@@ -5,9 +5,11 @@
 //
 // The pieces contain head, key, extras and value, so the first has the parts that are read often.
 
+import { pooledBytes } from "../../../base/byte-pool.js";
+import { emptyBytes } from "../../../base/bytes.js";
 import type { Handle } from "../eviction/item-access.js";
-import { headBytes, readKeyLength } from "./item-head.js";
-import { firstPieceWord, type Pieces } from "./pieces.js";
+import { headBytes, readKeyHash, readKeyLength } from "./item-head.js";
+import { firstPieceWord, type Location, type Pieces } from "./pieces.js";
 
 const valueLengthWord = firstPieceWord + 1;
 const valueStartWord = firstPieceWord + 2;
@@ -26,7 +28,7 @@ export type Contents = {
   readonly value: Uint8Array;
 };
 
-/** Reads and writes contents by the slots of their items. All results are copies. */
+/** Reads and writes contents by the slots of their items. Values are always copied. */
 export class LargeItems {
   readonly #pieces: Pieces;
 
@@ -49,12 +51,12 @@ export class LargeItems {
   }
 
   free(item: Handle): void {
-    this.#pieces.free(this.#pieces.word(item, firstPieceWord));
+    this.#pieces.free(this.#first(item));
   }
 
   /** Call this after the item's slot was copied to `to`. */
   onMoved(to: Handle): void {
-    this.#pieces.attach(this.#pieces.word(to, firstPieceWord), to);
+    this.#pieces.attach(this.#first(to), to);
   }
 
   valueLength(item: Handle): number {
@@ -62,46 +64,60 @@ export class LargeItems {
   }
 
   value(item: Handle): Uint8Array {
-    return this.#copy(
-      item,
-      this.#pieces.word(item, valueStartWord),
-      this.#pieces.word(item, valueLengthWord),
-    );
+    return this.#copyValue(item, 0, new Uint8Array(this.valueLength(item)));
+  }
+
+  /** A short-lived copy of a part of the value. The bounds must lie within it. */
+  range(item: Handle, start: number, end: number): Uint8Array {
+    return this.#copyValue(item, start, pooledBytes(end - start));
   }
 
   /** The part of the value that a seed selects, of at most {@link sampleBytesMax}. */
   sample(item: Handle, seed: number): Uint8Array {
     const length = this.valueLength(item);
     const offset = (seed % Math.max(1, Math.ceil(length / sampleBytesMax))) * sampleBytesMax;
-    const start = this.#pieces.word(item, valueStartWord) + offset;
-    return this.#copy(item, start, Math.min(sampleBytesMax, length - offset));
+    return this.range(item, offset, Math.min(offset + sampleBytesMax, length));
   }
 
-  key(item: Handle): Uint8Array {
-    return this.#copy(item, headBytes, this.#keyLength(item));
+  keyHash(item: Handle): number {
+    const { source, start } = this.#locateHead(item);
+    return readKeyHash(source, start);
   }
 
-  /** The bytes before the key. */
-  head(item: Handle): Uint8Array {
-    return this.#copy(item, 0, headBytes);
+  locateKey(item: Handle, out: Location): void {
+    this.#pieces.locate(this.#first(item), headBytes, this.#keyLength(item), out);
   }
 
-  extras(item: Handle): Uint8Array {
+  locateExtras(item: Handle, out: Location): void {
     const start = headBytes + this.#keyLength(item);
-    return this.#copy(item, start, this.#pieces.word(item, valueStartWord) - start);
+    this.#pieces.locate(this.#first(item), start, this.#valueStart(item) - start, out);
   }
 
-  /** Overwrites the extras with others of the same length. */
+  /** Overwrites the extras with others that are no longer. */
   setExtras(item: Handle, extras: Uint8Array): void {
-    const start = this.#pieces.word(item, valueStartWord) - extras.length;
-    this.#pieces.write(this.#pieces.word(item, firstPieceWord), start, extras);
+    this.#pieces.write(this.#first(item), headBytes + this.#keyLength(item), extras);
   }
 
   #keyLength(item: Handle): number {
-    return readKeyLength(this.head(item), 0);
+    const { source, start } = this.#locateHead(item);
+    return readKeyLength(source, start);
   }
 
-  #copy(item: Handle, offset: number, length: number): Uint8Array {
-    return this.#pieces.copy(this.#pieces.word(item, firstPieceWord), offset, length);
+  #locateHead(item: Handle): Location {
+    const head = { source: emptyBytes, start: 0, length: 0 };
+    this.#pieces.locate(this.#first(item), 0, headBytes, head);
+    return head;
+  }
+
+  #copyValue(item: Handle, start: number, into: Uint8Array): Uint8Array {
+    return this.#pieces.copy(this.#first(item), this.#valueStart(item) + start, into);
+  }
+
+  #valueStart(item: Handle): number {
+    return this.#pieces.word(item, valueStartWord);
+  }
+
+  #first(item: Handle): Handle {
+    return this.#pieces.word(item, firstPieceWord);
   }
 }

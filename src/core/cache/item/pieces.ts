@@ -5,6 +5,7 @@
 //
 //   0 previous piece, or the item   1 next piece   4 zero, which distinguishes it from an item
 
+import { copyBytes } from "../../../base/byte-pool.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { Arena } from "../memory/arena.js";
 
@@ -17,6 +18,9 @@ export const headerBytes = 24;
 
 /** The index of the word that points to a large item's first piece. */
 export const firstPieceWord = headerBytes / 4;
+
+/** A range of bytes: `length` bytes of `source` from `start` on. */
+export type Location = { source: Uint8Array; start: number; length: number };
 
 /** Reads and writes chains of pieces, identified by their first piece. */
 export class Pieces {
@@ -79,16 +83,26 @@ export class Pieces {
   /** Overwrites the contents from `offset` on. */
   write(first: Handle, offset: number, from: Uint8Array): void {
     this.#forEachPiece(first, { offset, length: from.length }, (bytes, at, done, length) => {
-      bytes.set(from.subarray(done, done + length), at);
+      copyBytes(bytes, at, from, done, done + length);
     });
   }
 
-  copy(first: Handle, offset: number, length: number): Uint8Array {
-    const copy = new Uint8Array(length);
-    this.#forEachPiece(first, { offset, length }, (bytes, at, done, part) => {
-      copy.set(bytes.subarray(at, at + part), done);
+  /** Fills `into` with the contents from `offset` on, and returns it. */
+  copy(first: Handle, offset: number, into: Uint8Array): Uint8Array {
+    this.#forEachPiece(first, { offset, length: into.length }, (bytes, at, done, length) => {
+      copyBytes(into, done, bytes, at, at + length);
     });
-    return copy;
+    return into;
+  }
+
+  /** Finds a range of the contents. It is a copy unless it lies within the first piece. */
+  locate(first: Handle, offset: number, length: number, out: Location): void {
+    const isInPlace = offset + length <= this.#pieceBytes;
+    out.source = isInPlace
+      ? this.#arena.bytes[first >>> regionShift]!
+      : this.copy(first, offset, new Uint8Array(length));
+    out.start = isInPlace ? (first & slotMask) * 8 + headerBytes + offset : 0;
+    out.length = length;
   }
 
   #forEachPiece(

@@ -93,6 +93,16 @@ class Entry implements StepItem {
     return this.#value;
   }
 
+  get length(): number {
+    return this.written?.length ?? this.stored?.summary?.length ?? this.value.length;
+  }
+
+  /** A round trip costs more than a copy, so any part beyond the head fetches the whole value. */
+  range(start: number, end: number): Uint8Array {
+    const head = this.written ?? this.stored?.summary?.head;
+    return (head !== undefined && end <= head.length ? head : this.value).subarray(start, end);
+  }
+
   get version(): Sequence {
     return (this.isReplaced ? 0 : (this.stored?.version ?? 0)) as Sequence;
   }

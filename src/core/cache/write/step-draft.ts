@@ -10,6 +10,7 @@ import type { Sequence, ShardTime } from "../../../model/ids.js";
 import { columnStateOf } from "../../../model/pending-changes.js";
 import { none } from "../eviction/item-access.js";
 import { type Extras, noExtras } from "../item/item-extras.js";
+import { valueLengthOf, valueRangeOf } from "../item/item-parts.js";
 import { unflushedRow } from "../item-reads.js";
 import { renewedStamp } from "./renewal.js";
 import type { DraftPages } from "./step-pages.js";
@@ -75,6 +76,23 @@ export class Draft implements StepItem {
     else if (this.#isRead) this.#value = source.subarray(start, start + length);
     else this.#value = pooledCopy(source, start, start + length);
     return this.#value;
+  }
+
+  get length(): number {
+    if (this.#readsWhole()) return this.value.length;
+    return valueLengthOf(this.#decision.state.items, this.target.live);
+  }
+
+  range(start: number, end: number): Uint8Array {
+    if (this.#readsWhole()) return this.value.subarray(start, end);
+    return valueRangeOf(this.#decision.state.items, this.target.live, start, end);
+  }
+
+  /** Whether the value is at hand, or is a write-behind row that may differ from the stored one. */
+  #readsWhole(): boolean {
+    if (this.#value !== undefined) return true;
+    const { state, namespace } = this.#decision;
+    return !state.dirty.isEmpty && state.dirty.get(namespace.id, this.key)?.pending !== undefined;
   }
 
   /** A step cannot wait for the origin's other columns. */

@@ -115,7 +115,7 @@ function planCombined(
   const { live } = target;
   const dirty = state.dirty.get(namespace.id, record.key);
   const isNeeded = mapping === "row" || (mapping !== "value" && dirty !== undefined);
-  const cached = isNeeded && live !== none ? state.items.value(live).slice() : undefined;
+  const cached = isNeeded && live !== none ? state.items.value(live) : undefined;
   // A worker has cached that the row is absent.
   const isNew = live === none && dirty === undefined && hasBaseValue(decision, target);
   const plan = (isBase: boolean): Plan => {

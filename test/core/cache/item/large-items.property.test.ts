@@ -6,6 +6,7 @@ import { hashRange } from "../../../../src/base/hash.js";
 import { Random } from "../../../../src/base/random.js";
 import type { StoredFields } from "../../../../src/core/cache/item/item-extras.js";
 import { ItemLayout } from "../../../../src/core/cache/item/item-layout.js";
+import { metadataOf } from "../../../../src/core/cache/item/item-parts.js";
 import { Arena } from "../../../../src/core/cache/memory/arena.js";
 
 const seed = 42;
@@ -63,7 +64,7 @@ class LayoutFixture {
     for (const [item, { key, fields }] of this.items) {
       expect(this.layout.computeHash(item)).toBe(hashRange(key, 0, key.length, seed));
       expect(this.layout.matches(item, 1, key, 0)).toBe(true);
-      const actual = this.layout.fields(item);
+      const actual = { value: this.layout.value(item), ...metadataOf(this.layout, item) };
       expect(isEqual(actual.value, fields.value) && isEqual(this.layout.key(item), key)).toBe(true);
       expect({ ...actual, value: "" }).toEqual({ ...fields, value: "" });
       if (fields.tags.length === 0) continue;
