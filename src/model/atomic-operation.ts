@@ -6,6 +6,7 @@ import { counter, message } from "../base/schema.js";
 import type { PageEdit } from "./data-record.js";
 import type { Sequence, ShardTime } from "./ids.js";
 import type { NamespaceConfig, StoredConfig } from "./namespace-config.js";
+import type { ValueEdit } from "./value-edits.js";
 
 /**
  * The call of a step: bytes, or an object from a listener of this process, which is encoded only
@@ -134,6 +135,11 @@ export type StepItems = PlainItems & {
   readonly mayDefer: boolean;
   /** Whether the namespace has `link=writes`. */
   forwardsWrites(): boolean;
+  /**
+   * Like `set` with `keep` and the edited value, at the cost of the edits. Returns false, without
+   * effect, if the caller must set the whole value instead, as for any small one.
+   */
+  patch?(key: Uint8Array, edits: readonly ValueEdit[]): boolean;
   /** The pages of the current item; undefined if it has none. */
   pages(key: Uint8Array): StepPages | undefined;
   /** Pages for an item that has none yet. They are kept if it is written with them. */

@@ -2,7 +2,7 @@
 // carry results, not requests. Only records change or remove items, on every replica.
 
 import { DecodeError } from "../base/binary.js";
-import { InternedTexts } from "../base/bytes.js";
+import { emptyBytes, InternedTexts } from "../base/bytes.js";
 import {
   bits8,
   bits32,
@@ -210,6 +210,19 @@ const change = union({
   set: joined(struct({ key: itemKey, value: itemValue, stamp }), rareFields),
   delete: struct({ key: itemKey }),
   touch: struct({ key: itemKey, expiresAt: recordTime }),
+  /**
+   * Like `set`, with the value of version `base` after these edits (value-edits.ts). On a replica
+   * that is still being filled, the item may be missing.
+   */
+  patch: joined(
+    struct({
+      key: itemKey,
+      base: stamp,
+      edits: list(struct({ at: counter(), bytes: itemValue })),
+      stamp,
+    }),
+    rareFields,
+  ),
 });
 
 /** A replacement of a byte range in a page. */
@@ -418,6 +431,7 @@ export type EvictRecord = RecordOf<"evict">;
 export type FenceRecord = RecordOf<"fence">;
 export type GroupRecord = RecordOf<"group"> | RecordOf<"paged-group">;
 export type GroupChange = ValueOf<typeof change>;
+export type PatchChange = Extract<GroupChange, { kind: "patch" }>;
 export type InvalidateNamespaceRecord = RecordOf<"invalidate-namespace">;
 export type InvalidateTagRecord = RecordOf<"invalidate-tag">;
 export type LeaseEndRecord = RecordOf<"lease-end">;
@@ -433,14 +447,18 @@ export type TouchRecord = RecordOf<"touch">;
 /**
  * The changes in a record, for callers that only need to know what changed: the changes of a group,
  * and plain changes instead of those of dirty items. Any other record is returned unchanged. Pages
- * are left out, since they never change without their item.
+ * are left out, since they never change without their item. A patch becomes a set without a value.
  */
 export function flattenRecord(record: DataRecord): readonly DataRecord[] {
   switch (record.kind) {
     case "group":
     case "paged-group": {
       const { namespace: id } = record;
-      return record.changes.map((one) => ({ namespace: id, dedupe: undefined, ...one }));
+      return record.changes.map((one) => {
+        // ⚑ patch-counts-as-set
+        const plain = one.kind === "patch" ? { ...one, ...setWithoutValue } : one;
+        return { namespace: id, dedupe: undefined, ...plain };
+      });
     }
     case "dirty":
       return [{ ...plainFields, ...record, kind: "set" }];
@@ -459,6 +477,7 @@ export function flattenRecord(record: DataRecord): readonly DataRecord[] {
   }
 }
 
+const setWithoutValue = { kind: "set", value: emptyBytes } as const;
 const plainFields = { ...rareFields.usual, insync: true, stamp: 0 as Sequence };
 
 /** How much of an owned group record is processed without yielding: a few milliseconds. */

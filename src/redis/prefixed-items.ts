@@ -12,6 +12,7 @@ import type {
   StepWrite,
 } from "../model/atomic-operation.js";
 import type { TtlChoice } from "../model/data-request.js";
+import type { ValueEdit } from "../model/value-edits.js";
 
 export class PrefixedItems implements StepItems {
   readonly namespace: StepItems["namespace"];
@@ -48,6 +49,10 @@ export class PrefixedItems implements StepItems {
 
   set(key: Uint8Array, value: Uint8Array, options: StepWrite): void {
     this.#items.set(this.#storedKey(key), value, options);
+  }
+
+  patch(key: Uint8Array, edits: readonly ValueEdit[]): boolean {
+    return this.#items.patch?.(this.#storedKey(key), edits) ?? false;
   }
 
   delete(key: Uint8Array, isWrite?: boolean): boolean {

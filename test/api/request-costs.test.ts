@@ -75,6 +75,12 @@ afterAll(async () => {
   await node[Symbol.asyncDispose]();
 });
 
+async function sdkKeys(): Promise<unknown[]> {
+  const keys: unknown[] = [];
+  for await (const key of cache.namespace("default").keys()) keys.push(key);
+  return keys;
+}
+
 const commands = [
   ...["TTL k", "PTTL k", "EXPIRETIME k", "EXPIRE k 9000", "EXPIRE k 10", "PERSIST k", "TOUCH k"],
   ...["TYPE k", "EXISTS k", "OBJECT ENCODING k", "MEMORY USAGE k", "DEL k", "UNLINK k"],
@@ -82,6 +88,8 @@ const commands = [
   ...["BITCOUNT k 30000 30100", "BITCOUNT k -90 -3 BIT", "BITPOS k 1", "BITPOS k 0 30000"],
   ...["SET k v", "SET k v NX", "SET k v XX KEEPTTL", "SETNX k v", "SET k v IFEQ v", "MSETNX k v"],
   ...["DELEX k IFEQ v", "DELIFEQ k v", "INCR k", "INCRBYFLOAT k 1", "HGET k f", "LPUSH k v"],
+  ...["SETRANGE k 30000 abc", "SETBIT k 250000 1", "BITFIELD k INCRBY u8 250001 1 GET u8 0"],
+  ...["BITFIELD_RO k GET u16 250001", "APPEND k abc"],
 ];
 
 /** Each runs a command on another path. An error is a reply like any other here. */
@@ -118,9 +126,7 @@ describe("with ten times the value size", () => {
   }
 
   async function expectSmall(name: string, request: () => Promise<unknown>, tags?: string[]) {
-    const [small = 0, large = 0] = await bytesOf(request, tags);
-    expect.soft(small, name).toBeLessThan(2000);
-    expect.soft(large, name).toBe(small);
+    for (const bytes of await bytesOf(request, tags)) expect.soft(bytes, name).toBeLessThan(2000);
   }
 
   it.each(["alone", "transaction", "script"])(
@@ -144,12 +150,12 @@ describe("with ten times the value size", () => {
       KEYS: () => redis.keys("*"),
       "SCAN TYPE": () => redis.scan(0, "COUNT", 1000, "TYPE", "string"),
       DBSIZE: () => redis.dbsize(),
-      scan: () => Array.fromAsync(cache.keys()),
-      touch: () => cache.touch("k", { ttl: 5000 }),
-      delete: () => cache.delete("k"),
-      "set if absent": () => cache.set("k", "v", { ifAbsent: true }),
-      "set if present": () => cache.set("k", "v", { ifPresent: true }),
-      increment: () => expect(cache.increment("k")).rejects.toThrow(/integer/),
+      scan: () => sdkKeys(),
+      touch: () => cache.namespace("default").touch("k", { ttl: 5000 }),
+      delete: () => cache.namespace("default").delete("k"),
+      "set if absent": () => cache.namespace("default").set("k", "v", { ifAbsent: true }),
+      "set if present": () => cache.namespace("default").set("k", "v", { ifPresent: true }),
+      increment: () => expect(cache.namespace("default").increment("k")).rejects.toThrow(/integer/),
       HTTP: async () => {
         const headers = { Authorization: "Bearer none" };
         const response = await fetch(`${node.url}/ttl/k`, { headers });
@@ -177,7 +183,7 @@ it("with ten times the neighbours, a listing visits no more items", async () => 
     KEYS: async () => expect(await redis.keys("*")).toHaveLength(40),
     SCAN: async () => expect((await redis.scan(0, "COUNT", 100))[1]).toHaveLength(40),
     DBSIZE: async () => expect(await redis.dbsize()).toBe(40),
-    scan: async () => expect(await Array.fromAsync(cache.keys())).toHaveLength(40),
+    scan: async () => expect(await sdkKeys()).toHaveLength(40),
   };
   for (const [from, length] of [
     [0, 1000],

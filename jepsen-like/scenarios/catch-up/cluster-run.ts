@@ -12,6 +12,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import { drawTuning } from "../../world/sim/tuning.js";
 import { DataLoad } from "../data/data-load.js";
 import { drawNamespaces, durable, someOf } from "../data/namespaces.js";
+import { hasEditsAt } from "../data/traffic.js";
 import { runDirected } from "../directed/directed.js";
 import type { Stage } from "../directed/fixture/stage.js";
 import { crashAll } from "../directed/persistence/durable-parts.js";
@@ -29,7 +30,8 @@ export function runCluster(seed: number, watch: RunWatch): SeedReport {
   const random = new Random(seed ^ 0xca7c);
   const overlap = possibleOverlaps[seed % possibleOverlaps.length] as Overlap;
   const knobs = { ...drawKnobs(random, overlap), ...drawVerification(new Random(seed ^ 0x7e21f)) };
-  const script = (stage: Stage): void => new ClusterRun(stage, random).execute(overlap);
+  const script = (stage: Stage): void =>
+    new ClusterRun(stage, random, hasEditsAt(seed)).execute(overlap);
   return runDirected({ name: "catch-up", rule: "I21", knobs, script }, seed, watch);
 }
 
@@ -58,12 +60,12 @@ class ClusterRun {
   readonly #links: SlowLinks;
   readonly #load: DataLoad;
 
-  constructor(stage: Stage, random: Random) {
+  constructor(stage: Stage, random: Random, hasEdits: boolean) {
     this.#stage = stage;
     this.#random = random;
     this.#links = new SlowLinks(stage.cluster);
     const namespaces = new Set([...drawNamespaces(random), durable]);
-    this.#load = new DataLoad(stage.cluster, random.fork(), [...namespaces]);
+    this.#load = new DataLoad(stage.cluster, random.fork(), [...namespaces], hasEdits);
   }
 
   execute(overlap: Overlap): void {

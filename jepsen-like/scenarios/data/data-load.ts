@@ -23,10 +23,15 @@ export class DataLoad {
   readonly #workers: SimFlushWorkers | undefined;
   #busyTicks = 0;
 
-  constructor(cluster: SimCluster, random: Random, namespaces: readonly string[]) {
+  constructor(
+    cluster: SimCluster,
+    random: Random,
+    namespaces: readonly string[],
+    hasEdits = false,
+  ) {
     this.#cluster = cluster;
     this.#random = random;
-    const size = { scale: 2, lastSlot: slotCount - 1, namespaces };
+    const size = { scale: 2, lastSlot: slotCount - 1, namespaces, hasEdits };
     this.traffic = new Traffic(cluster.scheduler, random.fork(), size, this.#toPrimaries);
     this.#workers = namespaces.includes(behind) ? new SimFlushWorkers(cluster) : undefined;
     if (this.#workers !== undefined) this.#workers.table.lateMs = random.pick([1, 30, 300]);

@@ -43,7 +43,14 @@ type Size = {
   readonly scale: number;
   readonly lastSlot: number;
   readonly namespaces: readonly string[];
+  /** Whether a part of the requests edits the plain values, which makes them large. */
+  readonly hasEdits?: boolean;
 };
+
+/** Half of the seeds of a catch-up fuzzer edit values. */
+export function hasEditsAt(seed: number): boolean {
+  return seed % 4 >= 2;
+}
 
 export class Traffic {
   readonly summary: string;
@@ -60,6 +67,7 @@ export class Traffic {
   readonly #hotKeys: number;
   readonly #valueBytes: number;
   readonly #ttlChance: number;
+  readonly #hasEdits: boolean;
   #sent = 0;
 
   constructor(scheduler: Scheduler, random: Random, size: Size, toPrimaries: ToPrimaries) {
@@ -67,6 +75,7 @@ export class Traffic {
     this.#scheduler = scheduler;
     this.#toPrimaries = toPrimaries;
     this.#groups = 2 * scale;
+    this.#hasEdits = size.hasEdits === true;
     this.#random = random;
     this.namespaces = namespaces;
     const kinds = new Set<Kind>(["set", ...someOf(random, Object.keys(weights) as Kind[], 0.55)]);
@@ -117,7 +126,8 @@ export class Traffic {
     const name = `${this.#names[number]}`;
     const item = { namespace, key: utf8(name), writeConcern: undefined, identity: undefined };
     const kind = random.pick(kinds);
-    if (kind === "set") this.#set(namespace, name);
+    if (this.#hasEdits && random.chance(0.35)) this.#edit(namespace, name);
+    else if (kind === "set") this.#set(namespace, name);
     else if (kind === "get") this.#send(getRequest(name, "linearizable", namespace));
     else if (kind === "delete") this.#delete(namespace, item.key);
     else if (kind === "touch") this.#send({ kind, ...item, ttl: this.#ttl(0.7) });
@@ -135,6 +145,17 @@ export class Traffic {
     const identity = identityOf("writer", ++this.#sent, Math.max(0, this.#sent - 20));
     const more = { namespace, tags, ttl: this.#ttl(), ...(random.chance(0.2) && { identity }) };
     this.#send(setRequest(key, this.#text(random.chance(0.003) ? 40_000 : this.#valueBytes), more));
+  }
+
+  #edit(namespace: string, key: string): void {
+    const random = this.#random;
+    const line = (): string =>
+      random.pick([
+        `APPEND ${key} ${this.#text(400)}`,
+        `SETRANGE ${key} ${random.between(0, 3000)} ${this.#text(400)}`,
+        `SETBIT ${key} ${random.between(0, 24_000)} 1`,
+      ]);
+    this.#redis(namespace, Array.from({ length: random.between(1, 2) }, line));
   }
 
   #delete(namespace: string, key: Uint8Array): void {

@@ -54,6 +54,7 @@ import { recoveryScenarios } from "./raft/recoveries.js";
 import { batchedCommandScenarios } from "./redis/batched-commands.js";
 import { keyHoldScenarios } from "./redis/key-holds.js";
 import { longStepScenarios } from "./redis/long-steps.js";
+import { patchScenarios } from "./redis/patches.js";
 import { queueFailureScenarios } from "./redis/queue-failures.js";
 import { redisScenarios } from "./redis/redis.js";
 import { stepScenarios } from "./redis/steps.js";
@@ -147,6 +148,7 @@ export const directedScenarios: readonly Directed[] = [
   ...regionFailoverScenarios,
   ...whatFailsScenarios,
   ...stepScenarios,
+  ...patchScenarios,
   ...longStepScenarios,
   ...keyHoldScenarios,
   ...resendScenarios,

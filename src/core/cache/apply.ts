@@ -12,6 +12,7 @@ import type {
   DropRecord,
   EvictRecord,
   FenceRecord,
+  GroupChange,
   GroupRecord,
   InvalidateNamespaceRecord,
   InvalidateTagRecord,
@@ -37,6 +38,7 @@ import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
 import { editInPlace, planPages } from "./page-edits.js";
 import type { ShardState } from "./shard-state.js";
+import { resolvePatches, skipPatch } from "./value-patches.js";
 import { dirtyContent, dirtyRowOf } from "./write/write-behind.js";
 
 export type ApplyContext = {
@@ -262,16 +264,20 @@ function applyDrop(state: ShardState, { namespace: id }: DropRecord, sequence: S
 
 /** Applies all changes of a step. If one does not fit into memory, applies none. */
 function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContext): void {
-  const { namespace, changes, dedupe, insync, result } = record;
+  const { namespace, dedupe, insync, result } = record;
   const { sequence } = context;
   const target = requireNamespace(state, namespace, record.kind);
+  const hasPatches = record.changes.some(isPatch);
+  const changes = hasPatches ? resolvePatches(state, target, record.changes) : record.changes;
+  // A patch needs its base as it is now, so its group is never deferred.
+  const isDeferrable = record.isOwned === true && !hasPatches;
   const pages = record.kind === "paged-group" ? record.pages : [];
   const { written, inPlace } = planPages(state, target, pages, sequence);
   const sets: NewItem[] = [...written];
   for (const one of changes) if (one.kind === "set") sets.push({ key: one.key, item: one });
   if (sets.length > written.length) state.ensureOwner(target);
   const { memory } = state;
-  const isReserved = record.isOwned === true && memory.hasReservedAll(sets, sequence);
+  const isReserved = isDeferrable && memory.hasReservedAll(sets, sequence);
   // ⚑ group-fits-whole
   if (!isReserved && !memory.reserveAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
   if (inPlace.length > 0) editInPlace(state, target, inPlace, sequence);
@@ -279,7 +285,7 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
     dedupe?.outcome.status === "COPY_DELETED" ? state.reloadableDeletes : state.dedupe;
   // ⚑ step-is-remembered
   if (dedupe !== undefined) outcomes.record(dedupe, sequence, insync, result?.slice());
-  if (record.isOwned === true && mayDefer(state, target, record, sets)) {
+  if (isDeferrable && mayDefer(state, target, record, sets)) {
     deferGroup(state, target, { record, written, sets, ...context });
     return;
   }
@@ -294,10 +300,15 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
     } else if (kind === "touch") {
       const { expiresAt } = change;
       applyTouch(state, { kind, namespace, key, expiresAt, dedupe: undefined }, context);
-    } else applyDelete(state, { kind, namespace, key }, context, cause);
+    } else if (kind === "patch") skipPatch(state, target, key);
+    else applyDelete(state, { kind, namespace, key }, context, cause);
   }
   for (const { key, item } of written) state.put(target, key, item, sequence, context.now);
   for (const { kind, key } of pages) if (kind === "remove") state.freePage(target, key);
+}
+
+function isPatch({ kind }: GroupChange): boolean {
+  return kind === "patch";
 }
 
 function applySet(state: ShardState, record: SetRecord, context: ApplyContext): void {

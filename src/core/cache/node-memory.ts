@@ -223,22 +223,27 @@ export class NodeMemory {
   /** Reserves memory for all of the next items or for none. Returns false if out of memory. */
   reserveAll(items: readonly NewItem[], version: Sequence): boolean {
     const [only] = items;
-    if (items.length === 1 && only !== undefined) {
+    if (items.length === 1 && only !== undefined && only.item.patch === undefined) {
       return this.reserve(only.key.length, only.item, version);
     }
     const { allocator } = this.layout;
     allocator.release();
     for (const { key, item } of items) {
-      const content = this.layout.contentBytes(key.length, item, version);
-      if (
-        allocator.reserveMore(content) ||
-        this.#compactUntil(() => allocator.reserveMore(content))
-      )
-        continue;
+      if (this.#reserveMore(key, item, version)) continue;
+      if (this.#compactUntil(() => this.#reserveMore(key, item, version))) continue;
       allocator.release();
       return this.#recordFull();
     }
     return true;
+  }
+
+  #reserveMore(key: Uint8Array, item: ItemContent, version: Sequence): boolean {
+    const { layout } = this;
+    const tailBytes = item.patch?.tailBytes;
+    // ⚑ patch-reserves-its-growth
+    if (tailBytes !== undefined)
+      return tailBytes === 0 || layout.allocator.reservePieces(tailBytes);
+    return layout.allocator.reserveMore(layout.contentBytes(key.length, item, version));
   }
 
   /** Whether the current reservations suffice, as they do on a primary that has just made them. */

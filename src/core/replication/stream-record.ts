@@ -2,7 +2,12 @@
 // the primary encodes each record once.
 
 import { Reader, Writer } from "../../base/binary.js";
-import { countChanges, type DataRecord, groupSlice } from "../../model/data-record.js";
+import {
+  countChanges,
+  type DataRecord,
+  groupSlice,
+  type PatchChange,
+} from "../../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord, peekChanges } from "../../model/data-record-codec.js";
 import { FastPathItem } from "../../model/fast-path-item.js";
 import { shardTime } from "../../model/ids.js";
@@ -30,10 +35,15 @@ export function estimatedSize(entry: StreamRecord): number {
   return record.changes.reduce(
     (sum, one) => {
       const value = one.kind === "set" ? one.value.length : 0;
-      return sum + overheadBytes + one.key.length + value;
+      const edits = one.kind === "patch" ? editsSize(one) : 0;
+      return sum + overheadBytes + one.key.length + value + edits;
     },
     overheadBytes + (record.result?.length ?? 0) + (record.kind === "group" ? 0 : pageSize(record)),
   );
+}
+
+function editsSize({ edits }: PatchChange): number {
+  return edits.reduce((sum, { bytes }) => sum + bytes.length + editBytes, 0);
 }
 
 function pageSize({ pages }: Extract<DataRecord, { kind: "paged-group" }>): number {

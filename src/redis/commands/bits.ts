@@ -1,8 +1,8 @@
 // Redis bitmap commands, such as SETBIT, BITCOUNT, BITOP and BITFIELD. Bit 0 is the most
 // significant bit of the first byte.
 
-import { pooledBytes } from "../../base/byte-pool.js";
 import { emptyBytes } from "../../base/bytes.js";
+import { padded, type ValueEdit } from "../../model/value-edits.js";
 import type { Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
@@ -37,11 +37,10 @@ function offsetOf(arg: Uint8Array | undefined): number {
   return offset;
 }
 
-/** Returns a copy, zero-padded to at least this many bits. */
-function paddedCopy(value: Uint8Array, bits: number): Uint8Array {
-  const copy = pooledBytes(Math.max(value.length, Math.ceil(bits / 8)));
-  copy.set(value);
-  return copy;
+/** A copy of the bytes that hold `width` bits from an offset on, padded with zeros. */
+function bytesAround(items: Items, key: Uint8Array, offset: number, width: number): ValueEdit {
+  const [at, end] = [offset >>> 3, Math.ceil((offset + width) / 8)];
+  return { at, bytes: padded(items.textRange(key, at, end), end - at) };
 }
 
 function setbit(items: Items, [, key = none, offsetArg, given]: Args): Reply {
@@ -49,10 +48,10 @@ function setbit(items: Items, [, key = none, offsetArg, given]: Args): Reply {
   const invalidBit = "ERR bit is not an integer or out of range";
   const bit = Number(bigintOf(given, invalidBit));
   if (bit !== 0 && bit !== 1) throw new CommandError(invalidBit);
-  const value = paddedCopy(items.text(key) ?? none, offset + 1);
-  const old = bitAt(value, offset);
-  putBit(value, offset, bit);
-  items.put(key, value, "keep");
+  const part = bytesAround(items, key, offset, 1);
+  const old = bitAt(part.bytes, offset & 7);
+  putBit(part.bytes, offset & 7, bit);
+  items.editText(key, [part]);
   return old;
 }
 
@@ -254,25 +253,41 @@ function parseFieldOps(args: Args, mayWrite: boolean): FieldOp[] {
   return ops;
 }
 
+/** Runs an operation on the bytes around its field, and returns its reply. */
+function runFieldOp(bytes: Uint8Array, { kind, field: given, by, overflow }: FieldOp): Reply {
+  const field = { isSigned: given.isSigned, width: given.width, at: given.at & 7 };
+  const old = readField(bytes, field);
+  if (kind === "GET") return old;
+  // Redis reads the value for an unsigned field as unsigned, so a negative one is too large.
+  const operand = field.isSigned ? by : BigInt.asUintN(64, by);
+  const next = applyOverflow(kind === "SET" ? operand : old + by, field, overflow);
+  if (next === undefined) return null;
+  writeField(bytes, field, next);
+  return kind === "SET" ? old : next;
+}
+
 const bitfield =
   (mayWrite: boolean) =>
   (items: Items, args: Args): Reply => {
     const [, key = none] = args;
     const ops = parseFieldOps(args, mayWrite);
-    const current = items.text(key) ?? none;
-    const ends = ops.map(({ kind, field }) => (kind === "GET" ? 0 : field.at + field.width));
-    const value = paddedCopy(current, Math.max(0, ...ends));
-    const replies = ops.map(({ kind, field, by, overflow }): Reply => {
-      const old = readField(value, field);
-      if (kind === "GET") return old;
-      // Redis reads the value for an unsigned field as unsigned, so a negative one is too large.
-      const given = field.isSigned ? by : BigInt.asUintN(64, by);
-      const next = applyOverflow(kind === "SET" ? given : old + by, field, overflow);
-      if (next === undefined) return null;
-      writeField(value, field, next);
-      return kind === "SET" ? old : next;
+    // Even without an operation, another type is an error.
+    items.textLength(key);
+    const edits: ValueEdit[] = [];
+    /** The bytes of earlier operations, by offset. */
+    const written = new Map<number, number>();
+    const replies = ops.map((op) => {
+      const part = bytesAround(items, key, op.field.at, op.field.width);
+      const { at, bytes } = part;
+      for (let i = 0; i < bytes.length; i++) bytes[i] = written.get(at + i) ?? bytes[i] ?? 0;
+      const reply = runFieldOp(bytes, op);
+      if (op.kind === "GET") return reply;
+      // Even an operation that overflows extends the string.
+      edits.push(part);
+      for (let i = 0; i < bytes.length; i++) written.set(at + i, bytes[i] ?? 0);
+      return reply;
     });
-    if (ends.some((end) => end > 0)) items.put(key, value, "keep");
+    if (edits.length > 0) items.editText(key, edits);
     return replies;
   };
 

@@ -1,6 +1,6 @@
 // Redis string and counter commands, such as GET, SET, INCR and MGET.
 
-import { bytesEqual, concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
+import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
 import { ok, type Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
@@ -243,17 +243,14 @@ const getrange: ItemCommand["run"] = (items, [, key = none, start, end]) => {
 function setrange(items: Items, [, key = none, at, part = none]: Args): Reply {
   const offset = integerOf(at);
   if (offset < 0) throw new CommandError("ERR offset is out of range");
-  const current = items.text(key) ?? none;
-  if (part.length === 0) return current.length;
+  const length = items.textLength(key) ?? 0;
+  if (part.length === 0) return length;
   requireLength(
     offset + part.length,
     "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
   );
-  const value = new Uint8Array(Math.max(current.length, offset + part.length));
-  value.set(current);
-  value.set(part, offset);
-  items.put(key, value, "keep");
-  return value.length;
+  items.editText(key, [{ at: offset, bytes: part }]);
+  return Math.max(length, offset + part.length);
 }
 
 function putPairs(items: Items, args: Args): void {
@@ -351,9 +348,9 @@ export const stringCommands = itemCommands("string", {
     {
       writes: true,
       run: (items, [, key = none, part = none]) => {
-        const value = concatBytes([items.text(key) ?? none, part]);
-        items.put(key, value, "keep");
-        return value.length;
+        const at = items.textLength(key) ?? 0;
+        items.editText(key, [{ at, bytes: part }]);
+        return at + part.length;
       },
     },
   ],

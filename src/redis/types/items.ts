@@ -7,6 +7,7 @@ import type { Random } from "../../base/random.js";
 import type { StepItem, StepItems, StepKeys, StepWrite } from "../../model/atomic-operation.js";
 import { limits } from "../../model/limits.js";
 import { slotOf } from "../../model/slot.js";
+import { editedValue, type ValueEdit } from "../../model/value-edits.js";
 import { bytesOf, CommandError, crossSlot, textOf, unsupported, wrongType } from "./args.js";
 import {
   type Elements,
@@ -362,6 +363,12 @@ export class Items {
   put(key: Uint8Array, value: Uint8Array, ttl: Ttl, tags: readonly string[] = []): void {
     this.#recordChange(key);
     this.#items.set(key, value, { ttl, tags });
+  }
+
+  /** Changes parts of a string, which keeps its TTL and tags. A missing key is empty. */
+  editText(key: Uint8Array, edits: readonly ValueEdit[]): void {
+    if (this.textLength(key) && this.#items.patch?.(key, edits)) this.#recordChange(key);
+    else this.put(key, editedValue(this.text(key) ?? emptyBytes, edits), "keep");
   }
 
   // Collections keep their time to live when they change, and are removed when they become empty.

@@ -1,7 +1,7 @@
 // Sizes on both sides of each internal threshold, and at each limit. The far side of a limit is in
 // documented-differences.ts.
 import { limits } from "../../../src/model/limits.js";
-import { type Case, direct, listOf, times, transaction } from "./cases.js";
+import { type Case, direct, listOf, script, times, transaction } from "./cases.js";
 
 /** Writes and removes one element of each size, next to a short one. */
 const elementsOf = (from: number, to: number): Case => ({
@@ -28,6 +28,26 @@ const collectionsOf = (size: number): Case => ({
   ],
 });
 
+/** Reads and edits parts of a string around an offset, on the fast path and in steps. */
+const stringOf = (length: number, at: number): Case => {
+  const reads = [
+    ...["STRLEN s", "TYPE s", `GETRANGE s ${at - 3} ${at + 9}`, "GETRANGE s -5 -1", "INCR s"],
+    ...[`GETBIT s ${8 * at + 1}`, `BITCOUNT s ${8 * at - 13} ${8 * at + 21} BIT`, "BITCOUNT s"],
+    ...["BITPOS s 0", `BITPOS s 1 ${at}`, `BITPOS s 1 ${8 * at + 3} -1 BIT`, "BITPOS s 0 -9"],
+    ...[`BITFIELD_RO s GET i64 ${8 * at - 29}`, "GETRANGE s 9999999 99999999", "HGET s f"],
+  ];
+  const edits = (round: number) => [
+    ...[`APPEND s ${"ab".repeat(round)}`, `SETRANGE s ${at - 2} edit${round}`],
+    ...[`SETBIT s ${8 * at + round} ${round % 2}`, `SETRANGE s ${length + 5000 * round} end`],
+    `BITFIELD s INCRBY u13 ${8 * at - 6} 4000 GET u8 ${8 * at} SET i5 ${8 * at + 2} -3`,
+    `BITFIELD s OVERFLOW FAIL INCRBY u2 ${8 * (length + 5000 * round + 9)} 7`,
+  ];
+  const all = (round: number) => edits(round).flatMap((edit) => [edit, ...reads]);
+  const fill = direct(["SET", "s", "\xff".repeat(length)], ...reads);
+  const rounds = [direct(...all(1)), transaction(all(2)), script(...all(3))];
+  return { steps: [fill, ...rounds, transaction([...edits(4), "GET s", ...edits(5), "GET s"])] };
+};
+
 export const boundaries: Readonly<Record<string, Case>> = {
   "a collection around the paging threshold of 1,536 bytes": elementsOf(1510, 1540),
   "an element around the page size of 4,000 bytes": elementsOf(3975, 4005),
@@ -45,6 +65,8 @@ export const boundaries: Readonly<Record<string, Case>> = {
       direct(["PFADD", "h", ...times(200, (n) => `${round}:${n}`)], "PFCOUNT h"),
     ),
   },
+  "a string that outgrows its slot of 16 KiB": stringOf(16_370, 16_000),
+  "a string across the end of a piece of 18 KiB": stringOf(36_760, 18_370),
   "the longest string": {
     steps: [direct(`SETRANGE s ${limits.valueBytesMax - 1} x`, "GETRANGE s -2 -1", "DEL s")],
   },

@@ -8,6 +8,7 @@ import { capped, hasCappedTag } from "../../../../src/sdk/failover/capped-values
 import { missingForLiveness } from "../../../invariants/liveness.js";
 import { type LinkedRegion, LinkedWorld } from "../../../world/sim/link/linked-world.js";
 import { SimLinkWorker } from "../../../world/sim/link/sim-link-worker.js";
+import { redisRequest } from "../../../world/sim/redis-requests.js";
 import type { Attempt } from "../../../world/sim/sim-listener.js";
 import { Stage } from "../fixture/stage.js";
 
@@ -26,7 +27,7 @@ export type Region = LinkedRegion & { readonly stage: Stage };
 
 /** How the application announces a change. Deletes and sets have no `wait`. */
 export type Announcement = {
-  readonly by: "delete" | "set" | "key" | "tag" | "namespace";
+  readonly by: "delete" | "set" | "patch" | "key" | "tag" | "namespace";
   readonly wait?: "IN_SYNC" | "REGION" | "ALL";
   readonly soft?: boolean;
   readonly local?: boolean | "cdc";
@@ -350,6 +351,8 @@ export class LinkStage {
     else if (by === "set") {
       const plain = { value: utf8(written), condition: { kind: "none" }, tags: [] } as const;
       this.#request(at, { ...itemOf(key), kind: "set", ...plain, loadStamp: undefined }, replied);
+    } else if (by === "patch") {
+      this.#request(at, redisRequest(namespace, [`SETRANGE ${key} 0 ${written}`]), replied);
     } else {
       const keys = by === "key" ? [utf8(key)] : [];
       const tags = by === "tag" ? itemOf(key).tags : [];

@@ -7,7 +7,7 @@ import { sizeClassOf } from "../footprint.js";
 import type { Arena } from "../memory/arena.js";
 import { unitBytes } from "../memory/size-class.js";
 import { headBytes, inlineValueMax, shortKeyMax, shortValueMax } from "./item-head.js";
-import { largeBytes } from "./large-items.js";
+import { largeBytes, spareExtrasBytes } from "./large-items.js";
 import { headerBytes, type Pieces } from "./pieces.js";
 import { Reservations } from "./reservations.js";
 
@@ -34,7 +34,8 @@ export class ItemAllocator {
   contentBytes(key: number, value: number, extras: number): number {
     const plain = key + value + extras;
     const isShort = key <= shortKeyMax && value <= shortValueMax && plain <= this.inlineMax;
-    return isShort ? plain : headBytes + plain;
+    if (isShort) return plain;
+    return headBytes + plain + (headBytes + plain > this.inlineMax ? spareExtrasBytes : 0);
   }
 
   /** Whether contents of this size fit in the slot without wasting much of it. */
@@ -74,6 +75,13 @@ export class ItemAllocator {
     }
     this.#group.add({ content, slot, first });
     return true;
+  }
+
+  /** Adds a reservation of pieces alone, for a value that grows. Returns false if out of memory. */
+  reservePieces(content: number): boolean {
+    const first = this.#pieces.allocate(content);
+    if (first !== none) this.#group.add({ content, slot: none, first });
+    return first !== none;
   }
 
   /** See {@link Reservations.covers}. */

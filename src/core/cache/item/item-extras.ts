@@ -11,13 +11,24 @@ import type { ValueOf } from "../../../base/schema.js";
 import { hasOptionalFields, optionalFields } from "../../../model/data-record.js";
 import type { Sequence } from "../../../model/ids.js";
 import type { TransferredItem } from "../../../model/shard-store.js";
+import type { ValueEdit } from "../../../model/value-edits.js";
 import { footprintOf } from "../footprint.js";
 
 /** The fields stored in an item. Its time follows from its version (write-times.ts). */
 export type StoredFields = Omit<TransferredItem, "namespace" | "key" | "frequency" | "writtenAt">;
 
 /** The stored fields except the version, which comes from the record's sequence. */
-export type ItemContent = Omit<StoredFields, "version">;
+export type ItemContent = Omit<StoredFields, "version"> & {
+  /** Takes the place of `value`, for a large item that is edited in place. */
+  readonly patch?: ValuePatch;
+};
+
+export type ValuePatch = {
+  readonly edits: readonly ValueEdit[];
+  /** The length of the value afterwards, and the new memory that this needs. */
+  readonly length: number;
+  readonly tailBytes: number;
+};
 
 export type OptionalFields = ValueOf<typeof optionalFields>;
 
@@ -64,7 +75,13 @@ export function encodeExtras(
   const rare = hasOptionalFields(item);
   if (!rare && tags.length === 0 && back < deltaMax && hasEpoch) return noBytes;
   const writer = new Writer();
-  const footprint = footprintOf({ key, value: item.value.length, tags, rare, pages });
+  const footprint = footprintOf({
+    key,
+    value: (item.patch ?? item.value).length,
+    tags,
+    rare,
+    pages,
+  });
   writeExtrasHead(writer, footprint, tags.length, version, back);
   for (const tag of tags) writer.string(tag);
   optionalFields.write(writer, item);

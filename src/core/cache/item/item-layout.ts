@@ -136,7 +136,7 @@ export class ItemLayout implements SharedItems {
 
   /** The size of an item's contents, for {@link ItemLayout.allocator}. */
   contentBytes(keyLength: number, fields: ItemContent, version: Sequence): number {
-    const extras = encodeExtras(keyLength, fields, version, this.#codeOf(version) !== noEpochCode);
+    const extras = encodeExtras(keyLength, fields, version, this.hasEpochCode(version));
     return this.allocator.contentBytes(keyLength, fields.value.length, extras.length);
   }
 
@@ -230,12 +230,11 @@ export class ItemLayout implements SharedItems {
    * slot.
    */
   overwrite(item: Handle, fields: ItemContent, version: Sequence): boolean {
-    if (this.isLarge(item)) return false;
+    if (this.isLarge(item)) return this.#patch(item, fields, version);
     this.locateKey(item);
     const { source: bytes, start: key, length: keyLength } = this;
     const { value } = fields;
-    const epoch = this.#codeOf(version);
-    const extras = encodeExtras(keyLength, fields, version, epoch !== noEpochCode);
+    const extras = encodeExtras(keyLength, fields, version, this.hasEpochCode(version));
     const at = (item & slotMask) << 1;
     const words = this.#words[item >>> regionShift]!;
     const word = words[at + 5]!;
@@ -250,9 +249,19 @@ export class ItemLayout implements SharedItems {
     }
     copyInto(bytes, key + keyLength, value);
     copyInto(bytes, key + keyLength + value.length, extras);
-    this.#epochs.remove((word >>> epochShift) & epochMask);
-    this.#epochs.add(epoch);
-    this.#writeFields(words, at, fields, version, epoch, extras.length > 0);
+    this.#renew(item, fields, version, extras.length > 0);
+    return true;
+  }
+
+  #patch(item: Handle, fields: ItemContent, version: Sequence): boolean {
+    const { patch } = fields;
+    if (patch === undefined) return false;
+    const tail = patch.tailBytes === 0 ? none : this.allocator.takePieces(patch.tailBytes);
+    this.large.patch(item, patch, tail);
+    this.locateKey(item);
+    const extras = encodeExtras(this.length, fields, version, this.hasEpochCode(version));
+    this.large.setExtras(item, extras);
+    this.#renew(item, fields, version, extras.length > 0);
     return true;
   }
 
@@ -275,10 +284,17 @@ export class ItemLayout implements SharedItems {
     if (((words[at + 4]! >>> keyShift) & keyMask) === 0) {
       setValueLength(this.#bytes[item >>> regionShift]!, (at << 2) + headerBytes, length);
     } else words[at + 5] = (word & ~(shortValueMax << valueShift)) | (length << valueShift);
+    this.#renew(item, fields, version, false);
+  }
+
+  /** Replaces the fields in the header of an existing item. */
+  #renew(item: Handle, fields: ItemContent, version: Sequence, hasExtras: boolean): void {
+    const at = (item & slotMask) << 1;
+    const words = this.#words[item >>> regionShift]!;
     const epoch = this.#codeOf(version);
-    this.#epochs.remove((word >>> epochShift) & epochMask);
+    this.#epochs.remove((words[at + 5]! >>> epochShift) & epochMask);
     this.#epochs.add(epoch);
-    this.#writeFields(words, at, fields, version, epoch, false);
+    this.#writeFields(words, at, fields, version, epoch, hasExtras);
   }
 
   /** Frees the memory of an item that is no longer in any list or index. */
@@ -355,15 +371,10 @@ export class ItemLayout implements SharedItems {
 
   /** Like {@link overwrite}, for a record that satisfies {@link isSameSize}. */
   overwriteSame(item: Handle, plain: FastPathItem): void {
-    const at = (item & slotMask) << 1;
-    const words = this.#words[item >>> regionShift]!;
     const { view, valueAt, sequence } = plain;
-    const start = (at << 2) + headerBytes + plain.keyEnd - plain.keyAt;
+    const start = ((item & slotMask) << 3) + headerBytes + plain.keyEnd - plain.keyAt;
     copyRange(this.#views[item >>> regionShift]!, start, view, valueAt, plain.valueEnd - valueAt);
-    const epoch = this.#codeOf(sequence);
-    this.#epochs.remove((words[at + 5]! >>> epochShift) & epochMask);
-    this.#epochs.add(epoch);
-    this.#writeFields(words, at, plain, sequence, epoch, false);
+    this.#renew(item, plain, sequence, false);
   }
 
   /** Fills in a read result for an item, except for its write time. */

@@ -5,9 +5,11 @@
 //
 // The pieces contain head, key, extras and value, so the first has the parts that are read often.
 
+import { assert } from "../../../base/assert.js";
 import { pooledBytes } from "../../../base/byte-pool.js";
 import { emptyBytes } from "../../../base/bytes.js";
-import type { Handle } from "../eviction/item-access.js";
+import { type Handle, none } from "../eviction/item-access.js";
+import type { ValuePatch } from "./item-extras.js";
 import { headBytes, readKeyHash, readKeyLength } from "./item-head.js";
 import { firstPieceWord, type Location, type Pieces } from "./pieces.js";
 
@@ -16,6 +18,9 @@ const valueStartWord = firstPieceWord + 2;
 
 /** Bytes of a large item's slot after its header. */
 export const largeBytes = 12;
+
+/** Room after the extras, so that a patch can add an epoch and a stamp to them in place. */
+export const spareExtrasBytes = 24;
 
 /** No slot is larger, so a sample does not depend on how a node stores the value. */
 export const sampleBytesMax = 64 * 1024;
@@ -39,7 +44,7 @@ export class LargeItems {
   /** Gives a new item its pieces, which must be large enough, and writes its contents. */
   write(item: Handle, first: Handle, { head, key, extras, value }: Contents): void {
     const keyStart = head.length;
-    const valueStart = keyStart + key.length + extras.length;
+    const valueStart = keyStart + key.length + extras.length + spareExtrasBytes;
     this.#pieces.setWord(item, firstPieceWord, first);
     this.#pieces.setWord(item, valueLengthWord, value.length);
     this.#pieces.setWord(item, valueStartWord, valueStart);
@@ -48,6 +53,28 @@ export class LargeItems {
     this.#pieces.write(first, keyStart, key);
     this.#pieces.write(first, keyStart + key.length, extras);
     this.#pieces.write(first, valueStart, value);
+  }
+
+  /** See {@link Pieces.tailBytes}. @param length that of the value after it has grown */
+  tailBytes(item: Handle, length: number): number {
+    const before = this.valueLength(item);
+    return this.#pieces.tailBytes(
+      this.#first(item),
+      this.#valueStart(item) + before,
+      length - before,
+    );
+  }
+
+  /** Edits the value in place. @param tail pieces of {@link tailBytes}, if it needs any */
+  patch(item: Handle, { length, edits }: ValuePatch, tail: Handle): void {
+    const start = this.#valueStart(item);
+    const end = start + this.valueLength(item);
+    if (tail !== none) this.#pieces.replaceTail(this.#first(item), end, tail);
+    const first = this.#first(item);
+    // ⚑ patch-clears-its-gap
+    if (start + length > end) this.#pieces.clear(first, end, start + length - end);
+    for (const { at, bytes } of edits) this.#pieces.write(first, start + at, bytes);
+    this.#pieces.setWord(item, valueLengthWord, length);
   }
 
   free(item: Handle): void {
@@ -93,9 +120,11 @@ export class LargeItems {
     this.#pieces.locate(this.#first(item), start, this.#valueStart(item) - start, out);
   }
 
-  /** Overwrites the extras with others that are no longer. */
+  /** Overwrites the extras with others that have the same tags, and no new optional field. */
   setExtras(item: Handle, extras: Uint8Array): void {
-    this.#pieces.write(this.#first(item), headBytes + this.#keyLength(item), extras);
+    const start = headBytes + this.#keyLength(item);
+    assert(start + extras.length <= this.#valueStart(item), "extras fit before the value");
+    this.#pieces.write(this.#first(item), start, extras);
   }
 
   #keyLength(item: Handle): number {

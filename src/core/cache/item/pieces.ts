@@ -38,7 +38,7 @@ export class Pieces {
     let first: Handle = none;
     // From the last to the first, so that each can refer to the next.
     for (let rest = bytes; rest > 0; ) {
-      const length = rest % this.#pieceBytes || this.#pieceBytes;
+      const length = this.#lastBytes(rest);
       const piece = this.#arena.allocate(headerBytes + length);
       if (piece === none) {
         this.free(first);
@@ -87,6 +87,35 @@ export class Pieces {
     });
   }
 
+  /** Overwrites a range of the contents with zeros. */
+  clear(first: Handle, offset: number, length: number): void {
+    this.#forEachPiece(first, { offset, length }, (bytes, at, _done, part) => {
+      bytes.fill(0, at, at + part);
+    });
+  }
+
+  /**
+   * The size of the pieces that must replace the last one before contents of this length can grow
+   * by `growth`; 0 if it has the room.
+   */
+  tailBytes(first: Handle, length: number, growth: number): number {
+    if (growth === 0) return 0;
+    const bytes = this.#lastBytes(length) + growth;
+    const room = this.#arena.slotBytes(this.#pieceAt(first, length - 1)) - headerBytes;
+    return bytes <= room ? 0 : bytes;
+  }
+
+  /** Replaces the last piece of contents of this length; see {@link tailBytes}. */
+  replaceTail(first: Handle, length: number, tail: Handle): void {
+    const last = this.#pieceAt(first, length - 1);
+    const start = (last & slotMask) * 8 + headerBytes;
+    const bytes = this.#arena.bytes[last >>> regionShift]!;
+    this.write(tail, 0, bytes.subarray(start, start + this.#lastBytes(length)));
+    this.setWord(tail, 0, this.word(last, 0));
+    this.onMoved(tail);
+    this.#arena.free(last);
+  }
+
   /** Fills `into` with the contents from `offset` on, and returns it. */
   copy(first: Handle, offset: number, into: Uint8Array): Uint8Array {
     this.#forEachPiece(first, { offset, length: into.length }, (bytes, at, done, length) => {
@@ -110,9 +139,8 @@ export class Pieces {
     { offset, length }: { readonly offset: number; readonly length: number },
     visit: (bytes: Uint8Array, at: number, done: number, length: number) => void,
   ): void {
-    let piece = first;
-    let start = offset;
-    for (; start >= this.#pieceBytes; start -= this.#pieceBytes) piece = this.word(piece, 1);
+    let piece = this.#pieceAt(first, offset);
+    let start = offset % this.#pieceBytes;
     for (let done = 0; done < length; ) {
       const part = Math.min(length - done, this.#pieceBytes - start);
       const at = (piece & slotMask) * 8 + headerBytes + start;
@@ -121,6 +149,19 @@ export class Pieces {
       start = 0;
       piece = this.word(piece, 1);
     }
+  }
+
+  #pieceAt(first: Handle, offset: number): Handle {
+    let piece = first;
+    for (let rest = offset; rest >= this.#pieceBytes; rest -= this.#pieceBytes) {
+      piece = this.word(piece, 1);
+    }
+    return piece;
+  }
+
+  /** How much of contents of this length is in the last piece. */
+  #lastBytes(length: number): number {
+    return length % this.#pieceBytes || this.#pieceBytes;
   }
 
   /** A word of a slot, which may be a piece or a large item. */

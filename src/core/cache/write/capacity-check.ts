@@ -54,9 +54,10 @@ export function planEvictions(
   /** The bytes written, excluding unchanged pages. */
   let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
   for (const { key, item, replaced: present } of items) {
-    const { value, tags, pages: paged } = item;
+    const { tags, pages: paged, patch } = item;
+    const { length: value } = patch ?? item.value;
     const rare = hasOptionalFields(item);
-    const bytes = footprintOf({ key: key.length, value: value.length, tags, rare, pages: paged });
+    const bytes = footprintOf({ key: key.length, value, tags, rare, pages: paged });
     const grown = present === none ? bytes : bytes - state.items.bytes(present);
     // Elements can be removed from a collection of any size.
     const isPaged = paged !== undefined;
@@ -65,7 +66,7 @@ export function planEvictions(
       checkFields(state, item) ??
       (isBounded ? checkItem(namespace, bytes, isPaged, mayExceedLimit) : undefined);
     if (refusal !== undefined) return refusal;
-    written += bytes - (paged?.footprint ?? 0);
+    written += patch?.tailBytes ?? bytes - (paged?.footprint ?? 0);
     stored += bytes;
     largest = Math.max(largest, bytes);
     isPersistent ||= item.expiresAt === 0;

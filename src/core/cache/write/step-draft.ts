@@ -3,11 +3,19 @@
 // large value. Hot path: `npm run bench -- mix`.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
+import { emptyBytes } from "../../../base/bytes.js";
 import type { StepItem } from "../../../model/atomic-operation.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { GroupChange, PageRef, rareFields } from "../../../model/data-record.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 import { columnStateOf } from "../../../model/pending-changes.js";
+import {
+  applyEditsTo,
+  editedValue,
+  lengthAfter,
+  padded,
+  type ValueEdit,
+} from "../../../model/value-edits.js";
 import { none } from "../eviction/item-access.js";
 import { type Extras, noExtras } from "../item/item-extras.js";
 import { valueLengthOf, valueRangeOf } from "../item/item-parts.js";
@@ -19,12 +27,15 @@ import type { Target, WriteContext } from "./write-context.js";
 const partialRowMessage =
   "the row is only partly cached until its flush; retry, or GET it outside a transaction or script";
 
+/** Each read of a range applies all edits again, so beyond this many the value is written whole. */
+const editsMax = 1024;
+
 export class Draft implements StepItem {
   readonly key: Uint8Array;
   /** The item before the step. */
   readonly target: Target;
   exists: boolean;
-  change: GroupChange["kind"] | undefined = undefined;
+  change: Exclude<GroupChange["kind"], "patch"> | undefined = undefined;
   /** Whether the step has deleted the stored item, even if it has set another value since. */
   hasDeleted = false;
   /** Whether the step has deleted the key, stored or not. */
@@ -39,11 +50,15 @@ export class Draft implements StepItem {
   countedIn = 0;
   /** Whether a lookup has counted as a use for eviction. */
   isUsed = false;
+  /** The bytes that the current value takes in the record. */
+  writtenBytes = 0;
   readonly #decision: WriteContext;
   /** How far the step's clock is behind the shard's. */
   readonly #behindMs: number;
   readonly #isRead: boolean;
   #value: Uint8Array | undefined = undefined;
+  /** Set while the value is the stored one with these edits. */
+  #patch: { readonly edits: ValueEdit[]; length: number } | undefined = undefined;
   #extras: Extras | undefined = undefined;
   /**
    * The tags of a new item; undefined means the stored item keeps its tags, stamp and other fields.
@@ -72,7 +87,8 @@ export class Draft implements StepItem {
     items.locate(this.target.live);
     const { source, start, length } = items;
     // A large value has just been assembled from its pieces.
-    if (length === source.length) this.#value = source;
+    if (length === source.length)
+      this.#value = this.#patch ? editedValue(source, this.#patch.edits) : source;
     else if (this.#isRead) this.#value = source.subarray(start, start + length);
     else this.#value = pooledCopy(source, start, start + length);
     return this.#value;
@@ -80,12 +96,17 @@ export class Draft implements StepItem {
 
   get length(): number {
     if (this.#readsWhole()) return this.value.length;
-    return valueLengthOf(this.#decision.state.items, this.target.live);
+    return this.#patch?.length ?? valueLengthOf(this.#decision.state.items, this.target.live);
   }
 
   range(start: number, end: number): Uint8Array {
     if (this.#readsWhole()) return this.value.subarray(start, end);
-    return valueRangeOf(this.#decision.state.items, this.target.live, start, end);
+    const stored = valueRangeOf(this.#decision.state.items, this.target.live, start, end);
+    if (this.#patch === undefined) return stored;
+    const length = Math.max(0, Math.min(end, this.#patch.length) - start);
+    const part = length > stored.length ? padded(stored, length) : stored;
+    applyEditsTo(part, start, this.#patch.edits);
+    return part;
   }
 
   /** Whether the value is at hand, or is a write-behind row that may differ from the stored one. */
@@ -142,12 +163,32 @@ export class Draft implements StepItem {
   /** @param newTags undefined means that the current item is modified, not replaced */
   set(value: Uint8Array, newTags: readonly string[] | undefined): void {
     this.#value = value;
+    this.#patch = undefined;
+    this.writtenBytes = value.length;
     this.#newTags = newTags ?? this.#newTags;
     this.exists = true;
     this.change = "set";
   }
 
+  /** Whether the value is still that of a large stored item, and may get this many more edits. */
+  mayPatch(count: number): boolean {
+    if (!this.exists || (this.change === "set" && this.#patch === undefined)) return false;
+    const isLarge = this.#decision.state.items.isLarge(this.target.live);
+    const earlier = this.#patch?.edits.length ?? 0;
+    return isLarge && earlier + count <= editsMax && this.storedPages === undefined;
+  }
+
+  /** Like {@link set} for a modified item. Call this only if {@link mayPatch}. */
+  patch(edits: readonly ValueEdit[]): void {
+    this.#patch ??= { edits: [], length: this.length };
+    this.#patch.edits.push(...edits);
+    this.#patch.length = lengthAfter(this.#patch.length, edits);
+    this.#value = undefined;
+    this.change = "set";
+  }
+
   delete(isWrite: boolean): void {
+    this.writtenBytes = 0;
     this.wasEmptied = isWrite && (this.wasEmptied || !this.wasDeleted);
     this.exists = false;
     this.pages = undefined;
@@ -165,10 +206,10 @@ export class Draft implements StepItem {
     const { namespace, last } = this.#decision;
     const isNew = this.#newTags !== undefined;
     const { tags, optionalFields } = isNew ? noExtras : this.#storedExtras();
-    return {
+    const set = {
       kind,
       key,
-      value: this.value,
+      value: this.#patch === undefined ? this.value : emptyBytes,
       stamp: isNew ? last : renewedStamp(this.#decision, this.target.live),
       expiresAt,
       tags: this.#newTags ?? tags,
@@ -180,6 +221,9 @@ export class Draft implements StepItem {
       isLoaded: undefined,
       // A new rare field fails to compile until it is named here.
     } satisfies Record<keyof typeof rareFields.usual | "kind" | "key" | "value" | "stamp", unknown>;
+    if (this.#patch === undefined) return set;
+    const base = this.#decision.state.items.version(this.target.live);
+    return { base, edits: this.#patch.edits, ...set, kind: "patch" };
   }
 
   #storedExtras(): Extras {

@@ -21,9 +21,11 @@ import { aliasEmptyKey } from "../../../model/one-slot.js";
 import { pagesId } from "../../../model/page-key.js";
 import { scanEnd, type UsedKeys } from "../../../model/shard-store.js";
 import { slotOf } from "../../../model/slot.js";
+import { lengthAfter, patchesSince, type ValueEdit } from "../../../model/value-edits.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
 import { scanKeys } from "../scan.js";
+import { patchedContent } from "../value-patches.js";
 import type { ItemWrite } from "./capacity-check.js";
 import { renewedExpiry, wasSpared } from "./renewal.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
@@ -147,11 +149,27 @@ export class StepView implements StepItems {
     const distinct = tags.length < 2 ? tags : [...new Set(tags)];
     assertValid(checkValue(value) ?? checkItemTags(distinct));
     // Only the last value written to a key is in the record.
-    this.#count(value.length - (draft.change === "set" ? draft.value.length : 0));
+    this.#count(value.length - draft.writtenBytes);
     const isRetained = ttl === "keep" && draft.exists;
     if (!isRetained) draft.expiry = this.#expiryOf(draft, ttl === "keep" ? "default" : ttl);
     draft.set(value, isRetained ? undefined : distinct);
     draft.pages = pages as DraftPages | undefined;
+  }
+
+  patch(key: Uint8Array, edits: readonly ValueEdit[]): boolean {
+    // ⚑ patch-needs-version
+    if (this.#decision.state.rules.clusterVersion < patchesSince) return false;
+    if (!this.#draftOf(key).mayPatch(edits.length)) return false;
+    const draft = this.#draftForWrite(key);
+    const length = lengthAfter(draft.length, edits);
+    if (length > limits.valueBytesMax) return false;
+    // Zeros are not in the record, but take as long to write.
+    const added = edits.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    const bytes = Math.max(added, length - draft.length);
+    this.#count(bytes);
+    draft.writtenBytes += bytes;
+    draft.patch(edits);
+    return true;
   }
 
   delete(key: Uint8Array, isWrite = false): boolean {
@@ -169,7 +187,7 @@ export class StepView implements StepItems {
     if (draft.change !== "set") {
       draft.change = "touch";
       draft.expiry = renewedExpiry(this.#decision, live, draft.expiry);
-      if (wasSpared(this.#decision, live)) {
+      if (wasSpared(this.#decision, live) && !this.patch(key, [])) {
         this.set(key, draft.value, { ttl: "keep", tags: [], pages: this.pages(key) });
       }
     }
@@ -247,6 +265,10 @@ export class StepView implements StepItems {
       const item = change === undefined ? undefined : changes[at++];
       if (item?.kind === "set") items.push({ key, item, replaced: target.present });
       else if (item?.kind === "delete") deleted.push(target.present);
+      else if (item?.kind === "patch") {
+        const content = patchedContent(this.#decision.state.items, target.live, item);
+        items.push({ key, item: content, replaced: target.live });
+      }
     }
     return { items, deleted };
   }
@@ -304,7 +326,7 @@ export class StepView implements StepItems {
   checkSizeWithTags(changes: readonly GroupChange[]): void {
     let bytes = this.#bytes;
     for (const change of changes) {
-      if (change.kind === "set") for (const tag of change.tags) bytes += utf8Length(tag);
+      if ("tags" in change) for (const tag of change.tags) bytes += utf8Length(tag);
     }
     const bytesMax = limits.longStepBytesMax;
     if (bytes <= bytesMax) return;
