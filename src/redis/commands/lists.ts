@@ -95,8 +95,8 @@ function move(items: Items, { from, to, ends: [fromEnd, toEnd] }: Move): Reply {
   return moved;
 }
 
-/** The number of elements that a search reads at a time. Most searches stop early. */
-const searchBatchSize = 32;
+/** The number of elements that a search reads at a time. It doubles, as most searches stop early. */
+const searchBatch = { min: 32, max: 1024 };
 
 type Search = {
   readonly value: Uint8Array;
@@ -111,16 +111,31 @@ function search(items: Items, list: List, requested: Search): number[] {
   const { value, from, matchesMax, scannedMax = list.size } = requested;
   const end = Math.min(list.size, scannedMax);
   const indexes: number[] = [];
-  for (let scanned = 0; scanned < end && indexes.length < matchesMax; scanned += searchBatchSize) {
-    const count = Math.min(searchBatchSize, end - scanned);
-    items.work.spend(count, splitHint);
+  for (let scanned = 0; scanned < end && indexes.length < matchesMax; ) {
+    const size = Math.min(searchBatch.max, Math.max(searchBatch.min, scanned));
+    const count = Math.min(size, end - scanned);
     const first = from === "LEFT" ? scanned : list.size - scanned - count;
-    const matches = [...list.from(first, count)].flatMap((one, at) => {
-      return bytesEqual(one, value) ? [first + at] : [];
-    });
+    const matches = indexesOf(list, value, first, count);
     indexes.push(...(from === "LEFT" ? matches : matches.reverse()));
+    // Elements after the last wanted match do not count against the limit.
+    const last = indexes[matchesMax - 1];
+    const reached =
+      last === undefined ? scanned + count : from === "LEFT" ? last + 1 : list.size - last;
+    items.work.spend(reached - scanned, splitHint);
+    scanned += count;
   }
   return indexes.slice(0, matchesMax);
+}
+
+function indexesOf(list: List, value: Uint8Array, first: number, count: number): number[] {
+  if (list.indexesOf !== undefined) return list.indexesOf(value, first, count);
+  const indexes: number[] = [];
+  let at = first;
+  for (const one of list.from(first, count)) {
+    if (bytesEqual(one, value)) indexes.push(at);
+    at++;
+  }
+  return indexes;
 }
 
 function insert(items: Items, [, key = none, where, pivot = none, value = none]: Args): Reply {

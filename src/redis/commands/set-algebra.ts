@@ -11,33 +11,50 @@ import { everyKey, type ItemCommand, itemCommands, removalCommand } from "./comm
 import { keysAfterCount, parseLimit } from "./several-keys.js";
 
 const none = emptyBytes;
-type SetOperation = (first: Members, others: readonly Members[], work: WorkMeter) => SmallMembers;
+/** Returns distinct members. */
+type SetOperation = (first: Members, others: readonly Members[], work: WorkMeter) => string[];
+
+/** The members that are in all of the other sets or, unless `isShared`, in none of them. */
+function select(
+  members: Iterable<string>,
+  others: readonly Members[],
+  isShared: boolean,
+): string[] {
+  let selected = Array.from(members);
+  for (const other of others) {
+    // A large set yields its members in ascending order.
+    const has = other.ascendingLookup?.() ?? ((name: string) => other.has(name));
+    selected = selected.filter((one) => has(one) === isShared);
+  }
+  return selected;
+}
 
 /** Iterates over the smallest set, and looks up each member in the others. */
 const inter: SetOperation = (first, others, work) => {
   const [min = first, ...rest] = [first, ...others].sort((a, b) => a.size - b.size);
-  const common = [...work.all(min)].filter((one) => rest.every((other) => other.has(one)));
-  return new SmallMembers(common);
+  return select(work.all(min), rest, true);
 };
-const union: SetOperation = (first, others, work) =>
-  new SmallMembers([first, ...others].flatMap((one) => [...work.all(one)]));
-const diff: SetOperation = (first, others, work) =>
-  new SmallMembers([...work.all(first)].filter((one) => !others.some((other) => other.has(one))));
+const union: SetOperation = (first, others, work) => {
+  const members = new Set<string>();
+  for (const set of [first, ...others]) for (const one of work.all(set)) members.add(one);
+  return [...members];
+};
+const diff: SetOperation = (first, others, work) => select(work.all(first), others, false);
 
-function combine(items: Items, keys: Args, operation: SetOperation): SmallMembers {
+function combine(items: Items, keys: Args, operation: SetOperation): string[] {
   const [first = new SmallMembers(), ...others] = keys.map((key) => items.members(key));
   return operation(first, others, items.work);
 }
 
 function replyHandler(operation: SetOperation): ItemCommand["run"] {
   return (items, [, ...keys]) => {
-    return { kind: "set", items: [...combine(items, keys, operation)].map(bytesOf) };
+    return { kind: "set", items: combine(items, keys, operation).map(bytesOf) };
   };
 }
 
 function storeHandler(operation: SetOperation): ItemCommand["run"] {
   return (items, [, to = none, ...keys]) => {
-    const members = combine(items, keys, operation);
+    const members = new SmallMembers(combine(items, keys, operation));
     items.remove(to);
     items.putMembers(to, members);
     return members.size;
@@ -62,7 +79,7 @@ function count(items: Items, args: Args): Reply {
   const tooMany = "ERR Number of keys can't be greater than number of args";
   const { keys, rest } = keysAfterCount(args, 1, { tooFew, tooMany, notNumeric: tooFew });
   const limit = parseLimit(rest, upper(rest[0]));
-  const { size } = combine(items, keys, inter);
+  const { length: size } = combine(items, keys, inter);
   return limit === 0 ? size : Math.min(size, limit);
 }
 

@@ -51,6 +51,8 @@ export interface NamedElements<E> extends Elements<E> {
 
 export interface List extends Elements<Uint8Array> {
   at(index: number): Uint8Array | undefined;
+  /** The indexes of a value among `count` elements, ascending, without reading the others out. */
+  indexesOf?(value: Uint8Array, index: number, count: number): number[];
   /** Adds elements at an end, one at a time. */
   push(end: ListEnd, added: readonly Uint8Array[]): void;
   /** Removes up to `count` elements from an end and returns them, the outermost first. */
@@ -70,6 +72,8 @@ export interface Hash extends NamedElements<Field> {
 
 export interface Members extends NamedElements<string> {
   add(member: string): unknown;
+  /** Returns a `has` that is faster for names in ascending order, until the set changes. */
+  ascendingLookup?(): (name: string) => boolean;
 }
 
 /** A sorted set, ordered by score and then by name. */

@@ -184,6 +184,27 @@ export function compareEntry(bytes: Uint8Array, at: number, key: Uint8Array): nu
   return compareAt(bytes, lastVarint.next, lastVarint.next + length, key);
 }
 
+/** Like {@link compareEntry}, for a key with one character per byte. */
+export function compareEntryText(bytes: Uint8Array, at: number, key: string): number {
+  const length = varintAt(bytes, at);
+  varintAt(bytes, lastVarint.next);
+  const start = lastVarint.next;
+  for (let i = 0, end = Math.min(length, key.length); i < end; i++) {
+    const difference = (bytes[start + i] ?? 0) - key.charCodeAt(i);
+    if (difference !== 0) return difference;
+  }
+  return length - key.length;
+}
+
+/** Whether the entry that begins here has this value. It compares from the end, where ids differ. */
+export function hasValue(bytes: Uint8Array, at: number, value: Uint8Array): boolean {
+  const keyLength = varintAt(bytes, at);
+  if (varintAt(bytes, lastVarint.next) !== value.length) return false;
+  const start = lastVarint.next + keyLength;
+  for (let i = value.length - 1; i >= 0; i--) if (bytes[start + i] !== value[i]) return false;
+  return true;
+}
+
 /** Compares the bytes [start, end) with a key: negative if they are lower. */
 function compareAt(bytes: Uint8Array, start: number, end: number, key: Uint8Array): number {
   const length = Math.min(end - start, key.length | 0);

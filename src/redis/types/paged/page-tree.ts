@@ -4,14 +4,17 @@
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
 import type { StepPages } from "../../../model/atomic-operation.js";
+import { bytesOf } from "../args.js";
 import type { Entry, EntryTree, TreePosition } from "./entry-tree.js";
 import {
   compareEntry,
+  compareEntryText,
   encodeEntry,
   encodeRow,
   entryEnd,
   findEntry,
   findRow,
+  hasValue,
   keyBetween,
   lastSearch,
   lastVarint,
@@ -33,6 +36,9 @@ const mergedMax = (pageMax * 3) / 4;
  * level.
  */
 const rowsMin = 2;
+
+/** Comparing this many entries takes about as long as a search from the root. */
+const walkedMax = 32;
 
 /** The tree metadata stored in the owning item. */
 export type TreeState = {
@@ -264,6 +270,40 @@ export class PageTree implements EntryTree<LeafPosition> {
         }
       }
     }
+  }
+
+  /** The indexes of the entries with a value, among `count` from an index on. */
+  indexesOf(value: Uint8Array, index: number, count: number): number[] {
+    const indexes: number[] = [];
+    const end = Math.min(index + count, this.size);
+    for (let next = index; next < end; ) {
+      const { page, at: first } = this.seekIndex(next);
+      const bytes = this.#bytes(page);
+      let at = first;
+      for (; next < end && at < bytes.length; next++, at = entryEnd(bytes, at)) {
+        if (hasValue(bytes, at, value)) indexes.push(next);
+      }
+      this.#host.onRead(at - first);
+    }
+    return indexes;
+  }
+
+  /** Returns a test for keys that continues from the previous one. The tree must not change. */
+  ascendingLookup(): (key: string) => boolean {
+    // `at` is the leaf's first entry that is not below the previous key.
+    let [leaf, at, previous] = [emptyBytes, 0, ""];
+    return (key) => {
+      const isAscending = key >= previous;
+      previous = key;
+      for (let left = isAscending ? walkedMax : 0; left > 0 && at < leaf.length; left--) {
+        const order = compareEntryText(leaf, at, key);
+        if (order >= 0) return order === 0;
+        at = entryEnd(leaf, at);
+      }
+      const position = this.seek(bytesOf(key));
+      if (this.size > 0) [leaf, at] = [this.#bytes(position.page), position.at];
+      return position.isFound;
+    };
   }
 
   /** Fills an empty tree with entries in order. */

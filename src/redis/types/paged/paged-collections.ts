@@ -132,6 +132,10 @@ export class PagedMembers extends PagedNames implements Members {
     if (!this.has(member)) this.write(member, emptyBytes);
   }
 
+  ascendingLookup(): (name: string) => boolean {
+    return this.tree.ascendingLookup();
+  }
+
   from(index: number, count: number): Generator<string> {
     return this.tree.decodeFrom(index, count, textIn);
   }
@@ -157,6 +161,10 @@ export class PagedList implements List {
   at(index: number): Uint8Array | undefined {
     if (index < 0 || index >= this.size) return undefined;
     return this.#tree.decodeAt(this.#tree.seekIndex(index), readValue);
+  }
+
+  indexesOf(value: Uint8Array, index: number, count: number): number[] {
+    return this.#tree.indexesOf(value, index, count);
   }
 
   push(end: ListEnd, added: readonly Uint8Array[]): void {
