@@ -20,7 +20,7 @@ import type {
 import { FastPathItem } from "../../src/model/fast-path-item.js";
 import { clientId, type Sequence, shardId } from "../../src/model/ids.js";
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
-import { ReadResult } from "../../src/model/shard-store.js";
+import { ReadResult } from "../../src/model/read-result.js";
 import { fillRequest, setRequest } from "../core/cache/requests.js";
 import { self, shard, standaloneDriver, state } from "../driver/shard/single-primary.js";
 

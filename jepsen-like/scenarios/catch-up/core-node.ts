@@ -17,13 +17,9 @@ import { ShardFlushes } from "../../../src/driver/shard/shard-flushes.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import { type Sequence, shardId, slot } from "../../../src/model/ids.js";
+import { ReadResult } from "../../../src/model/read-result.js";
 import type { Member, Merge, Shard } from "../../../src/model/shard-map.js";
-import {
-  type CacheEngine,
-  type MutationRequest,
-  ReadResult,
-  type ShardStore,
-} from "../../../src/model/shard-store.js";
+import type { CacheEngine, MutationRequest, ShardStore } from "../../../src/model/shard-store.js";
 import type { ReplicaAudit } from "../../invariants/replica-audit.js";
 import { checkRefusal } from "../../invariants/store-checks.js";
 import type { Scheduler } from "../../world/sim/scheduler.js";

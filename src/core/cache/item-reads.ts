@@ -4,8 +4,8 @@
 import { viewOf } from "../../base/byte-ranges.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";
 import { isCompletable, newRowId, valuesOf } from "../../model/pending-changes.js";
+import type { ReadResult } from "../../model/read-result.js";
 import { mergeRows, parseRow } from "../../model/row-value.js";
-import type { ReadResult } from "../../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { staleness } from "./expiry/stale.js";
 import { hashOf } from "./key-hash.js";

@@ -1,6 +1,6 @@
 // Finds the items of one namespace without visiting those of the others. A shard has one index for
 // all its namespaces, so each also keeps the sorted hashes of its own keys. A namespace that makes
-// up much of the shard does without: scanning the index is then as cheap, and its writes pay nothing.
+// up much of the shard keeps none: scanning the index is then as cheap, and its writes pay nothing.
 // Both ways yield hash order, so a cursor stays valid when a namespace changes between them.
 
 import { scanEnd } from "../../model/shard-store.js";
@@ -49,8 +49,8 @@ export class NamespaceScans {
   }
 
   /**
-   * Like {@link ShardState.range}, for the items of a namespace, without their pages. `out` may also
-   * have other items, which the caller skips.
+   * Like {@link ShardState.range}, for the items of a namespace, without their pages. `out` may
+   * also have other items, which the caller skips.
    */
   range(namespace: Namespace, from: number, out: Handle[], max: number): number {
     const state = this.#state;

@@ -13,8 +13,9 @@ import type {
 import { claimResultOf, foundItem } from "../../model/delete-outcome.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import type { ReadResult } from "../../model/read-result.js";
 import type { SlotRange } from "../../model/shard-map.js";
-import type { Evaluation, MutationRequest, ReadResult } from "../../model/shard-store.js";
+import type { Evaluation, MutationRequest } from "../../model/shard-store.js";
 
 /** The parts of a read's reply that do not come from the item. */
 export type ReadContext = {

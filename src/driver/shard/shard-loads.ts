@@ -17,9 +17,9 @@ import { errorFor } from "../../model/error-reason.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { columnStateOf } from "../../model/pending-changes.js";
+import type { ReadResult } from "../../model/read-result.js";
 import type { Settings } from "../../model/settings.js";
 import type {
-  ReadResult,
   StoreDirtyItems,
   StoreLoads,
   StoreNamespaces,

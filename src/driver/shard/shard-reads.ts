@@ -16,15 +16,11 @@ import type {
 } from "../../model/data-request.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { ReadResult } from "../../model/read-result.js";
 import { firstSequence } from "../../model/sequence.js";
 import type { Shard } from "../../model/shard-map.js";
 import { sameMember } from "../../model/shard-map.js";
-import {
-  ReadResult,
-  type StoreNamespaces,
-  type StoreReads,
-  type StoreWrites,
-} from "../../model/shard-store.js";
+import type { StoreNamespaces, StoreReads, StoreWrites } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { DurableGate } from "./durable-gate.js";

@@ -95,7 +95,7 @@ function move(items: Items, { from, to, ends: [fromEnd, toEnd] }: Move): Reply {
   return moved;
 }
 
-/** The number of elements that a search reads at a time. It doubles, as most searches stop early. */
+/** The elements that a search reads at a time. It starts small, as most searches stop early. */
 const searchBatch = { min: 32, max: 1024 };
 
 type Search = {

@@ -8,10 +8,10 @@ import type { DataRecord } from "../../../src/model/data-record.js";
 import type { FillRequest, SetRequest } from "../../../src/model/data-request.js";
 import { FastPathItem, noClient } from "../../../src/model/fast-path-item.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../../src/model/ids.js";
+import type { ReadResult } from "../../../src/model/read-result.js";
 import type {
   EvaluationContext,
   MutationRequest,
-  ReadResult,
   ShardStore,
 } from "../../../src/model/shard-store.js";
 

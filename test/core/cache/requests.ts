@@ -15,7 +15,7 @@ import {
   defaultNamespaceConfig,
   type NamespaceConfig,
 } from "../../../src/model/namespace-config.js";
-import { ReadResult } from "../../../src/model/shard-store.js";
+import { ReadResult } from "../../../src/model/read-result.js";
 
 export const firstEpoch = 2 ** 32;
 

@@ -11,7 +11,7 @@ import { FastPathItem } from "../../../src/model/fast-path-item.js";
 import { epoch, namespaceId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
-import { ReadResult } from "../../../src/model/shard-store.js";
+import { ReadResult } from "../../../src/model/read-result.js";
 import { backup, primary, self, shard, state } from "./single-primary.js";
 
 function load(overrides: Partial<LoadRequest> = {}): LoadRequest {

@@ -6,9 +6,10 @@ import type { Respond } from "../../../driver/shard/shard-call.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { GetRequest, StepRequest } from "../../../model/data-request.js";
 import type { NodeId, ShardTime } from "../../../model/ids.js";
+import { ReadResult } from "../../../model/read-result.js";
 import { noSequence } from "../../../model/sequence.js";
 import type { ShardMap } from "../../../model/shard-map.js";
-import { type CacheEngine, ReadResult } from "../../../model/shard-store.js";
+import type { CacheEngine } from "../../../model/shard-store.js";
 import { slotOf } from "../../../model/slot.js";
 
 /** Milliseconds after which a blocked reader checks again whether the database exists. */

@@ -24,7 +24,7 @@ import {
 import { hashRange } from "../../../base/hash.js";
 import type { FastPathItem } from "../../../model/fast-path-item.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
-import type { ReadResult } from "../../../model/shard-store.js";
+import type { ReadResult } from "../../../model/read-result.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { SharedItems } from "../eviction/shard-order.js";
 import { plainFootprint } from "../footprint.js";

@@ -196,7 +196,7 @@ export function compareEntryText(bytes: Uint8Array, at: number, key: string): nu
   return length - key.length;
 }
 
-/** Whether the entry that begins here has this value. It compares from the end, where ids differ. */
+/** Whether the entry that begins here has this value. Most differ at their end. */
 export function hasValue(bytes: Uint8Array, at: number, value: Uint8Array): boolean {
   const keyLength = varintAt(bytes, at);
   if (varintAt(bytes, lastVarint.next) !== value.length) return false;

@@ -18,7 +18,8 @@ import {
   type NamespaceConfig,
 } from "../../../../src/model/namespace-config.js";
 import { shareOf } from "../../../../src/model/namespace-schema.js";
-import { type Eviction, ReadResult, type ShardStore } from "../../../../src/model/shard-store.js";
+import { ReadResult } from "../../../../src/model/read-result.js";
+import type { Eviction, ShardStore } from "../../../../src/model/shard-store.js";
 import { slotCount, slotOf } from "../../../../src/model/slot.js";
 import { configRecord, setRequest } from "../requests.js";
 
