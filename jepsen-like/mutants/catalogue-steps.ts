@@ -149,7 +149,7 @@ export const stepMutants: readonly Mutant[] = [
     name: "scan-misses-waiting-items",
     rule: "§9 a scan lists the keys that a split or merge has not moved yet",
     at: "scan-claims-waiting-items",
-    change: replaced("state.waitingItems === undefined", "true"),
+    change: replaced("state.migration === undefined", "true"),
     test: "test/core/cache/namespace-scans.test.ts",
   },
   {

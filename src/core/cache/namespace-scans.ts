@@ -57,7 +57,7 @@ export class NamespaceScans {
     state.deferred?.finish();
     // After a split or merge, only the shard's scan claims the items that have not moved yet.
     // ⚑ scan-claims-waiting-items
-    const isKnown = from < namespace.hashes.knownTo && state.waitingItems === undefined;
+    const isKnown = from < namespace.hashes.knownTo && state.migration === undefined;
     if (!isKnown) return state.range(from, out, max);
     out.length = 0;
     return namespace.hashes.visit(from, max, (hash) => this.#findAt(namespace, hash, out));
