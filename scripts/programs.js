@@ -18,11 +18,6 @@ const bench = {
     file: "test/bench/clients/run.ts",
     summary: "Cost of a thousand clients with near caches",
   },
-  collections: {
-    file: "test/bench/mix/run.ts",
-    summary: "The mix workloads on large collections",
-    args: ["--only", "hget-large,hset-large,sismember-large,lpush-rpop,zadd,zrange,xadd"],
-  },
   control: {
     file: "test/bench/control/run.ts",
     summary: "Raft commit latency and shard map propagation",
@@ -55,7 +50,6 @@ const bench = {
   },
   hits: { file: "test/bench/hits/run.ts", summary: "Database loads behind a full cluster" },
   hotkey: { file: "test/bench/hot-key/run.ts", summary: "Cost of sending most reads to one key" },
-  http: { file: "test/bench/http.ts", summary: "CPU time per HTTP request" },
   idle: { file: "test/bench/idle/run.ts", summary: "CPU time and wake-ups of an idle cluster" },
   invalidation: { file: "test/bench/invalidation.ts", summary: "Latency of tag invalidations" },
   jobs: { file: "test/bench/jobs.ts", summary: "CPU time per queued job, by payload size" },
@@ -84,11 +78,6 @@ const bench = {
     summary: "One cluster stretched over three regions",
   },
   reshard: { file: "test/bench/reshard.ts", summary: "Duration and impact of moving slots" },
-  resp: {
-    file: "test/bench/mix/run.ts",
-    summary: "The mix workloads GET and SET",
-    args: ["--only", "get,set"],
-  },
   restart: { file: "test/bench/restart.ts", summary: "Restart time with and without a checkpoint" },
   scale: {
     file: "test/bench/scale/run.ts",
@@ -105,6 +94,10 @@ const bench = {
   tags: {
     file: "test/bench/tags.ts",
     summary: "Memory and hit ratio after five million tag invalidations",
+  },
+  wide: {
+    file: "test/bench/wide/run.ts",
+    summary: "CPU time of every feature through every interface",
   },
 };
 

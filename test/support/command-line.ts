@@ -18,8 +18,6 @@ export type BenchOptions = {
   readonly only: ReadonlySet<string> | undefined;
   /** Only for `clients`: the number of clients with near caches. */
   readonly clients: number;
-  /** Only for `sdk`: measure only the cost of TLS. */
-  readonly tls: boolean;
   /** Only for `sdk`: the value for `holdfast --processes`. 1 runs the usual benchmark. */
   readonly processes: number;
   /** Only for `mix`: measure only the cost of this many idle connections. */
@@ -32,7 +30,9 @@ export type BenchOptions = {
   readonly items: number;
   /** Only for `latency`: the SVG file to write, if not empty. */
   readonly plot: string;
-  /** Only for `failures`: the number of runs of each case. By default, the run length decides. */
+  /** Only for `wide`: the directory for CPU profiles, if not empty. */
+  readonly profile: string;
+  /** For `failures` and `wide`: the runs of each case. By default, the run length decides. */
   readonly runs: number | undefined;
 };
 
@@ -178,13 +178,13 @@ function benchOptions(parts: readonly string[]): BenchOptions {
     clients: "1000",
     "base-port": defaultBasePort,
     only: "",
-    tls: false,
     full: false,
     processes: "1",
     idle: "0",
     megabytes: "0",
     items: 0,
     plot: "",
+    profile: "",
     runs: "",
   });
   return {

@@ -1,6 +1,6 @@
 // `npm run bench -- app`: the CPU time that an application and all its cache servers spend on a
-// page, beside ioredis with Redis Cluster. `--only near,baseline` adds a near cache and the last
-// release, or the build that BASELINE names. Linux only.
+// page, beside ioredis with Redis Cluster. `--only baseline` adds the last release, or the build
+// that BASELINE names. Linux only.
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -9,7 +9,7 @@ import { latestRelease } from "../../compat/releases.js";
 import { shippedBuildOf } from "../../compat/upgrade/release-build.js";
 import { ProcessCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
-import { holdfastVersion, processCpuUs, repoRoot } from "../../support/machine.js";
+import { holdfastVersion, processCpuUs, repoRoot, threadCpuUs } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
 import { newestRedis } from "../../support/redis-server.js";
 import { quantile, rounded } from "../../support/samples.js";
@@ -22,10 +22,12 @@ type Turn = Served & { appUs: number; serversUs: number };
 type Side = { name: string; app: Subprocess<Application>; servers: readonly number[] };
 
 const perSecond = 200;
-const full = { coldSeconds: 10, warmUpPages: 24_000, turns: 5 };
-const quick = { coldSeconds: 1, warmUpPages: 1000, turns: 1 };
-/** Fractions of the warm-up and their concurrency. Unbatched requests take other branches. */
-const warmUp = [
+const full = { coldSeconds: 10, roundPages: 24_000, roundsMax: 20, turns: 10 };
+const quick = { coldSeconds: 1, roundPages: 1000, roundsMax: 1, turns: 1 };
+/** If the main threads' share of CPU time is below this, V8 is still compiling. */
+const warmMainShare = 0.93;
+/** Fractions of a round of warm-up, and their concurrency. Unbatched requests take other branches. */
+const round = [
   [0.03, 2],
   [0.7, 128],
   [0.2, 32],
@@ -34,6 +36,7 @@ const warmUp = [
 const warmPhases = {
   saturated: { count: 1000, concurrency: 32 },
   steady: { count: perSecond, perSecond },
+  light: { count: 20, perSecond: 20 },
 };
 const peers = { "ioredis, pipelined": true, ioredis: false };
 
@@ -46,14 +49,15 @@ async function startSide(name: string, servers: number[], settings: object): Pro
 /** The processes end with this one. */
 async function startHoldfast(name: string, port: number): Promise<Side> {
   const baseline =
-    name === "baseline" && (process.env["BASELINE"] ?? shippedBuildOf(latestRelease.commit));
+    name.startsWith("baseline") &&
+    (process.env["BASELINE"] ?? shippedBuildOf(latestRelease.commit));
   // A long lease, so that a busy machine causes no failover.
   const options = { nodes: 3, basePort: port, leaseMs: 5000, release: baseline || repoRoot };
   const cluster = await ProcessCluster.start(options);
   await cluster.client.close();
   const servers = ["n1", "n2", "n3"].map((id) => cluster.program(id).pid ?? 0);
   const sdk = baseline ? join(baseline, "dist/src/sdk/index.js") : undefined;
-  const near = name === "near" ? { maxBytes: "32mb" } : undefined;
+  const near = name.endsWith("near cache") ? { maxBytes: "32mb" } : undefined;
   return startSide(name, servers, { client: "holdfast", prefix: "h", port, sdk, near });
 }
 
@@ -65,6 +69,21 @@ async function measure({ app, servers }: Side, load: Load): Promise<Turn> {
   await delay(10);
   const appUs = processCpuUs(app.pid) - appBefore;
   return { ...served, appUs, serversUs: serversUs() - serversBefore };
+}
+
+/** Returns whether compilation settled, in the application and the servers, within the limit. */
+async function warmUp(side: Side, plan: typeof full): Promise<boolean> {
+  const pids = [side.app.pid, ...side.servers];
+  const sum = (cpuOf: (pid: number) => number) => pids.reduce((us, pid) => us + cpuOf(pid), 0);
+  for (let rounds = 0; rounds < plan.roundsMax; rounds++) {
+    const [all, main] = [sum(processCpuUs), sum(threadCpuUs)];
+    for (const [fraction, concurrency] of round) {
+      await measure(side, { count: Math.ceil(fraction * plan.roundPages), concurrency });
+    }
+    const share = (sum(threadCpuUs) - main) / (sum(processCpuUs) - all);
+    if (rounds > 0 && share > warmMainShare) return true;
+  }
+  return false;
 }
 
 /** The ratio is to the cheaper way of using ioredis. */
@@ -92,20 +111,21 @@ async function bench({ basePort, quick: isQuick, only }: BenchOptions): Promise<
   const pids = [...redis.masters, ...redis.replicas].map(({ pid }) => pid);
   const cold = new Map<Side, Turn[]>();
   const startMs: Record<string, number> = {};
+  const unsettled: string[] = [];
   const add = async (side: Side): Promise<void> => {
     log(side.name);
     startMs[side.name] = Math.round(await side.app.call("startMs"));
     cold.set(side, [await measure(side, { count: plan.coldSeconds * perSecond, perSecond })]);
-    for (const [fraction, concurrency] of warmUp) {
-      await measure(side, { count: Math.ceil(fraction * plan.warmUpPages), concurrency });
-    }
+    if (!(await warmUp(side, plan))) unsettled.push(side.name);
   };
   for (const [name, enableAutoPipelining] of Object.entries(peers)) {
     const settings = { client: "ioredis", prefix: cold.size, port, enableAutoPipelining };
     await add(await startSide(name, pids, settings));
   }
-  for (const name of ["Holdfast", ...(only ?? [])]) {
-    await add(await startHoldfast(name, basePort + 5 * cold.size));
+  for (const build of ["Holdfast", ...(only ?? [])]) {
+    for (const name of [build, `${build}, near cache`]) {
+      await add(await startHoldfast(name, basePort + 5 * cold.size));
+    }
   }
   const rows = rowsOf("cold", cold);
   for (const [phase, load] of Object.entries(warmPhases)) {
@@ -122,9 +142,10 @@ async function bench({ basePort, quick: isQuick, only }: BenchOptions): Promise<
       rows.map((row) => Object.values(row)),
     ),
     table([{ head: "CACHE" }, { head: "IMPORT AND CONNECT, CPU ms" }], Object.entries(startMs)),
+    ...unsettled.map((name) => `${name}: compilation had not settled at the warm-up's limit.`),
   ].join("\n\n");
   const versions = { Holdfast: holdfastVersion(), peer: peer.name };
-  return { versions, text, record: { rows, startMs } };
+  return { versions, text, record: { rows, startMs, unsettled } };
 }
 
-runBench("bench app", bench, ["near", "baseline"]);
+runBench("bench app", bench, ["baseline"]);

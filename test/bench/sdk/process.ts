@@ -6,12 +6,8 @@ import type { Load, LoadResult, SubjectKind } from "./subject.js";
 export type SubjectProcess = Subprocess<{ run: (load: Load) => LoadResult }>;
 
 /** Waits until the application's client is connected and the keys are written. */
-export function startSubject(
-  kind: SubjectKind,
-  address: string,
-  env: Readonly<Record<string, string>> = {},
-): Promise<SubjectProcess> {
-  return Subprocess.start("test/bench/sdk/subject.ts", { args: [kind, address], env });
+export function startSubject(kind: SubjectKind, address: string): Promise<SubjectProcess> {
+  return Subprocess.start("test/bench/sdk/subject.ts", { args: [kind, address] });
 }
 
 /** Resources that are disposed together, in reverse order. */

@@ -1,8 +1,8 @@
 // `npm run bench -- sdk`: one application process and one server process. Compares the SDK with
 // ioredis on Redis, and with a bare gRPC stream. 16 B keys, 64 B values, no eviction on either
 // side. The CPU time of an operation, servers and client together, is reported first, since a busy
-// machine distorts it least. `--only gets,sets,near`; `--tls` measures what TLS and credentials
-// cost instead, and `--processes N` what several nodes on one machine gain.
+// machine distorts it least. `--only gets,sets,near`; `--processes N` measures instead what
+// several nodes on one machine gain.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -22,7 +22,6 @@ import { ResourceStack, type SubjectProcess, startSubject } from "./process.js";
 import { benchProcesses } from "./processes.js";
 import { cpuRatiosOf, type Row, ratiosOf, reportText, targets } from "./report.js";
 import type { Load, SubjectKind } from "./subject.js";
-import { benchTls } from "./tls.js";
 
 /** `warmUpMs` is the length of each row's JIT warm-up run. */
 const full = { runs: 7, ms: 2000, warmUpMs: 2000 };
@@ -32,7 +31,6 @@ const redisOffset = 150;
 const echoOffset = 160;
 
 async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
-  if (options.tls) return await benchTls(options, options.quick ? quick : full, budget);
   if (options.processes > 1)
     return await benchProcesses(options, options.quick ? quick : full, budget);
   const wants = (part: string) => options.only === undefined || options.only.has(part);

@@ -113,6 +113,10 @@ export class TestPostgres implements AsyncDisposable {
     await this.launch();
   }
 
+  get pid(): number {
+    return this.#server?.pid ?? 0;
+  }
+
   /** The URL of the database. */
   get url(): string {
     return `postgres://holdfast@127.0.0.1:${this.port}/postgres`;
