@@ -1,6 +1,8 @@
 // Buffered sequential reader for RDB files: length encoding, strings with LZF compression, and the
 // CRC-64 checksum.
 
+import { crc64 } from "./crc64.js";
+
 export type RdbSource = {
   readonly size: number;
   /** The range must lie within `size`. The result is never overwritten. */
@@ -21,18 +23,6 @@ const bufferBytes = 256 * 1024;
 const stringBytesMax = 1024 ** 3;
 /** Three bytes of LZF expand to at most 264. */
 const expansionMax = 88;
-const crcRows = crcTable();
-
-/** Continues the CRC-64/Jones of earlier bytes, which is 0 if there are none. */
-export function crc64(bytes: Uint8Array, earlier: bigint): bigint {
-  let [low, high] = [Number(earlier & 0xffffffffn) | 0, Number(earlier >> 32n) | 0];
-  for (let at = 0; at < bytes.length; at++) {
-    const row = 2 * ((low ^ (bytes[at] ?? 0)) & 0xff);
-    low = ((low >>> 8) | (high << 24)) ^ (crcRows[row] ?? 0);
-    high = (high >>> 8) ^ (crcRows[row + 1] ?? 0);
-  }
-  return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
-}
 
 export class RdbInput {
   readonly size: number;
@@ -58,17 +48,8 @@ export class RdbInput {
 
   /** Returns the next bytes, which later reads do not overwrite. */
   bytes(count: number): Buffer {
-    if (this.#at + count > this.#buffer.length) {
-      const left = this.size - this.offset;
-      if (count > left)
-        throw new DamagedFile("unexpected end of file; check that it was copied completely");
-      if (count > stringBytesMax) throw new DamagedFile("a string exceeds 1 GiB");
-      this.#start = this.offset;
-      this.#at = 0;
-      this.#buffer = this.#source.read(this.#start, Math.min(left, Math.max(count, bufferBytes)));
-    }
-    this.#at += count;
-    return this.#buffer.subarray(this.#at - count, this.#at);
+    const at = this.#skip(count);
+    return this.#buffer.subarray(at, at + count);
   }
 
   byte(): number {
@@ -88,7 +69,8 @@ export class RdbInput {
 
   /** Unix time in milliseconds. */
   time(): number {
-    return Number(this.bytes(8).readBigInt64LE());
+    const at = this.#skip(8);
+    return this.#buffer.readInt32LE(at + 4) * 2 ** 32 + this.#buffer.readUInt32LE(at);
   }
 
   string(): Buffer {
@@ -118,6 +100,21 @@ export class RdbInput {
       this.#start = offset;
     }
     this.#at = offset - this.#start;
+  }
+
+  /** Buffers the next bytes, and returns their position in the buffer. */
+  #skip(count: number): number {
+    if (this.#at + count > this.#buffer.length) {
+      const left = this.size - this.offset;
+      if (count > left)
+        throw new DamagedFile("unexpected end of file; check that it was copied completely");
+      if (count > stringBytesMax) throw new DamagedFile("a string exceeds 1 GiB");
+      this.#start = this.offset;
+      this.#at = 0;
+      this.#buffer = this.#source.read(this.#start, Math.min(left, Math.max(count, bufferBytes)));
+    }
+    this.#at += count;
+    return this.#at - count;
   }
 
   #lengthAfter(first: number): number | bigint {
@@ -156,17 +153,4 @@ function decompressLzf(packed: Buffer, size: number): Buffer {
 
 function compressionError(): DamagedFile {
   return new DamagedFile("malformed compressed string");
-}
-
-/** The CRC-64 lookup table, with each entry split into its low and high 32 bits. */
-function crcTable(): Int32Array {
-  const polynomial = 0x95ac9329ac4bc9b5n;
-  const table = new Int32Array(512);
-  for (let byte = 0; byte < 256; byte++) {
-    let sum = BigInt(byte);
-    for (let bit = 0; bit < 8; bit++) sum = sum & 1n ? (sum >> 1n) ^ polynomial : sum >> 1n;
-    table[2 * byte] = Number(BigInt.asIntN(32, sum));
-    table[2 * byte + 1] = Number(BigInt.asIntN(32, sum >> 32n));
-  }
-  return table;
 }

@@ -9,6 +9,7 @@ export class RdbOutput {
   hasVersionedElement = false;
   readonly #sink: (bytes: Uint8Array) => void;
   readonly #buffer = Buffer.allocUnsafe(bufferBytes);
+  readonly #view = new DataView(this.#buffer.buffer, this.#buffer.byteOffset, bufferBytes);
   #at = 0;
 
   /** @param sink must not retain the bytes */
@@ -45,7 +46,7 @@ export class RdbOutput {
 
   /** Unix time in milliseconds. */
   time(ms: number): this {
-    this.#buffer.writeBigInt64LE(BigInt(Math.round(ms)), this.#reserve(8));
+    this.#view.setBigInt64(this.#reserve(8), BigInt(Math.round(ms)), true);
     return this;
   }
 

@@ -1,7 +1,7 @@
 // Writes an RDB file to a pipe. Unlike in a file, the header cannot be corrected at the end.
 
 import { utf8 } from "../../base/bytes.js";
-import { crc64 } from "../../redis/rdb/rdb-input.js";
+import { crc64 } from "../../redis/rdb/crc64.js";
 import { opcodes } from "../../redis/rdb/rdb-layout.js";
 import { RdbOutput } from "../../redis/rdb/rdb-output.js";
 import type { Vendor } from "../../redis/rdb/rdb-values.js";

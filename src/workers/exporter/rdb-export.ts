@@ -18,7 +18,12 @@ import {
 import { configTexts } from "../../model/namespace-schema.js";
 import { namespaceTagOf, unaliasEmptyKey } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
-import { type ResolvedNamespace, type ShardStore, scanEnd } from "../../model/shard-store.js";
+import {
+  type ResolvedNamespace,
+  type ShardStore,
+  scanEnd,
+  type TransferredItem,
+} from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import {
   auxFields,
@@ -30,8 +35,8 @@ import {
 import { RdbOutput } from "../../redis/rdb/rdb-output.js";
 import type { Vendor } from "../../redis/rdb/rdb-values.js";
 import { isUnfinishedCopy } from "../../redis/rdb/unfinished-copy.js";
-import { type ValueWriter, valueWriterOf } from "../../redis/rdb/value-writers.js";
-import { kindOf } from "../../redis/types/collections.js";
+import { valueWriterOf } from "../../redis/rdb/value-writers.js";
+import { kindOf, type ValueKind } from "../../redis/types/collections.js";
 import { Items } from "../../redis/types/items.js";
 import { ExportFile, formats } from "./export-file.js";
 import { ExportStream } from "./export-stream.js";
@@ -91,6 +96,11 @@ type Target = {
   readonly hasOnlyCopies: boolean;
 };
 type KeySource = Target & { readonly image: ShardImage; readonly namespace: ResolvedNamespace };
+type Collection = {
+  readonly item: TransferredItem;
+  readonly kind: Exclude<ValueKind, "string">;
+  readonly view: StepItems;
+};
 
 const keyQuery = { prefix: emptyBytes, pattern: emptyBytes, looks: 4096, headBytes: 0 };
 /** One view of the items reads 160 MiB at most, so larger collections take several. */
@@ -241,27 +251,44 @@ export class RdbExport implements Disposable {
   }
 
   #addKey(source: KeySource, key: Uint8Array): void {
+    const { image, namespace, report } = source;
+    const item = image.store.copyOf({ namespace: namespace.id, key });
+    const name = visibleKey(source, key);
+    if (item === undefined || isImporterState(report.name, name, item.value)) return;
+    if (item.expiresAt !== 0 && isUnfinishedCopy(name)) return;
+    if (item.expiresAt !== 0 && isCoordinationValue(item.value)) report.locks++;
+    else if (this.#addItem(source, item)) {
+      report.keys++;
+      this.keys++;
+    } else {
+      report.damaged++;
+      report.damagedKeys.push(displayKey(name));
+    }
+  }
+
+  /** Returns false if it is a damaged collection. */
+  #addItem(source: KeySource, item: TransferredItem): boolean {
+    const { output } = this.#file;
+    const { key, value, expiresAt, pages } = item;
+    const kind = kindOf(value);
+    if (kind === "string") {
+      const ttlMs = expiresAt === 0 ? undefined : Math.max(1, expiresAt - source.image.time);
+      writeHead(output, source, item, { type: 0, ttlMs }).string(value);
+      return true;
+    }
+    let isIntact = true;
     withItemView(source, key, (view) => {
-      const item = view.get(key);
-      const name = visibleKey(source, key);
-      if (item === undefined || isImporterState(source.report.name, name, item.value)) return;
-      if (item.expiresAt !== 0 && isUnfinishedCopy(name)) return;
-      if (item.expiresAt !== 0 && isCoordinationValue(item.value)) source.report.locks++;
-      else if (view.pages(key) !== undefined && !this.#isIntact(source, view)) {
-        source.report.damaged++;
-        source.report.damagedKeys.push(displayKey(name));
-      } else {
-        this.#write(this.#file.output, source, view);
-        source.report.keys++;
-        this.keys++;
-      }
+      const write = (to: RdbOutput) => this.#writeCollection(to, source, { item, kind, view });
+      isIntact = pages === undefined || this.#isIntact(source, write);
+      if (isIntact) write(output);
     });
+    return isIntact;
   }
 
   /** Reads a whole collection, since a partly written value cannot be taken back. */
-  #isIntact(source: KeySource, view: StepItems): boolean {
+  #isIntact(source: KeySource, write: (to: RdbOutput) => void): boolean {
     try {
-      this.#write(this.#nullOutput, source, view);
+      write(this.#nullOutput);
       return true;
     } catch (error) {
       const isDamage = error instanceof CacheError && error.code === "CORRUPT";
@@ -270,41 +297,44 @@ export class RdbExport implements Disposable {
     }
   }
 
-  #write(output: RdbOutput, source: KeySource, view: StepItems): void {
-    const { image, namespace } = source;
-    const { key } = view;
-    const { value = emptyBytes, bytes = 0 } = view.get(key) ?? {};
-    const items = (): Items => new Items(view, image.wall, this.#itemOptions);
-    const kind = kindOf(value);
-    const batchSize = bytes > oneViewBytesMax ? largeBatchElements : Number.POSITIVE_INFINITY;
-    const writer: ValueWriter =
-      kind === "string"
-        ? { type: 0, write: () => output.string(value) }
-        : valueWriterOf(kind, { key, items, batchSize }, this.options.dialect);
+  #writeCollection(output: RdbOutput, source: KeySource, { item, kind, view }: Collection): void {
+    const { key } = item;
+    const items = (): Items => new Items(view, source.image.wall, this.#itemOptions);
+    const isLarge = (view.get(key)?.bytes ?? 0) > oneViewBytesMax;
+    const batchSize = isLarge ? largeBatchElements : Number.POSITIVE_INFINITY;
+    const writer = valueWriterOf(kind, { key, items, batchSize }, this.options.dialect);
     this.#hasFieldExpiry ||= writer.isVendorSpecific === true;
-    const state = stateOf(source, key);
-    if (state !== undefined) writeField(output, auxFields.state, state);
-    const tags = image.store.tagsOf({ namespace: namespace.id, key });
-    if (tags.length > 0) writeField(output, auxFields.tags, tags);
-    const ttlMs = items().ttlOf(key) ?? Number.POSITIVE_INFINITY;
-    if (Number.isFinite(ttlMs)) output.byte(opcodes.expiresMs).time(image.wall + ttlMs);
-    writer.write(output.byte(writer.type).string(visibleKey(source, key)));
+    writer.write(writeHead(output, source, item, { type: writer.type, ttlMs: items().ttlOf(key) }));
   }
+}
+
+/** Writes all that precedes a key's value. */
+function writeHead(
+  output: RdbOutput,
+  source: KeySource,
+  item: TransferredItem,
+  { type, ttlMs = Number.POSITIVE_INFINITY }: { type: number; ttlMs: number | undefined },
+): RdbOutput {
+  const state = stateOf(source, item);
+  if (state !== undefined) writeField(output, auxFields.state, state);
+  if (item.tags.length > 0) writeField(output, auxFields.tags, item.tags);
+  if (Number.isFinite(ttlMs)) output.byte(opcodes.expiresMs).time(source.image.wall + ttlMs);
+  return output.byte(type).string(visibleKey(source, item.key));
 }
 
 /** The name by which clients know a stored key. */
 function visibleKey({ namespace, isOneSlot }: KeySource, key: Uint8Array): Uint8Array {
-  const tag = isOneSlot ? namespaceTagOf(namespace.id) : emptyBytes;
+  if (!isOneSlot) return unaliasEmptyKey(key);
+  const tag = namespaceTagOf(namespace.id);
   return unaliasEmptyKey(hasPrefix(key, tag) ? key.subarray(tag.length) : key);
 }
 
 function stateOf(
-  { image: { store }, namespace, hasOnlyCopies }: KeySource,
-  key: Uint8Array,
+  { image: { store }, hasOnlyCopies }: KeySource,
+  item: TransferredItem,
 ): ItemState | undefined {
-  const name = { namespace: namespace.id, key };
-  if (store.dirtyItem(name) !== undefined) return "unflushed";
-  return hasOnlyCopies || store.copyOf(name)?.isLoaded ? "loaded" : undefined;
+  if (store.dirtyItem(item) !== undefined) return "unflushed";
+  return hasOnlyCopies || item.isLoaded ? "loaded" : undefined;
 }
 
 /** Whether all keys have the hidden prefix of `one_slot`; undefined if there are none. */

@@ -9,6 +9,7 @@ import {
   ReplyParser,
   ServerError,
 } from "../../protocol/resp/reply-parser.js";
+import { ReplyWriter } from "../../protocol/resp/reply-writer.js";
 import type { Arg } from "../../redis/rdb/key-content.js";
 
 export type { Arg };
@@ -31,7 +32,6 @@ type Waiter = { resolve(reply: Uint8Array): void; reject(error: Unreachable): vo
 /** The reply timeout, after which a server counts as down. */
 const replyTimeoutMs = 15_000;
 const pushType = 0x3e;
-const lineEnd = Buffer.from("\r\n");
 
 export class Connection {
   /** Receives push messages. */
@@ -40,10 +40,11 @@ export class Connection {
   readonly #stream: Duplex;
   readonly #name: string;
   readonly #parser = new ReplyParser();
+  /** A command is encoded as a reply with an array of bulk strings would be. */
+  readonly #unsent = new ReplyWriter();
   readonly #watchdog: NodeJS.Timeout;
   #waiters: Waiter[] = [];
   #repliedCount = 0;
-  #unsent: Uint8Array[] = [];
   #lastContactAt = 0;
   #closeReason: string | undefined;
 
@@ -104,9 +105,8 @@ export class Connection {
   }
 
   #flush(): void {
-    const parts = this.#unsent;
-    this.#unsent = [];
-    if (!this.isClosed) this.#stream.write(Buffer.concat(parts));
+    const bytes = this.#unsent.take();
+    if (!this.isClosed) this.#stream.write(bytes);
   }
 
   #receive(chunk: Buffer): void {
@@ -128,15 +128,9 @@ export class Connection {
   }
 }
 
-function encodeInto(parts: Uint8Array[], command: Command): void {
-  let text = `*${command.length}\r\n`;
-  for (const arg of command) {
-    if (arg instanceof Uint8Array) {
-      parts.push(Buffer.from(`${text}$${arg.length}\r\n`), arg);
-      text = "\r\n";
-    } else text += `$${Buffer.byteLength(String(arg))}\r\n${arg}\r\n`;
-  }
-  parts.push(text === "\r\n" ? lineEnd : Buffer.from(text));
+function encodeInto(writer: ReplyWriter, command: Command): void {
+  writer.arrayHeader(command.length);
+  for (const arg of command) writer.reply(arg instanceof Uint8Array ? arg : String(arg));
 }
 
 /** The content of a reply. @throws {ServerError} when it is an error */

@@ -6,14 +6,26 @@ import { CacheError, invalid } from "../../model/cache-error.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { unconditionalStamp } from "../../model/sequence.js";
 import { isOutageAuto } from "../../model/trusted-outage.js";
-import type { KeyCommand, KeyContent } from "../../redis/rdb/key-content.js";
+import { errorTextOf } from "../../protocol/resp/reply-parser.js";
+import {
+  batchBytesMax,
+  type KeyCommand,
+  type KeyContent,
+  ttlUntil,
+} from "../../redis/rdb/key-content.js";
 import { type Cluster, clusterAsRedis } from "./cluster-side.js";
 import { ContentDigest } from "./comparison.js";
-import { messageOf } from "./connection.js";
+import { type Command, isNull, messageOf } from "./connection.js";
 import { ensureNamespaces, evictionsOf } from "./databases.js";
 import { ImportPasses, type PassDeps } from "./import-passes.js";
 import { isValidKey, readKey } from "./key-reader.js";
-import { type WriteChecks, type WriteOutcome, writeKey } from "./key-writer.js";
+import {
+  setCommand,
+  type WriteChecks,
+  type WriteMode,
+  type WriteOutcome,
+  writeKey,
+} from "./key-writer.js";
 import type { RdbFile } from "./rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
 import { hasDependentKeys, hasOrigin, type Omission } from "./restore-rules.js";
@@ -67,8 +79,11 @@ export type SourceKey = {
   readonly read: () => Promise<KeyContent | undefined> | KeyContent;
   /** The expiry, if it is known without reading the key. */
   readonly expiresAt?: number | undefined;
-  /** The value, if a load had stored it. */
-  readonly loadedValue?: Uint8Array | undefined;
+  /** The value and tags, if it is a string that has been read already. */
+  readonly text?: Uint8Array | undefined;
+  readonly tags?: readonly string[] | undefined;
+  /** Whether a load had stored it. */
+  readonly isLoaded?: boolean;
 };
 
 /** Lists the keys of these targets in batches. Each is handled before the next one is read. */
@@ -149,7 +164,8 @@ export class KeyLoader implements Disposable {
     await passes.repeat(async () => {
       let done = 0;
       for await (const keys of source(targets)) {
-        await Promise.all(keys.map((key) => this.#importKey(key, passes.checks)));
+        const others = await this.#importStrings(keys);
+        await Promise.all(others.map((key) => this.#importKey(key, passes.checks)));
         requireNoConflicts(targets, "A client wrote to it during the import, which is incomplete");
         done += keys.length;
         onProgress(done);
@@ -186,6 +202,37 @@ export class KeyLoader implements Disposable {
     onWarning(`namespace ${namespace} has an origin, and the imported values ${effect}`);
   }
 
+  /**
+   * Writes a batch's plain strings in one pipeline. Returns the other keys, and those that failed,
+   * whose retries and errors are handled singly.
+   */
+  async #importStrings(keys: readonly SourceKey[]): Promise<readonly SourceKey[]> {
+    const [strings, others]: [SourceKey[], SourceKey[]] = [[], []];
+    const commands: Command[] = [];
+    const now = Date.now();
+    for (const source of keys) {
+      const { target, key, text, expiresAt, tags = [] } = source;
+      const ms = expiresAt === undefined ? undefined : ttlUntil(expiresAt, now);
+      if (text !== undefined && target === keys[0]?.target && (ms ?? 1) > 0 && isPlain(source)) {
+        strings.push(source);
+        commands.push(setCommand(key, ["SET", text], { ms, mode: this.#mode, tags }));
+      } else others.push(source);
+    }
+    if (strings[0] === undefined) return keys;
+    const { target, key } = strings[0];
+    const replies = await target.server.run(key, commands).catch(() => []);
+    for (const [at, source] of strings.entries()) {
+      const reply = replies[at];
+      if (reply === undefined || errorTextOf(reply) !== undefined) others.push(source);
+      else target.report[isNull(reply) ? "kept" : "copied"]++;
+    }
+    return others;
+  }
+
+  get #mode(): WriteMode {
+    return this.#deps.existing === "replace" ? "replace" : "if-absent";
+  }
+
   async #importKey(source: SourceKey, checks: WriteChecks): Promise<void> {
     const { report } = source.target;
     try {
@@ -207,13 +254,10 @@ export class KeyLoader implements Disposable {
     // Write-behind rejects tags, which must not cost the value.
     const content = config.writePolicy === "write_behind" ? { ...read, tags: [] } : read;
     if (await this.#storeAsLoaded(source, content)) return "written";
-    const mode = this.#deps.existing === "replace" ? "replace" : "if-absent";
-    const hasDefaultTtl = config.ttlDefaultMs > 0 && content.expiresAt === undefined;
-    // Write policies reject transactions.
-    const isPersistent = target.isRestore && hasDefaultTtl && config.writePolicy === "cache";
+    const isPersistent = overridesDefaultTtl(target, content);
     return checksConflicts
       ? writeUnlessDifferent(target, key, { isPersistent, ...content }, checks)
-      : writeKey(writer, key, { isPersistent, ...content }, mode, checks);
+      : writeKey(writer, key, { isPersistent, ...content }, this.#mode, checks);
   }
 
   /**
@@ -221,13 +265,13 @@ export class KeyLoader implements Disposable {
    * Returns false if the key needs an ordinary write, which handles existing keys and errors.
    */
   async #storeAsLoaded(
-    { target, key, loadedValue }: SourceKey,
+    { target, key, text, isLoaded }: SourceKey,
     { tags, expiresAt }: KeyContent,
   ): Promise<boolean> {
-    if (loadedValue === undefined || hasOrigin(target.config)) return false;
+    if (text === undefined || !isLoaded || hasOrigin(target.config)) return false;
     const items = this.#deps.cache.namespace(target.report.namespace);
     try {
-      const { stored } = await items.set(key, loadedValue, {
+      const { stored } = await items.set(key, text, {
         tags,
         ttl: expiresAt === undefined ? "none" : `${Math.max(1, expiresAt - Date.now())}ms`,
         ttlJitterPct: 0,
@@ -241,6 +285,22 @@ export class KeyLoader implements Disposable {
       throw error;
     }
   }
+}
+
+/** Whether one SET imports a string, and a repetition of it has no effect outside the cache. */
+function isPlain(source: SourceKey): boolean {
+  const { target, text, isLoaded } = source;
+  if (isLoaded || target.checksConflicts || hasOrigin(target.config)) return false;
+  return (text?.length ?? 0) <= batchBytesMax && !overridesDefaultTtl(target, source);
+}
+
+function overridesDefaultTtl(
+  { config, isRestore }: Target,
+  { expiresAt }: Pick<SourceKey, "expiresAt">,
+): boolean {
+  // Write policies reject the transaction that this needs.
+  if (!isRestore || config.writePolicy !== "cache") return false;
+  return config.ttlDefaultMs > 0 && expiresAt === undefined;
 }
 
 function hasExpired({ expiresAt }: Pick<KeyContent, "expiresAt">): boolean {

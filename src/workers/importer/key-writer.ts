@@ -104,7 +104,7 @@ export async function writeKey(
   }
 }
 
-function setCommand(
+export function setCommand(
   key: Uint8Array,
   [, ...value]: KeyCommand,
   { ms, mode, tags }: { ms: number | undefined; mode: WriteMode; tags: readonly string[] },

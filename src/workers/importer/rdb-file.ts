@@ -21,6 +21,8 @@ export type RdbKey = KeyContent & {
   readonly key: Uint8Array;
   readonly state?: ItemState | undefined;
   readonly parts: Iterable<KeyCommand>;
+  /** The value, if it is a string. */
+  readonly text: Uint8Array | undefined;
 };
 
 /** What an auxiliary field says about the next key. */
@@ -29,6 +31,7 @@ type KeyProperties = Pick<RdbKey, "tags" | "state">;
 type FieldListener = (name: string, value: string, database: number) => void;
 
 const checksumSince = 5;
+const stringType = 0;
 const workaround = "load it into the server that wrote it, then import from that server";
 
 export type RdbOptions = {
@@ -155,11 +158,17 @@ function* readKeys(input: RdbInput, onField: FieldListener): Generator<RdbKey, n
       const reader = valueReaderOf(type, vendor);
       if (reader === undefined) throw unknownType(input, type, `${vendor} RDB version ${version}`);
       const key = input.string();
-      const parts = reader(input)[Symbol.iterator]();
-      // Omit `return`, so that a consumer that stops early does not close the reader.
-      const iterable = { [Symbol.iterator]: () => ({ next: () => parts.next() }) };
-      yield { database, key, expiresAt, parts: iterable, ...properties };
-      skipRest(parts);
+      const { tags, state } = properties;
+      if (type === stringType) {
+        const text = input.string();
+        yield { database, key, expiresAt, parts: [["SET", text]], text, tags, state };
+      } else {
+        const parts = reader(input)[Symbol.iterator]();
+        // Omit `return`, so that a consumer that stops early does not close the reader.
+        const iterable = { [Symbol.iterator]: () => ({ next: () => parts.next() }) };
+        yield { database, key, expiresAt, parts: iterable, text: undefined, tags, state };
+        skipRest(parts);
+      }
       expiresAt = undefined;
       properties = {};
     }

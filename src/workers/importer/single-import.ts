@@ -38,7 +38,9 @@ import { withRetries } from "./retries.js";
 import { sourceAddressOf } from "./source-address.js";
 import { SourceCatalog } from "./source-catalog.js";
 
+/** The keys in a batch. Strings share one pipeline, so several count as one. */
 const concurrency = 128;
+const stringsPerKey = 8;
 
 /** @throws {CacheError} when a side cannot be used, or keeps failing */
 export async function importServer(
@@ -172,21 +174,26 @@ function* inBatches(
   omission: (key: RdbKey, target: Target) => Omission | undefined,
 ): Iterable<readonly SourceKey[]> {
   const batch: SourceKey[] = [];
-  let bytes = 0;
+  let [bytes, weight] = [0, 0];
   for (const [entry, target] of keys) {
     if (omission(entry, target) !== undefined) continue;
-    const { key, expiresAt, tags, state } = entry;
-    const head = bufferParts(entry.parts);
-    const read = () => ({ expiresAt, tags, parts: head.parts() });
-    const loadedValue = state === "loaded" ? head.stringValue : undefined;
-    batch.push({ target, key, expiresAt, read, loadedValue });
-    bytes += head.bytes;
+    const { key, expiresAt, tags, state, text } = entry;
+    const head = text === undefined ? bufferParts(entry.parts) : undefined;
+    const read = () => ({ expiresAt, tags, parts: head?.parts() ?? storableParts(entry) });
+    batch.push({ target, key, expiresAt, tags, read, text, isLoaded: state === "loaded" });
+    bytes += head?.bytes ?? text?.length ?? 0;
+    weight += head === undefined && state !== "loaded" ? 1 / stringsPerKey : 1;
     // A large key is read while it is written, so the next one has to wait.
-    if (head.isComplete && batch.length < concurrency && bytes <= 16 * batchBytesMax) continue;
+    if (head?.isComplete !== false && weight < concurrency && bytes <= 16 * batchBytesMax) continue;
     yield batch.splice(0);
-    bytes = 0;
+    [bytes, weight] = [0, 0];
   }
   yield batch;
+}
+
+function* storableParts({ text, parts }: RdbKey): Iterable<KeyCommand> {
+  if ((text?.length ?? 0) > limits.valueBytesMax) throw new NotCopyable("the value exceeds 8 MiB");
+  yield* parts;
 }
 
 /** Buffers the first parts of a key. A fully buffered key can be rewritten after a failure. */
@@ -198,7 +205,7 @@ function bufferParts(unread: Iterable<KeyCommand>) {
     for (const part of unread) {
       first.push(part);
       bytes += sizeOf(part) + 16 * part.length;
-      isComplete = bytes < 8 * batchBytesMax || part[0] === "SET";
+      isComplete = bytes < 8 * batchBytesMax;
       if (!isComplete) break;
     }
   } catch (error) {
@@ -206,9 +213,6 @@ function bufferParts(unread: Iterable<KeyCommand>) {
   }
   function* parts(): Iterable<KeyCommand> {
     if (readError !== undefined) throw readError;
-    if (first[0]?.[0] === "SET" && sizeOf(first[0].slice(1)) > limits.valueBytesMax) {
-      throw new NotCopyable("the value exceeds 8 MiB");
-    }
     if (isUsed && !isComplete)
       throw new NotCopyable(
         "the cluster failed while this key was being written; run the import again",
@@ -217,7 +221,5 @@ function bufferParts(unread: Iterable<KeyCommand>) {
     yield* first;
     if (!isComplete) yield* unread;
   }
-  const [name, value] = first[0] ?? [];
-  const stringValue = name === "SET" && value instanceof Uint8Array ? value : undefined;
-  return { parts, bytes, isComplete, stringValue };
+  return { parts, bytes, isComplete };
 }
