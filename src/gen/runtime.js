@@ -104,9 +104,23 @@ function checked(value, minimum) {
   throw new RangeError(`not a 64-bit field: ${value}`);
 }
 
+/** Above this size, a message is worth saving a copy. */
+const LARGE_BYTES = 4096;
+/** Room for the fields that follow a large one, which would otherwise double the buffer. */
+const TAIL_BYTES = 1024;
+
 export class Writer extends HostWriter {
   static create() {
     return new Writer();
+  }
+
+  static alloc(size) {
+    return HostWriter.alloc(size > LARGE_BYTES ? size + TAIL_BYTES : size);
+  }
+
+  /** A large message stays in the writer's buffer, so the writer must not be used again. */
+  finish() {
+    return super.finish(this.len > LARGE_BYTES);
   }
 
   uint64(value) {
@@ -131,8 +145,18 @@ export class Writer extends HostWriter {
   }
 }
 
+/** protobufjs's own setter deletes absent fields too, and calls V8's runtime for each. */
+function oneOfSetter(fields) {
+  return function (chosen) {
+    for (const field of fields) if (field !== chosen && this[field] != null) delete this[field];
+  };
+}
+
 /** protobufjs's helpers without its Long, so that generated defaults and conversions use numbers. */
-export const util = Object.create(protobuf.util, { Long: { value: undefined } });
+export const util = Object.create(protobuf.util, {
+  Long: { value: undefined },
+  oneOfSetter: { value: oneOfSetter },
+});
 
 /** A registry of our own: another package's generated code in the same process cannot collide. */
 export const roots = {};

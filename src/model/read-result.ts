@@ -1,5 +1,6 @@
 // The result of a read from a shard's store. Hot path: `npm run bench -- engine`.
 
+import { pooledCopy } from "../base/byte-pool.js";
 import { emptyView, viewOf } from "../base/byte-ranges.js";
 import { emptyBytes } from "../base/bytes.js";
 import type { Sequence, ShardTime } from "./ids.js";
@@ -64,10 +65,10 @@ export class ReadResult {
     return this.#bytes.subarray(this.start + start, this.start + end);
   }
 
-  /** A copy of the value that stays valid. */
+  /** A copy of the value that stays valid. A small one shares its buffer with others. */
   copy(): Uint8Array {
     if (this.#large !== undefined) return this.#large.value(this.#item);
-    return this.#bytes.slice(this.start, this.start + this.length);
+    return pooledCopy(this.#bytes, this.start, this.start + this.length);
   }
 
   setValue(bytes: Uint8Array, view: DataView, start: number, length: number): void {

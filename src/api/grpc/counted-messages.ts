@@ -5,10 +5,14 @@
 import type { ServiceDefinition } from "@grpc/grpc-js";
 import { countTraffic } from "../../base/buffer-traffic.js";
 
+const largeBytes = 64 * 1024;
+
 export function withCountedMessages(definition: ServiceDefinition): ServiceDefinition {
   const methods = Object.entries(definition).map(([name, method]) => {
     const requestDeserialize = (bytes: Buffer): unknown => {
-      countTraffic(bytes.length);
+      // A collection now would find a large message and its chunks alive, and promote them.
+      if (bytes.length > largeBytes) setImmediate(countTraffic, bytes.length);
+      else countTraffic(bytes.length);
       return method.requestDeserialize(bytes);
     };
     const responseSerialize = (message: unknown): Buffer => {

@@ -5,6 +5,7 @@ import type { Http2Server, Http2Session, IncomingHttpHeaders } from "node:http2"
 import type { Socket } from "node:net";
 import type { Server } from "@grpc/grpc-js";
 import { onCertificateEnding } from "../../platform/certificate-watch.js";
+import { enlargeWindowOnDemand } from "../../platform/peer/peer-window.js";
 
 /** Just below 2³¹ milliseconds. */
 const secondsMax = 2_147_000;
@@ -66,6 +67,7 @@ export function guardHttp2Streams(server: Server): void {
       }
       capDeadline(headers);
       for (const handler of handlers) handler(stream, headers, ...rest);
+      enlargeWindowOnDemand(stream);
     });
   }
 }
