@@ -18317,6 +18317,9 @@ export namespace cache {
             /** What health checks judge. A worker that offers tasks must report them. ListWorkers omits them. */
             jobs: cache.v1.JobReport[];
 
+            /** Whether it accepts `OriginTask.others`. */
+            takesBatches: boolean;
+
             /**
              * Creates a new OriginWorker instance using the specified properties.
              * @param [properties] Properties to set
@@ -18417,6 +18420,9 @@ export namespace cache {
 
                 /** What health checks judge. A worker that offers tasks must report them. ListWorkers omits them. */
                 jobs?: (cache.v1.JobReport.$Properties[]|null)|undefined;
+
+                /** Whether it accepts `OriginTask.others`. */
+                takesBatches?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -18795,6 +18801,9 @@ export namespace cache {
             /** WorkerMessage result. */
             result?: (cache.v1.TaskResult|null)|undefined;
 
+            /** Results that were ready together with `result`. Only for a node that has sent `others` itself. */
+            others: cache.v1.TaskResult[];
+
             /** WorkerMessage message. */
             message?: ("worker"|"result")|undefined;
 
@@ -18836,6 +18845,9 @@ export namespace cache {
                 /** WorkerMessage result */
                 result?: (cache.v1.TaskResult.$Properties|null)|undefined;
 
+                /** Results that were ready together with `result`. Only for a node that has sent `others` itself. */
+                others?: (cache.v1.TaskResult.$Properties[]|null)|undefined;
+
                 /** WorkerMessage message */
                 message?: ("worker"|"result")|undefined;
 
@@ -18847,6 +18859,7 @@ export namespace cache {
             type $Shape = {
               worker?: cache.v1.OriginWorker.$Shape|null|undefined;
               result?: cache.v1.TaskResult.$Shape|null|undefined;
+              others?: cache.v1.TaskResult.$Shape[]|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
               ({ message?: undefined; worker?: null; result?: null }|{ message?: "worker"; worker: cache.v1.OriginWorker.$Shape; result?: null }|{ message?: "result"; worker?: null; result: cache.v1.TaskResult.$Shape })
@@ -18901,6 +18914,12 @@ export namespace cache {
 
             /** Takes the namespace's slots back from other clusters, and invalidates the namespace. */
             reclaim?: (boolean|null)|undefined;
+
+            /**
+             * Further loads that became due together with this one, so that one query can serve them all.
+             * Each has its own result.
+             */
+            others: cache.v1.OriginTask[];
 
             /** OriginTask task. */
             task?: ("load"|"write"|"inspect"|"flush"|"relay"|"reclaim")|undefined;
@@ -18967,6 +18986,12 @@ export namespace cache {
                 /** Takes the namespace's slots back from other clusters, and invalidates the namespace. */
                 reclaim?: (boolean|null)|undefined;
 
+                /**
+                 * Further loads that became due together with this one, so that one query can serve them all.
+                 * Each has its own result.
+                 */
+                others?: (cache.v1.OriginTask.$Properties[]|null)|undefined;
+
                 /** OriginTask task */
                 task?: ("load"|"write"|"inspect"|"flush"|"relay"|"reclaim")|undefined;
 
@@ -18985,6 +19010,7 @@ export namespace cache {
               flush?: cache.v1.FlushTask.$Shape|null|undefined;
               relay?: Uint8Array|null|undefined;
               reclaim?: boolean|null|undefined;
+              others?: cache.v1.OriginTask.$Shape[]|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
               ({ task?: undefined; load?: null; write?: null; inspect?: null; flush?: null; relay?: null; reclaim?: null }|{ task?: "load"; load: Uint8Array; write?: null; inspect?: null; flush?: null; relay?: null; reclaim?: null }|{ task?: "write"; load?: null; write: cache.v1.WriteTask.$Shape; inspect?: null; flush?: null; relay?: null; reclaim?: null }|{ task?: "inspect"; load?: null; write?: null; inspect: number; flush?: null; relay?: null; reclaim?: null }|{ task?: "flush"; load?: null; write?: null; inspect?: null; flush: cache.v1.FlushTask.$Shape; relay?: null; reclaim?: null }|{ task?: "relay"; load?: null; write?: null; inspect?: null; flush?: null; relay: Uint8Array; reclaim?: null }|{ task?: "reclaim"; load?: null; write?: null; inspect?: null; flush?: null; relay?: null; reclaim: boolean })

@@ -26730,6 +26730,7 @@ export const cache = $root.cache = (() => {
             OriginWorker.prototype.lastError = "";
             OriginWorker.prototype.lastErrorAgeMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             OriginWorker.prototype.jobs = $util.emptyArray;
+            OriginWorker.prototype.takesBatches = false;
 
             OriginWorker.create = function(properties) {
                 return new OriginWorker(properties);
@@ -26795,6 +26796,8 @@ export const cache = $root.cache = (() => {
                 if (message.jobs != null && message.jobs.length)
                     for (let i = 0; i < message.jobs.length; ++i)
                         $root.cache.v1.JobReport.encode(message.jobs[i], writer.uint32(178).fork(), _depth + 1).ldelim();
+                if (message.takesBatches != null && $Object.hasOwnProperty.call(message, "takesBatches") && message.takesBatches !== false)
+                    writer.uint32(184).bool(message.takesBatches);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -27073,6 +27076,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.jobs && message.jobs.length))
                                 message.jobs = [];
                             message.jobs.push($root.cache.v1.JobReport.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 23: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.takesBatches = value;
+                            else
+                                delete message.takesBatches;
                             continue;
                         }
                     }
@@ -27578,6 +27590,7 @@ export const cache = $root.cache = (() => {
         v1.WorkerMessage = (function() {
 
             const WorkerMessage = function (properties) {
+                this.others = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -27586,6 +27599,7 @@ export const cache = $root.cache = (() => {
 
             WorkerMessage.prototype.worker = null;
             WorkerMessage.prototype.result = null;
+            WorkerMessage.prototype.others = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -27609,6 +27623,9 @@ export const cache = $root.cache = (() => {
                     $root.cache.v1.OriginWorker.encode(message.worker, writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.result != null && $Object.hasOwnProperty.call(message, "result"))
                     $root.cache.v1.TaskResult.encode(message.result, writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.others != null && message.others.length)
+                    for (let i = 0; i < message.others.length; ++i)
+                        $root.cache.v1.TaskResult.encode(message.others[i], writer.uint32(26).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -27656,6 +27673,14 @@ export const cache = $root.cache = (() => {
                             message.message = "result";
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.others && message.others.length))
+                                message.others = [];
+                            message.others.push($root.cache.v1.TaskResult.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -27679,6 +27704,7 @@ export const cache = $root.cache = (() => {
         v1.OriginTask = (function() {
 
             const OriginTask = function (properties) {
+                this.others = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -27694,6 +27720,7 @@ export const cache = $root.cache = (() => {
             OriginTask.prototype.flush = null;
             OriginTask.prototype.relay = null;
             OriginTask.prototype.reclaim = null;
+            OriginTask.prototype.others = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -27731,6 +27758,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(66).bytes(message.relay);
                 if (message.reclaim != null && $Object.hasOwnProperty.call(message, "reclaim"))
                     writer.uint32(72).bool(message.reclaim);
+                if (message.others != null && message.others.length)
+                    for (let i = 0; i < message.others.length; ++i)
+                        $root.cache.v1.OriginTask.encode(message.others[i], writer.uint32(82).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -27831,6 +27861,14 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.reclaim = reader.bool();
                             message.task = "reclaim";
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.others && message.others.length))
+                                message.others = [];
+                            message.others.push($root.cache.v1.OriginTask.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }

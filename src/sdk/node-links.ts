@@ -2,6 +2,7 @@
 // worker reports its status and capabilities on it, and receives tasks.
 
 import { type Client, type ClientDuplexStream, type ServiceError, status } from "@grpc/grpc-js";
+import { TurnBatch, type TurnBatchOptions } from "../base/turn-batch.js";
 import type { cache } from "../gen/messages.js";
 import { originServiceDefinition } from "../gen/services.js";
 import type { CacheClient } from "./cache-client.js";
@@ -29,6 +30,13 @@ const reportingPace = { reportMs: 2000, reconnectMs: 2000 };
 const acceptTimeoutMs = 5000;
 const denials: readonly status[] = [status.UNAUTHENTICATED, status.PERMISSION_DENIED];
 
+const resultBatchOptions: TurnBatchOptions<cache.v1.TaskResult.$Properties> = {
+  defer: (work) => setImmediate(work),
+  itemsMax: 1000,
+  bytesMax: 256 * 1024,
+  bytesOf: ({ item }) => (item?.value?.length ?? 0) + (item?.tags?.join().length ?? 0),
+};
+
 export class NodeLinks {
   readonly #deps: NodeLinksParts;
   readonly #pace: typeof workingPace;
@@ -53,7 +61,7 @@ export class NodeLinks {
 
   /** Reports to all nodes. */
   report(): void {
-    const worker = this.#deps.describe();
+    const worker = this.#describe();
     for (const { stream } of this.#links.values()) stream.write({ worker });
   }
 
@@ -66,6 +74,10 @@ export class NodeLinks {
       client.close();
     }
     this.#links.clear();
+  }
+
+  #describe(): cache.v1.OriginWorker.$Properties {
+    return { takesBatches: true, ...this.#deps.describe() };
   }
 
   /** Opens a stream to every node that has none. */
@@ -100,18 +112,25 @@ export class NodeLinks {
       if (isDenied) this.#deny(details);
     });
     stream.on("end", onEnd);
+    const results = new TurnBatch(resultBatchOptions, ([result, ...others]) => {
+      if (!isEnded) stream.write({ result, others });
+    });
     stream.on("data", (task: cache.v1.OriginTask) => {
       clearTimeout(timer);
       link.isAccepted = true;
       this.#denial = undefined;
       // The first message only confirms that the node has accepted the worker.
       if (task.id === 0) return;
-      void this.#deps.perform?.(task).then((result) => {
-        if (isEnded) this.#deps.onUndelivered?.(task);
-        else stream.write({ result: { ...result, id: task.id } });
-      });
+      for (const one of [task, ...task.others]) {
+        void this.#deps.perform?.(one).then((outcome) => {
+          const result = { id: one.id, ...outcome };
+          if (isEnded) this.#deps.onUndelivered?.(one);
+          else if (task.others.length > 0) results.add(result);
+          else stream.write({ result });
+        });
+      }
     });
-    stream.write({ worker: this.#deps.describe() });
+    stream.write({ worker: this.#describe() });
   }
 
   #deny(details: string): void {

@@ -4,6 +4,7 @@
 import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
 import { oneLine } from "../../base/one-line.js";
 import type { Random } from "../../base/random.js";
+import { TurnBatch, type TurnBatchOptions } from "../../base/turn-batch.js";
 import type { NodeWarnings } from "../../driver/node-warnings.js";
 import type { cache } from "../../gen/messages.js";
 import type { ItemAction } from "../../model/access.js";
@@ -40,6 +41,12 @@ export type OriginBackend = {
 };
 
 const path = "/cache.v1.OriginService/Work";
+const loadBatchOptions: TurnBatchOptions<cache.v1.OriginTask.$Properties> = {
+  defer: (work) => setImmediate(work),
+  itemsMax: 1000,
+  bytesMax: 256 * 1024,
+  bytesOf: ({ load }) => load?.length ?? 0,
+};
 const noRoleText = "a worker needs the role reader or invalidator on a namespace";
 
 export class OriginStreams {
@@ -164,7 +171,14 @@ export class OriginStreams {
 
   #accept(call: Call, takesTasks: boolean): void {
     const { workers, jobs } = this.#backend;
-    const send = (task: AssignedTask) => void call.write(taskMessage(task));
+    let accepted: cache.v1.OriginWorker | undefined;
+    const loads = new TurnBatch(loadBatchOptions, ([first, ...others]) => {
+      if (this.#calls.has(call)) call.write({ others, ...first });
+    });
+    const send = (assigned: AssignedTask): void => {
+      if (assigned.task.kind === "load" && accepted?.takesBatches) loads.add(taskMessage(assigned));
+      else call.write(taskMessage(assigned));
+    };
     const link = takesTasks ? workers.join(send) : undefined;
     const permits: Permits = (action, namespace) => this.#permits(call, action, namespace);
     const onClose = (): void => {
@@ -176,7 +190,6 @@ export class OriginStreams {
       onClose();
       call.emit("error", errorStatus(this.#context.errors.report(error, path)));
     };
-    let accepted: cache.v1.OriginWorker | undefined;
     this.#calls.set(call, () => {
       try {
         this.#authorize(call, accepted);
@@ -189,7 +202,7 @@ export class OriginStreams {
       onClose();
       call.end();
     });
-    call.on("data", ({ worker, result }: cache.v1.WorkerMessage) => {
+    call.on("data", ({ worker, result, others }: cache.v1.WorkerMessage) => {
       if (!this.#calls.has(call)) return;
       try {
         if (worker) {
@@ -204,7 +217,7 @@ export class OriginStreams {
           const reported = reportedJobs(worker, permits, callerOf(call).name);
           jobs.report(call, reported, this.#context.clock.now());
         }
-        if (result) link?.complete(result.id, outcomeOf(result));
+        for (const one of result ? [result, ...others] : []) link?.complete(one.id, outcomeOf(one));
       } catch (error) {
         fail(error);
       }

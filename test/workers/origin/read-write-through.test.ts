@@ -2,7 +2,7 @@
 
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect as dial } from "node:net";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Template } from "../../../src/model/template.js";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
@@ -169,6 +169,18 @@ describe.skipIf(isPostgresMissing)("a table", () => {
     await parcels.set("1", Buffer.from(await read("1")));
     await parcels.set("7", Buffer.from(await read("1")));
     expect(await read("7")).toBe(`{"id":7,"owner":"Ada",${row}}`);
+  });
+
+  it("loads the missing keys of a batch with one query", async () => {
+    const keys = Array.from({ length: 30 }, (_, at) => `${71 + at}`);
+    await cache.namespace("users").invalidateKeys(keys);
+    const rows = vi.spyOn(Database.prototype, "rows");
+    const items = keys.map((key) => ({ get: { namespace: "users", key: Buffer.from(key) } }));
+    const { results } = await node.call("CacheService.Batch", { items });
+    const queries = rows.mock.calls.filter(([sql]) => sql.includes(" AS texts "));
+    rows.mockRestore();
+    expect(queries.map(([, values]) => values)).toEqual([keys]);
+    expect(results).toMatchObject(keys.map(() => ({ get: { status: "HIT" } })));
   });
 
   it("does not report a row as missing if the worker may not see it", async () => {

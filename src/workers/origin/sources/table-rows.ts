@@ -15,6 +15,7 @@ import type { Pg } from "../../postgres/packages.js";
 import { inUtcSql } from "../../postgres/session-settings.js";
 import type { MappedTable } from "../origin-options.js";
 import { inputOf, textInput } from "./column-input.js";
+import type { SourceItem } from "./source.js";
 import { deleteAmbiguityOf, lacksDeleteRule } from "./source-tables.js";
 import { isStoredAsGiven } from "./stored-values.js";
 import { type Column, columnsOf } from "./table-columns.js";
@@ -118,6 +119,17 @@ export class TableRows {
   /** The SELECT statement for one row, with the key's values as parameters. */
   get selectSql(): string {
     return `SELECT ${this.#itemSql()} ${this.#byKeySql()}`;
+  }
+
+  /** Like {@link selectSql}, for this many keys. */
+  selectManySql(count: number): string {
+    const { columns } = this.#options.key;
+    const names = columns.map((name) => `t.${this.#quote(name)}`);
+    const keys = Array.from({ length: count }, (_, key) =>
+      columns.map((_name, at) => `$${key * columns.length + at + 1}`).join(),
+    );
+    const where = `(${names.join()}) IN ((${keys.join("),(")}))`;
+    return `SELECT ${this.#itemSql()} FROM ${this.#table} AS t WHERE ${where}`;
   }
 
   /** A statement that only parses the same parameters. */
@@ -577,6 +589,20 @@ export class TableRows {
     this.#columns = columns;
     this.#columnsReadAt = requestedAt;
   }
+}
+
+/** The item that a row has for this key. */
+export function itemOf(
+  table: TableRows,
+  row: LoadedRow | undefined,
+  key: string,
+): SourceItem | undefined {
+  if (row === undefined || row.value === null) return undefined;
+  // Changes to the row invalidate only the key that the mapping produces ⚑.
+  // ⚑ row-has-one-key
+  if (table.keyOf(row) !== key) return undefined;
+  // With the mapping's tags, a change of one row would invalidate all items that share them.
+  return { value: utf8(row.value), tags: [], ttlMs: undefined };
 }
 
 /**

@@ -2,11 +2,12 @@
 // and write-behind batches in one transaction.
 
 import type { PoolClient } from "pg";
-import { bytesEqual, utf8 } from "../../../base/bytes.js";
+import { bytesEqual } from "../../../base/bytes.js";
 import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../../model/flush.js";
 import type { Database } from "../../postgres/database.js";
 import { sqlStateOf } from "../../postgres/server-errors.js";
 import { hiddenRowsMessage, mayHideRows } from "../row-security.js";
+import { CombinedLoads } from "./combined-loads.js";
 import type { Fence } from "./fence.js";
 import { parseKeyValues, pendingRowsOf } from "./pending-rows.js";
 import { skippedRowMessage } from "./row-attempts.js";
@@ -19,7 +20,13 @@ import {
   type SourceItem,
   type Written,
 } from "./source.js";
-import { type LoadedRow, MissingTableError, type RowsOptions, TableRows } from "./table-rows.js";
+import {
+  itemOf,
+  type LoadedRow,
+  MissingTableError,
+  type RowsOptions,
+  TableRows,
+} from "./table-rows.js";
 
 /** How long the row visibility check is cached. */
 const visibilityTtlMs = 10_000;
@@ -33,6 +40,7 @@ export class TableSource implements Source {
   readonly #database: Database;
   readonly #fence: Fence;
   readonly #tables: readonly [TableRows, ...TableRows[]];
+  readonly #loads = new Map<TableRows, CombinedLoads>();
   /** The cached results of the row visibility check. */
   readonly #visibility = new Map<TableRows, { result: Promise<boolean>; until: number }>();
 
@@ -42,6 +50,15 @@ export class TableSource implements Source {
     this.#fence = fence;
     const rowsOf = (options: RowsOptions): TableRows => new TableRows(database, options);
     this.#tables = [rowsOf(first), ...others.map(rowsOf)];
+    for (const table of this.#tables) {
+      const loads = new CombinedLoads({
+        database,
+        table,
+        loadAlone: (key, signal) => this.#loadAlone(table, key, signal),
+        mayHideRows: () => this.#mayHideRows(table),
+      });
+      this.#loads.set(table, loads);
+    }
   }
 
   get mapping(): TableMapping {
@@ -72,8 +89,15 @@ export class TableSource implements Source {
     return (second && this.#tables.find((table) => table.key.matches(key))) ?? first;
   }
 
-  async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
-    const table = this.#tableOf(key);
+  load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
+    return (this.#loads.get(this.#tableOf(key)) as CombinedLoads).load(key, signal);
+  }
+
+  async #loadAlone(
+    table: TableRows,
+    key: string,
+    signal: AbortSignal,
+  ): Promise<SourceItem | undefined> {
     let isCertain = true;
     for (const values of table.key.readings(key)) {
       try {
@@ -106,17 +130,20 @@ export class TableSource implements Source {
 
   /** @throws {Error} when a row that was not found may exist anyway */
   async #requireRowVisibility(table: TableRows): Promise<void> {
+    if (await this.#mayHideRows(table)) throw new Error(hiddenRowsMessage);
+  }
+
+  #mayHideRows(table: TableRows): Promise<boolean> {
     const now = performance.now();
     let check = this.#visibility.get(table);
     if (check === undefined || check.until < now) {
       check = { result: mayHideRows(this.#database, table.mapped), until: now + visibilityTtlMs };
       this.#visibility.set(table, check);
     }
-    const hides = await check.result.catch((error: unknown) => {
+    return check.result.catch((error: unknown) => {
       this.#visibility.delete(table);
       throw error;
     });
-    if (hides) throw new Error(hiddenRowsMessage);
   }
 
   async write(
@@ -225,13 +252,4 @@ function requireUnambiguous(table: TableRows): TableRows {
 
 function isDataException(error: unknown): boolean {
   return sqlStateOf(error)?.startsWith("22") === true;
-}
-
-function itemOf(table: TableRows, row: LoadedRow | undefined, key: string): SourceItem | undefined {
-  if (row === undefined || row.value === null) return undefined;
-  // Changes to the row invalidate only the key that the mapping produces ⚑.
-  // ⚑ row-has-one-key
-  if (table.keyOf(row) !== key) return undefined;
-  // With the mapping's tags, a change of one row would invalidate all items that share them.
-  return { value: utf8(row.value), tags: [], ttlMs: undefined };
 }
