@@ -6,8 +6,8 @@ import { checkedArray, copyKey, type Key, slotOfKey } from "../item-fields.js";
 import { actionFor } from "./claim-action.js";
 import { abortable } from "./deadlines.js";
 import { loadInKeyOrder } from "./key-order.js";
-import { loadQueryOf } from "./load-calls.js";
-import type { Claim } from "./load-operations.js";
+import { type LoadQuery, loadQueryOf } from "./load-calls.js";
+import { type Claim, nearClaim } from "./load-operations.js";
 import {
   checkFunction,
   type Loader,
@@ -48,13 +48,13 @@ export class BatchLoads<Value> {
     // An invalid key fails the whole call before any key is claimed.
     for (const key of keys) slotOfKey(key);
     options.signal?.throwIfAborted();
-    const names = keys.map(mapKeyOf);
-    const keysByName = new Map(keys.map((key, at) => [names[at], key]));
+    const { given, positions } = distinctKeys(keys);
     // The caller may reuse its buffers. Its loader gets them if they still hold the keys.
-    const given = new Map([...keysByName.values()].map((key) => [copyKey(key) as Name, key]));
-    const distinct = [...given.keys()];
+    const distinct = given.map((key) => copyKey(key) as Name);
+    let byCopy: ReadonlyMap<Name, Name | undefined> | undefined;
     const withOriginals: ManyLoader<Name, Value> = (subset, context) => {
-      const originals = subset.map((key) => originalIfUnchanged(given.get(key), key));
+      byCopy ??= new Map(distinct.map((copy, at) => [copy, given[at]]));
+      const originals = subset.map((key) => originalIfUnchanged(byCopy?.get(key), key));
       return loadInKeyOrder(originals, loader, context);
     };
     const outer = distinct.length > 0 ? currentLoader() : undefined;
@@ -64,15 +64,15 @@ export class BatchLoads<Value> {
     const loading =
       outer?.track({ names: this.#loads.runs.loadIdsOf(distinct), needsFresh }, load) ?? load();
     const results = await abortable(loading, options.signal);
-    const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]?.value]));
-    for (const [at, { status }] of results.entries())
-      options.onStatus?.(status, distinct[at] as Name);
-    const returned = new Set<string>();
-    return names.map((name) => {
-      const value = values.get(name);
+    if (options.onStatus !== undefined)
+      for (const [at, { status }] of results.entries())
+        options.onStatus(status, distinct[at] as Name);
+    let returned = 0;
+    return positions.map((at) => {
+      const value = results[at]?.value;
       // A key may be in the list twice.
-      if (returned.has(name)) return toStoredForm(this.#loads.host.codec, value)?.copy();
-      returned.add(name);
+      if (at < returned) return toStoredForm(this.#loads.host.codec, value)?.copy();
+      returned++;
       return value;
     });
   }
@@ -155,26 +155,33 @@ export class BatchLoads<Value> {
     signal: AbortSignal | undefined,
   ): Promise<readonly Claim<Value>[]> {
     // No claim waits yet: two callers could each wait for a key that the other must load.
-    const responses = await Promise.allSettled(
-      keys.map((key) => this.#cachedOrClaimed(key, settings)),
-    );
-    const claims = responses.map((one) =>
-      one.status === "fulfilled" ? one.value : unavailableClaim,
-    );
-    const failure = responses.find((one) => one.status === "rejected");
-    if (failure === undefined && !signal?.aborted) return claims;
-    for (const [at, key] of keys.entries())
-      this.#loads.calls.release(key, claims[at] ?? unavailableClaim);
-    throw failure === undefined ? signal?.reason : failure.reason;
+    const outer = currentLoader();
+    const pending = keys.map((key) => this.#cachedOrClaimed(loadQueryOf(key, settings, outer)));
+    try {
+      const claims = await Promise.all(pending);
+      signal?.throwIfAborted();
+      return claims.map((claim) => claim ?? unavailableClaim);
+    } catch (error) {
+      const responses = await Promise.allSettled(pending);
+      for (const [at, one] of responses.entries()) {
+        const claim = one.status === "fulfilled" ? one.value : undefined;
+        this.#loads.calls.release(keys[at] as Key, claim ?? unavailableClaim);
+      }
+      throw responses.find((one) => one.status === "rejected")?.reason ?? error;
+    }
   }
 
-  async #cachedOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
-    const query = loadQueryOf(key, settings, currentLoader());
-    return (
-      (await this.#loads.usableLocalValue(query)) ??
-      (await this.#loads.claims.request(query)) ??
-      unavailableClaim
-    );
+  /** Not an async function, whose promises would cost more than the request of a hit. */
+  #cachedOrClaimed(query: LoadQuery<Value>): Promise<Claim<Value> | undefined> | Claim<Value> {
+    const { host, claims } = this.#loads;
+    if (query.settings.freshMs > 0)
+      return claims.confirmedLocalValue(query).then((local) => local ?? claims.request(query));
+    try {
+      const cached = host.cached(query.key);
+      return cached ? nearClaim(cached) : claims.request(query);
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /** Refreshes values that a replica has served stale, unless other callers do. */
@@ -189,6 +196,20 @@ export class BatchLoads<Value> {
     });
     return this.#loads.runs.loadMany((await Promise.all(pending)).flat(), loader, settings);
   }
+}
+
+/** The keys in the order of their first appearance, and each one's position among those. */
+function distinctKeys<Name extends Key>(keys: readonly Name[]) {
+  const byName = new Map<string, number>();
+  const given: Name[] = [];
+  const positions = keys.map((key) => {
+    const name = mapKeyOf(key);
+    const at = byName.get(name) ?? given.length;
+    if (at === given.length) byName.set(name, at);
+    given[at] = key;
+    return at;
+  });
+  return { given, positions };
 }
 
 /** Returns the caller's key object, or the copy if the caller has since modified its bytes. */

@@ -112,7 +112,7 @@ export class Loads<Value> {
     if (outer === undefined) return this.#coalesce(query, loader, signal);
     const wait = { names: [this.calls.idOf(key)], needsFresh: settings.freshMs > 0 };
     return outer.track(wait, async () => {
-      const local = await this.usableLocalValue(query);
+      const local = await this.#usableLocalValue(query);
       if (local === undefined) return this.#coalesce(query, loader, signal);
       this.#deliver(query, provenanceOf(local));
       return local.value;
@@ -120,7 +120,7 @@ export class Loads<Value> {
   }
 
   /** A local value that makes a request unnecessary. */
-  async usableLocalValue(query: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+  async #usableLocalValue(query: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     if (query.settings.freshMs > 0) return this.claims.confirmedLocalValue(query);
     const cached = this.host.cached(query.key);
     return cached && nearClaim(cached);
