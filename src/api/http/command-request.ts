@@ -125,7 +125,7 @@ function nameOf(arg: Arg): string {
 }
 
 /** Encodes commands as RESP requests, in chunks that each take at most a few milliseconds. */
-export function* encodeChunks(commands: readonly (readonly Arg[])[]): Generator<Uint8Array> {
+export function* encodeChunks(commands: readonly (readonly Arg[])[]): Generator<Buffer> {
   let text = "";
   for (const args of commands) {
     text += `*${args.length}\r\n`;

@@ -198,10 +198,11 @@ export class CommandResponse extends EventEmitter implements Transport {
 
   #finish(status: number, body: string | Buffer, headers: Record<string, string> = noHeaders) {
     const { response } = this.#options;
+    const sent = typeof body === "string" && body.length > chunkLength ? Buffer.from(body) : body;
     if (!response.headersSent) {
-      this.#writeHead(status, { "content-length": `${Buffer.byteLength(body)}`, ...headers });
+      this.#writeHead(status, { "content-length": `${Buffer.byteLength(sent)}`, ...headers });
     }
-    response.end(typeof body === "string" && body.length > chunkLength ? Buffer.from(body) : body);
+    response.end(sent);
     this.#close();
   }
 

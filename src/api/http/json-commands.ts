@@ -114,7 +114,9 @@ class Parser {
   #string(): string {
     const body = this.#body;
     const start = this.#at;
-    let end = start + 1;
+    // The native search is many times faster, but only the loop can tell which quotes are escaped.
+    const first = body.indexOf(quote, start + 1);
+    let end = first > 0 && body[first - 1] !== backslash ? first : start + 1;
     while (end < body.length && body[end] !== quote) end += body[end] === backslash ? 2 : 1;
     this.#at = end + 1;
     try {

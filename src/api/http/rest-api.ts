@@ -269,9 +269,9 @@ export class RestApi {
 /** Encodes the commands as RESP, yielding to the event loop during large requests. */
 async function encodeRequest({ form, commands }: ParsedCommands): Promise<Buffer> {
   const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
-  const parts: Uint8Array[] = [];
+  const parts: Buffer[] = [];
   for (const part of encodeChunks(all)) if (parts.push(part) % 4 === 0) await nextTurn();
-  return Buffer.concat(parts);
+  return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
 }
 
 /** @throws {RequestError} when the requested format is unknown or conflicts with other options */
