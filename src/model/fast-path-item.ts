@@ -4,7 +4,7 @@
 
 import { bytesIn, emptyView } from "../base/byte-ranges.js";
 import type { Dedupe, MutationOutcome, SetRecord } from "./data-record.js";
-import type { RequestIdentity, SetRequest, TtlChoice } from "./data-request.js";
+import type { DataRequest, RequestIdentity, SetRequest, TtlChoice } from "./data-request.js";
 import type { ClientId, NamespaceId, Sequence, ShardTime } from "./ids.js";
 import type { WriteConcern } from "./namespace-config.js";
 import { storedFingerprint } from "./write-fingerprint.js";
@@ -16,6 +16,16 @@ const noCondition = { kind: "none" } as const;
 
 /** The client of a set that cannot be retried. */
 export const noClient = "" as ClientId;
+
+/** A write of one key that the fast path can leave to the engine's general evaluation. */
+export type KeyWrite = Extract<DataRequest, { kind: "set" | "touch" | "increment" | "delete" }>;
+
+/** A set with a load stamp is excluded, since its primary may first have to advance the stamp. */
+export function isKeyWrite(request: DataRequest): request is KeyWrite {
+  const { kind } = request;
+  if (kind === "set") return request.loadStamp === undefined;
+  return kind === "delete" || kind === "increment" || kind === "touch";
+}
 
 /** Listeners reuse the object, so it is valid only during the call that it is passed to. */
 export class FastPathItem implements SetRecord, Dedupe {
@@ -78,6 +88,13 @@ export class FastPathItem implements SetRecord, Dedupe {
     this.#value = undefined;
   }
 
+  /** Like {@link setKeyRange}, for a decoded key. Those of one message usually share a buffer. */
+  setKey({ buffer, byteOffset, length }: Uint8Array): void {
+    const { view } = this;
+    const isWhole = view.buffer === buffer && view.byteLength === buffer.byteLength;
+    this.setKeyRange(isWhole ? view : new DataView(buffer), byteOffset, byteOffset + length);
+  }
+
   /** @param at the offset of the client id in `view` */
   setIdentity({ clientId, requestSeq, ackedUpTo }: RequestIdentity, at: number, end: number): void {
     this.clientId = clientId;
@@ -88,7 +105,7 @@ export class FastPathItem implements SetRecord, Dedupe {
   }
 
   /** Converts this set to a general request. Key and value are views. */
-  toRequest(namespace: string): SetRequest {
+  toRequest(namespace: string, condition: SetRequest["condition"] = noCondition): SetRequest {
     const { key, value, ttl, ttlJitterPct, writeConcern, clientId, requestSeq, ackedUpTo } = this;
     return {
       kind: "set",
@@ -99,7 +116,7 @@ export class FastPathItem implements SetRecord, Dedupe {
       ttlJitterPct,
       tags: this.tags,
       graceMs: undefined,
-      condition: noCondition,
+      condition,
       writeConcern,
       loadStamp: undefined,
       identity: clientId === noClient ? undefined : { clientId, requestSeq, ackedUpTo },

@@ -26,6 +26,7 @@ import type { PeerTransport } from "../ports/peer-transport.js";
 import type { AdminService } from "./admin/admin-service.js";
 import { acceptsStale, isFinal, replicaReadOf } from "./bounded-loads.js";
 import type { DataNode } from "./data-node.js";
+import { FastPath } from "./fast-path.js";
 import { type ForwardResponse, forwardRequest, forwardResponse } from "./forward.js";
 import { ForwardBatches, mayBatch } from "./forward-batches.js";
 import { ForwardPacer } from "./forward-pacer.js";
@@ -37,6 +38,7 @@ import { Parking } from "./parking.js";
 import { cancelForwardedWait, PeerRequests } from "./peer-requests.js";
 import { type HeldLease, releaseLease } from "./release-lease.js";
 import { ReplicaReads } from "./replica-reads.js";
+import { type Call, RequestBatch } from "./request-batch.js";
 import {
   type ExecuteOptions,
   extendDeadlines,
@@ -53,6 +55,7 @@ import {
 import { asIndeterminate, mayRetry, RefusalCache } from "./request-errors.js";
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts } from "./resends.js";
+import { ListenerMeter } from "./traffic/request-meter.js";
 
 /** The maximum parked requests to resume per turn. Thousands would block the event loop. */
 const resumeBatchMax = 512;
@@ -76,6 +79,7 @@ export class CacheService {
   #lastMap: ShardMap | undefined;
   #stopped = false;
   readonly #refusals: RefusalCache;
+  #fastPath: FastPath | undefined;
 
   /** @param control reads the current control state */
   constructor(
@@ -106,7 +110,8 @@ export class CacheService {
     this.#batches = new ForwardBatches(node, {
       onComplete: (forward, outcome) => this.#completeForward(forward, outcome),
       resend: (forward, reason) => this.#resend(forward, reason),
-      serve: (request, options, respond) => peers.serveBatched(request, options, respond),
+      newBatch: () => this.newBatch(),
+      responseOf: (request, executed) => peers.responseOf(request, executed),
     });
     node.onProgress(() => this.#resumeWaiting());
     const isWaiting = () =>
@@ -130,6 +135,23 @@ export class CacheService {
     }
     this.#dispatch(requestContextOf(effective, options, response, now), now);
   }
+
+  /** A way to run many requests, at a lower cost than {@link execute} for each. */
+  newBatch(): RequestBatch {
+    const { self } = this.#node;
+    // Such requests are counted where they enter the cluster.
+    this.#fastPath ??= new FastPath(this.#node, new ListenerMeter("", () => false), this.pacer);
+    const paths = { fastPath: this.#fastPath, cache: this, recover: this.recover };
+    return new RequestBatch({ self, isForClients: false, ...paths });
+  }
+
+  /** Retries or fails a write that the fast path has logged but could not acknowledge. */
+  readonly recover = ({ request, options, respond }: Call, error: CacheError): void => {
+    const context = requestContextOf(request, options, respond, this.#node.clock.now());
+    const shard = shardOf(this.#node.map(), request);
+    if (shard === undefined) this.#finish(context, { ok: false, error });
+    else this.#onLocalResult(context, shard.id, { ok: false, error });
+  };
 
   /** Sends a sender's matching writes that wait in the pacer, ahead of any later peer call. */
   sendWaitingWrites(sender: Sender, matches: (request: DataRequest) => boolean): void {

@@ -6,6 +6,7 @@
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
+import type { ShardResult } from "../driver/shard/shard-call.js";
 import {
   type DataReply,
   type DataRequest,
@@ -18,6 +19,7 @@ import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { DataNode } from "./data-node.js";
 import { type ForwardResponse, forwardResponseShape, forwardVersion } from "./forward.js";
+import type { RequestBatch } from "./request-batch.js";
 import type { RequestContext } from "./request-context.js";
 
 const method = "data-batch-10";
@@ -38,12 +40,9 @@ export type ForwardBatchesOptions<Handle> = {
   readonly onComplete: (handle: Handle, outcome: CallOutcome<ForwardResponse>) => void;
   /** Requests a resend. `conclude` is still called later. */
   readonly resend: (handle: Handle, reason: ResendReason) => void;
-  /** Runs another node's request, and calls `respond` once. */
-  readonly serve: (
-    request: DataRequest,
-    options: { readonly epoch: number; readonly deadline: Instant },
-    respond: (response: ForwardResponse) => void,
-  ) => void;
+  /** Runs another node's requests. */
+  readonly newBatch: () => Pick<RequestBatch, "execute" | "end">;
+  readonly responseOf: (request: DataRequest, executed: ShardResult) => ForwardResponse;
 };
 
 type Batch<Handle> = {
@@ -166,13 +165,15 @@ export class ForwardBatches<Handle> {
       if (part !== undefined) reply(part.finishPooled());
       part = undefined;
     };
+    const batch = this.#options.newBatch();
     for (const received of requests) {
       const { at, epoch, request } = received;
       if (bytes >= turnBytes && isRead(request)) {
         postponed.push(received);
         continue;
       }
-      this.#options.serve(request, { epoch, deadline }, (response) => {
+      batch.execute(request, { deadline, mayForward: false, epoch }, (executed) => {
+        const response = this.#options.responseOf(request, executed);
         // Combined with other responses, this one might exceed the message size limit.
         if (response.ok && bytesIn(response.reply) >= messageBytes) flush();
         if (part === undefined && isDeferred) this.#node.timers.soon(flush);
@@ -181,6 +182,7 @@ export class ForwardBatches<Handle> {
         if (part.length >= messageBytes) flush();
       });
     }
+    batch.end();
     isDeferred = true;
     flush();
     if (postponed.length === 0) return;

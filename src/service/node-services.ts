@@ -22,7 +22,7 @@ import { RunForwarder } from "./batch/run-forwarder.js";
 import { CacheService } from "./cache-service.js";
 import type { ClientCache } from "./client-cache.js";
 import { ClientConnection } from "./client-connection.js";
-import { dataNodeOf } from "./data-node.js";
+import { type DataNode, dataNodeOf } from "./data-node.js";
 import { FastPath } from "./fast-path.js";
 import { HealthWatch } from "./health/health-watch.js";
 import { ImportGate } from "./import/import-gate.js";
@@ -39,6 +39,7 @@ import { OrderedRequests } from "./ordered-requests.js";
 import { Flushes } from "./origin/flushes.js";
 import { OriginCache } from "./origin/origin-cache.js";
 import { OriginWorkers, type WorkerView } from "./origin/origin-workers.js";
+import { RequestBatch } from "./request-batch.js";
 import { SingleSlotNamespaces } from "./single-slot-namespaces.js";
 import { MeteredCache, meteredInvalidations } from "./traffic/metered-cache.js";
 import { RequestMeter } from "./traffic/request-meter.js";
@@ -118,14 +119,29 @@ export function createNodeServices<Worker extends WorkerView>(
     meter,
     data: { cache, imports: gate, invalidations, keys: importedKeys(keys, imported) },
     connect: (): ClientConnection => new ClientConnection(shards, slots, admin.delays),
-    /** `data.cache` and its fast path, with requests counted under the name of a listener. */
-    cacheFor: (listener: string): ClientCache =>
-      new MeteredCache(cache, meter.forListener(listener), clock),
-    fastPathFor: (listener: string): FastPath =>
-      new FastPath(dataNode, meter.forListener(listener), shards.pacer),
+    ...listenerPaths(cache, shards, dataNode, meter),
     invalidationsFor: (listener: string) =>
       meteredInvalidations(invalidations, meter.forListener(listener), clock),
   };
+}
+
+/** The whole stack and its fast path, with requests counted under the name of a listener. */
+function listenerPaths(
+  cache: ClientCache,
+  shards: CacheService,
+  node: DataNode,
+  meter: RequestMeter,
+) {
+  const cacheFor = (listener: string): ClientCache =>
+    new MeteredCache(cache, meter.forListener(listener), node.clock);
+  const fastPathFor = (listener: string): FastPath =>
+    new FastPath(node, meter.forListener(listener), shards.pacer);
+  const batchesFor = (listener: string): (() => RequestBatch) => {
+    const paths = { cache: cacheFor(listener), fastPath: fastPathFor(listener) };
+    const deps = { self: node.self, recover: shards.recover, isForClients: true, ...paths };
+    return () => new RequestBatch(deps);
+  };
+  return { cacheFor, fastPathFor, batchesFor };
 }
 
 function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache: ClientCache) {

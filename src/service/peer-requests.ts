@@ -3,7 +3,7 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import { counter, message, struct, text } from "../base/schema.js";
-import { after, type Instant } from "../base/time.js";
+import { after } from "../base/time.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
@@ -67,22 +67,12 @@ export class PeerRequests {
         wait?.end();
         // The forwarder has given up.
         if (node.clock.now() >= deadline) this.#router.abandon(forward.request, executed);
-        call.reply(forwardResponse.encodePooled(this.#responseOf(forward.request, executed)));
+        call.reply(forwardResponse.encodePooled(this.responseOf(forward.request, executed)));
       });
     });
   }
 
-  serveBatched(
-    request: DataRequest,
-    { epoch, deadline }: { epoch: number; deadline: Instant },
-    respond: (response: ForwardResponse) => void,
-  ): void {
-    this.#router.execute(request, { deadline, mayForward: false, epoch }, (executed) => {
-      respond(this.#responseOf(request, executed));
-    });
-  }
-
-  #responseOf(request: DataRequest, executed: ShardResult): ForwardResponse {
+  responseOf(request: DataRequest, executed: ShardResult): ForwardResponse {
     return executed.ok
       ? executed
       : { shard: shardRecordOf(this.#node.map(), request), ...executed };

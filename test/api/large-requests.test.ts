@@ -191,10 +191,11 @@ it("lets no later call overtake the items of a batch", async () => {
   const isSpent = vi.spyOn(TurnBudget.prototype, "isSpent", "get");
   onTestFinished(() => isSpent.mockRestore());
   let checks = 0;
-  isSpent.mockImplementation(() => ++checks % 10 === 0);
+  isSpent.mockImplementation(() => ++checks % 2 === 0);
   const batch = own.call("CacheService.Batch", { items });
   await vi.waitUntil(() => checks > 0, { interval: 1, timeout: 30_000 });
   expect(await own.call("CacheService.Increment", increment)).toMatchObject({ value: 2002 });
   await batch;
-  expect(checks).toBeGreaterThan(items.length);
+  // The fast path runs 32 items at a time.
+  expect(checks).toBeGreaterThan(items.length / 32);
 });

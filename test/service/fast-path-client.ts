@@ -42,7 +42,7 @@ export function fastPathClient() {
       fastPath.write(routeFor(namespace, value), 0, mayWait) !== undefined,
     remove: (namespace = "loose") => {
       const request = { kind: "delete", namespace, key: utf8("k") } as const;
-      return fastPath.delete(routeFor(namespace), 0, request) && fastPath.existed;
+      return fastPath.apply(routeFor(namespace), 0, request) && fastPath.applied.existed;
     },
     configure: (config: Partial<NamespaceConfig>) => {
       const namespaces = [...state.namespaces].map(

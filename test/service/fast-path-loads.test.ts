@@ -78,7 +78,7 @@ function twin(config: Partial<NamespaceConfig>, origins = new Origins(new Random
     },
     delete(request: DeleteRequest, now: number): unknown {
       const item = itemOf(request.key, utf8(""));
-      const existed = driver.fastPath.delete(item, request, instant(now));
+      const existed = driver.fastPath.apply(item, request, instant(now))?.existed;
       return existed === undefined ? undefined : `${existed} ${item.sequence}`;
     },
     takeRecords: () => records.splice(0),

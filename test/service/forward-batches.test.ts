@@ -35,13 +35,17 @@ function pair(padding = "") {
         const isError = outcome.kind === "answered" && !outcome.answer.ok;
         outcomes.push(`${key}: ${isError ? outcome.answer.error.message : outcome.kind}`);
       },
-      serve: (request, { epoch }, respond) => {
-        const key = request.kind === "get" ? fromUtf8(request.key) : "";
-        const error = new CacheError("NOT_FOUND", `${key} at ${epoch}${padding}`);
-        const finish = () => respond({ ok: false, error, shard: undefined });
-        if (key.startsWith("wait")) waiting.set(key, finish);
-        else finish();
-      },
+      newBatch: () => ({
+        execute: (request, { epoch }, respond) => {
+          const key = request.kind === "get" ? fromUtf8(request.key) : "";
+          const error = new CacheError("NOT_FOUND", `${key} at ${epoch}${padding}`);
+          const finish = () => respond({ ok: false, error });
+          if (key.startsWith("wait")) waiting.set(key, finish);
+          else finish();
+        },
+        end: () => undefined,
+      }),
+      responseOf: (_, executed) => (executed.ok ? executed : { shard: undefined, ...executed }),
     });
     return { calls, batches };
   };

@@ -2,32 +2,28 @@
 // decides everything about the data.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
-import type { Instant } from "../../base/time.js";
 import type { ShardResult } from "../../driver/shard/shard-call.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
-import { type DataReply, type DataRequest, isRead } from "../../model/data-request.js";
+import type { DataReply, DataRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
-import type { TraceContext } from "../../model/trace-context.js";
 import { withFingerprint } from "../../model/write-fingerprint.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import { leaseOf } from "../../service/cache-service.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
-import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import { releaseLease } from "../../service/release-lease.js";
-import { checkDataAccess, recheckDataAccess } from "../admission/data-access.js";
+import type { RequestBatch } from "../../service/request-batch.js";
+import { recheckDataAccess } from "../admission/data-access.js";
+import { BatchCall } from "./batch-call.js";
 import { coordinationResult, limitRequest, lockRequest } from "./coordination-translation.js";
-import { asCacheError, errorMessage } from "./error-status.js";
 import { runInvalidation } from "./invalidate-call.js";
 import { invalidateResponse } from "./invalidate-translation.js";
-import { errorForRequest } from "./limited-loads.js";
 import { fillRequest, fillResponse } from "./load-translation.js";
 import { ReadYourWritesTable } from "./read-your-writes.js";
 import {
-  batchResult,
   deleteResponse,
   getResponse,
   incrementResponse,
@@ -36,7 +32,6 @@ import {
 } from "./reply-translation.js";
 import { checkRange, namespaceName } from "./request-fields.js";
 import {
-  batchItem,
   deleteRequest,
   getRequest,
   incrementRequest,
@@ -45,7 +40,7 @@ import {
 } from "./request-translation.js";
 import { HeldLeases } from "./session/held-leases.js";
 import { advanceToken } from "./session-tokens.js";
-import { type CallContext, type Reply, unary } from "./unary.js";
+import { type CallContext, unary } from "./unary.js";
 
 const { ReadMode } = cache.v1;
 
@@ -54,6 +49,7 @@ type Message<Name extends keyof V1> = V1[Name] extends { prototype: infer T } ? 
 
 export type CacheBackend = {
   readonly cache: ClientCache;
+  readonly newBatch: () => RequestBatch;
   readonly invalidations: Pick<InvalidationService, "invalidate" | "subscriptions" | "receipts">;
   readonly keys: Pick<KeyScan, "scan">;
   /** This node's region, for `served_by`. */
@@ -65,17 +61,8 @@ export type CacheBackend = {
   readonly waitsForFailover?: boolean;
 };
 
-/**
- * The maximum number of bytes in a batch's reply: the limit of a gRPC message, minus room for its
- * envelope.
- */
-const batchReplyBytesMax = limits.messageBytesMax - 1024 * 1024;
-/** A larger batch may take several turns. */
-const batchItemsAtOnce = 128;
 /** About how many keys a scan returns by default. */
 const defaultScanCount = 100;
-/** The approximate bytes of a result besides its value. */
-const resultOverheadBytes = 128;
 
 export function cacheHandlers(
   context: CallContext,
@@ -119,10 +106,11 @@ export function cacheHandlers(
     batch: unary<Message<"BatchRequest">, cache.v1.BatchResponse.$Properties>(
       context,
       (request, deadline, reply, caller, trace) => {
-        const refusal = (one: DataRequest) => checkDataAccess(context.guard, caller, one);
+        const { region, map, waitsForFailover } = backend;
         const readYourWrites = connections.forPeer(reply.peer, context.clock.now());
-        const batch = { ...backend, refusal, trace, leases, readYourWrites, context };
-        runBatch(batch, request, deadline, reply);
+        const batch = backend.newBatch();
+        const call = { caller, deadline, trace, reply, readYourWrites, waitsForFailover };
+        new BatchCall(request, { context, batch, leases, region, map, ...call }).run();
       },
     ),
     invalidate: invalidateHandler(context, backend, connections),
@@ -236,76 +224,4 @@ function asKind<Kind extends DataReply["kind"]>(
 ): Extract<DataReply, { kind: Kind }> {
   if (reply.kind === kind) return reply as Extract<DataReply, { kind: Kind }>;
   throw new CacheError("INTERNAL", `unexpected ${reply.kind} response to a ${kind} request`);
-}
-
-function runBatch(
-  backend: CacheBackend & {
-    readonly refusal: (one: DataRequest) => CacheError | undefined;
-    readonly trace: TraceContext | undefined;
-    readonly leases: HeldLeases;
-    readonly context: CallContext;
-    readonly readYourWrites: ReadYourWrites | undefined;
-  },
-  request: cache.v1.BatchRequest,
-  deadline: Instant,
-  reply: Reply<cache.v1.BatchResponse.$Properties>,
-): void {
-  const { items } = request;
-  const { context } = backend;
-  checkRange("the number of items", items.length, 1, limits.batchItemsMax);
-  const results: cache.v1.BatchResult.$Properties[] = new Array(items.length);
-  const done: { readonly request: DataRequest; readonly executed: ShardResult }[] = [];
-  let remaining = items.length;
-  let bytes = 0;
-  const put = (at: number, result: cache.v1.BatchResult.$Properties): void => {
-    results[at] = result;
-    if (--remaining > 0) return;
-    if (reply.isAwaited()) reply.ok({ results, mapVersion: backend.map().mapVersion });
-    else for (const { request: one, executed } of done) backend.leases.onUndelivered(one, executed);
-  };
-  const refuse = (at: number, error: unknown): void => {
-    put(at, { error: errorMessage(errorForRequest(context, items[at], asCacheError(error))) });
-  };
-  const { trace, readYourWrites, waitsForFailover } = backend;
-  const sender = reply.client;
-  const options = { deadline, mayForward: true, trace, readYourWrites, waitsForFailover, sender };
-  const start = (at: number, item: (typeof items)[number]): void => {
-    try {
-      const { request: one, epoch } = batchItem(item);
-      const refusal = backend.refusal(one);
-      if (refusal !== undefined) throw refusal;
-      // A cancelled wait for a load gets no response, so the batch would not release its leases.
-      const isAwaited = isRead(one) ? undefined : reply.isAwaited;
-      backend.cache.execute(withFingerprint(one), { epoch, isAwaited, ...options }, (executed) => {
-        const revoked = one.kind === "load" ? backend.refusal(one) : undefined;
-        if (revoked !== undefined) {
-          backend.leases.onUndelivered(one, executed);
-          return refuse(at, revoked);
-        }
-        if (one.kind === "load") done.push({ request: one, executed });
-        if (!executed.ok) return refuse(at, executed.error);
-        const value = executed.reply.kind === "get" ? executed.reply.value.length : 0;
-        bytes += value + resultOverheadBytes;
-        if (value > 0 && bytes > batchReplyBytesMax) return refuse(at, replyTooLarge());
-        return put(at, batchResult(executed.reply, backend.region));
-      });
-    } catch (error) {
-      if (!(error instanceof CacheError)) throw error;
-      refuse(at, error);
-    }
-  };
-  function* startAll(): Generator<void> {
-    try {
-      for (const [at, item] of items.entries()) yield start(at, item);
-    } catch (error) {
-      reply.fail(error);
-    }
-  }
-  if (items.length > batchItemsAtOnce && context.queue) context.queue.runSteps(startAll());
-  else for (const [at, item] of items.entries()) start(at, item);
-}
-
-function replyTooLarge(): CacheError {
-  const text = `the batch response exceeds ${batchReplyBytesMax} bytes; request fewer keys`;
-  return new CacheError("OVERLOADED", text);
 }

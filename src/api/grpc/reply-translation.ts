@@ -85,8 +85,9 @@ export function batchResult(
 ): cache.v1.BatchResult.$Shape {
   switch (reply.kind) {
     case "get": {
-      const hint = acceptsHints && reply.hot ? { hot: reply.hot.keep, hotMs: reply.hot.ms } : {};
-      return { result: "get", get: { ...hint, ...getResponse(reply, region) } };
+      const get = getResponse(reply, region);
+      if (acceptsHints && reply.hot) [get.hot, get.hotMs] = [reply.hot.keep, reply.hot.ms];
+      return { result: "get", get };
     }
     case "set":
       return { result: "set", set: setResponse(reply) };

@@ -61,7 +61,7 @@ export type GrpcServerOptions = {
   readonly cache: Pick<CacheBackend, "keys" | "region" | "map">;
   readonly services: Pick<
     NodeServices,
-    "cacheFor" | "connect" | "fastPathFor" | "incomingLinks" | "invalidationsFor"
+    "batchesFor" | "cacheFor" | "connect" | "fastPathFor" | "incomingLinks" | "invalidationsFor"
   >;
   readonly topology: TopologyBackend;
   readonly admin: NodeBackend;
@@ -95,6 +95,20 @@ function apiService(
   const served = withLenientDecoding(definition);
   const counted = withClients(clients, served, handlers);
   return { definition: served, handlers: guardHandlers(guard, served, counted) };
+}
+
+function unaryBackend(
+  { cache, services, admin }: GrpcServerOptions,
+  invalidations: CacheBackend["invalidations"],
+  listener: string,
+): CacheBackend {
+  return {
+    ...cache,
+    cache: services.cacheFor(listener),
+    newBatch: services.batchesFor(listener),
+    invalidations,
+    negativeMsOf: (name) => admin.state().namespaces.get(name)?.config.ttlNegativeMs,
+  };
 }
 
 function sharePort(server: Server, frames: FrameListener): SharedPort {
@@ -177,17 +191,11 @@ export class GrpcServer {
     this.#server = new Server(serverOptions);
     this.#relay = new NodeRelay(options.relay);
     const server = guardServer(this.#server, options, this.#relay, this.#calls);
-    const unaryBackend = {
-      ...options.cache,
-      cache: services.cacheFor("grpc"),
-      invalidations,
-      negativeMsOf: (name: string) =>
-        options.admin.state().namespaces.get(name)?.config.ttlNegativeMs,
-    };
+    const backendFor = (listener: string) => unaryBackend(options, invalidations, listener);
     const servePeer = (stream: FrameStream, caller: Caller): void =>
       transport.accept(stream, certifiedNodeOf(caller));
     server.addService(withLenientDecoding({ ...cacheServiceDefinition, session: sessionMethod }), {
-      ...cacheHandlers(context, { ...unaryBackend, waitsForFailover: true }),
+      ...cacheHandlers(context, { ...backendFor("grpc"), waitsForFailover: true }),
       session: (call: StreamCall) => this.#acceptSession(call),
     });
     server.addService(
@@ -196,7 +204,7 @@ export class GrpcServer {
     );
     const admin = adminHandlers(context, options.admin);
     server.addService(withLenientDecoding(adminServiceDefinition), admin);
-    const items = cacheHandlers(context, { ...unaryBackend, cache: services.cacheFor("http") });
+    const items = cacheHandlers(context, backendFor("http"));
     const { listNamespaces } = adminServiceDefinition;
     this.httpServices = [
       apiService(options, cacheServiceDefinition, items),

@@ -192,6 +192,7 @@ export class ShardWrites {
    * The only place where a client's write enters the log.
    * @param minInSync the number of replicas that must acknowledge; 0 for an asynchronous write
    * @param source absent in a batch, whose requests cannot wait
+   * @param cause decides what linked clusters receive; without it, the records do
    */
   commit(
     change: FastPathItem | readonly DataRecord[],
@@ -199,6 +200,7 @@ export class ShardWrites {
     minInSync: number,
     now: Instant,
     source?: Source,
+    cause: WriteCause | undefined = source,
   ): CommitOutcome {
     const { driver, node } = this.#deps;
     const { longSteps, holds, throttles } = node;
@@ -226,7 +228,7 @@ export class ShardWrites {
         return blocked;
     }
     if (evictions !== undefined && evictions.length > 0) this.#deps.evict(evictions, now);
-    if (!(change instanceof FastPathItem)) return this.#deps.append(change, now, source);
+    if (!(change instanceof FastPathItem)) return this.#deps.append(change, now, cause);
     try {
       driver.replica.appendPlain(change, now);
       if (driver.fastPath.mayHaveWaiters || !driver.isListed) this.#deps.onAppended([change], now);
@@ -243,15 +245,29 @@ export class ShardWrites {
     );
   }
 
+  /** @param isAwaited whether the request changes something, and its reply waits for replicas */
+  requirementOf(
+    request: MutationRequest,
+    evaluation: Accepted,
+    isAwaited: boolean,
+  ): AckRequirement {
+    const { requirements } = this.#deps;
+    const isStrict = isAwaited && evaluation.acceptsFewReplicas !== true;
+    const minInSync = isStrict ? requirements.replicasFor(request) : 0;
+    return { needsRegions: isStrict && requirements.needsRegions(request, evaluation), minInSync };
+  }
+
+  replyTo(request: MutationRequest, evaluation: Accepted, last: Sequence, now: Instant): DataReply {
+    return replyTo(request, evaluation, this.#deps.replyContext(now, last));
+  }
+
   #accept(request: MutationRequest, evaluation: Accepted, call: ShardCall): boolean {
-    const { driver, requirements, responses, replyContext } = this.#deps;
+    const { driver, responses } = this.#deps;
     const { replica } = driver;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     const mutation = !isRead(request) && !isEmptyStep(evaluation);
-    const isStrict = insync && mutation && evaluation.acceptsFewReplicas !== true;
-    const minInSync = isStrict ? requirements.replicasFor(request) : 0;
-    const needsRegions = isStrict && requirements.needsRegions(request, evaluation);
-    const requirement = { needsRegions, minInSync };
+    const requirement = this.requirementOf(request, evaluation, insync && mutation);
+    const { needsRegions, minInSync } = requirement;
     const sequence =
       evaluation.kind === "apply"
         ? this.#apply(request, evaluation, call, requirement)
@@ -266,7 +282,7 @@ export class ShardWrites {
     if (mutation) call.onApplied?.();
     // ⚑ ack-needs-replicas
     const requiredSequence = insync ? sequence : readDependency(evaluation);
-    const reply = (): DataReply => replyTo(request, evaluation, replyContext(call.now, sequence));
+    const reply = (): DataReply => this.replyTo(request, evaluation, sequence, call.now);
     // No other node could replay this reply, so it waits for the lease to be renewed.
     // ⚑ large-reply-awaits-lease
     const awaitsLease = hasLargeResult(evaluation) && !driver.mayServe();

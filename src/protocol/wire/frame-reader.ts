@@ -65,6 +65,21 @@ export class FrameReader {
     return value + this.#readHighBits() * two28;
   }
 
+  /** A varint that may be negative. @throws {FrameError} beyond the safe integers */
+  signed(): number {
+    const { buffer, at } = this;
+    let last = at;
+    while (last < at + 9 && buffer[last]! >= 0x80) last++;
+    // A negative number is its two's complement, which always takes ten bytes.
+    if (last < at + 9) return this.varint();
+    let complement = 0;
+    for (let i = last - 1; i >= at; i--) complement = complement * 0x80 + (~buffer[i]! & 0x7f);
+    if (buffer[last] !== 1 || complement >= Number.MAX_SAFE_INTEGER)
+      throw new FrameError("an integer exceeds 2^53");
+    this.at = last + 1;
+    return -complement - 1;
+  }
+
   /** Reads a field's length; returns its end. @throws {FrameError} when that is beyond `limit` */
   end(limit: number): number {
     const length = this.varint();

@@ -45,6 +45,17 @@ export function putUint(to: DataView, at: number, key: number, value: number): n
   return putVarint(to, at + 1, value);
 }
 
+/** Like {@link putUint}, for a safe integer that may be negative. It takes up to 11 bytes. */
+export function putInt(to: DataView, at: number, key: number, value: number): number {
+  if (value >= 0) return putUint(to, at, key, value);
+  to.setUint8(at, key);
+  let complement = -value - 1;
+  for (let i = 1; i < 10; i++, complement = Math.floor(complement / 0x80))
+    to.setUint8(at + i, ~(complement % 0x80) | 0x80);
+  to.setUint8(at + 10, 1);
+  return at + 11;
+}
+
 /**
  * Writes the low bits of a number as a varint of `width` bytes, even if fewer would do.
  * @param more 0x80 if higher bits follow

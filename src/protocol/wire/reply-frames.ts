@@ -4,7 +4,7 @@
 
 import { viewOf } from "../../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";
-import { type FrameWriter, putUint, varintLength } from "./frame-writer.js";
+import { type FrameWriter, putInt, putUint, varintLength } from "./frame-writer.js";
 
 /** The field numbers of SessionResult that identify a result; 0 means none. */
 export const resultField = {
@@ -144,6 +144,42 @@ export function writeFilled(
   at = putUint(view, at, 0x18, reply.achieved);
   at = putFence(view, at, 0x32, reply.fence);
   to.extendTo(putHeader(view, to.length, 0x0a, putHeader(view, inner, 0x3a, at)));
+}
+
+type Updated = {
+  /** At least 1; undefined means no expiry. */
+  readonly ttlMs: number | undefined;
+  readonly achieved: number;
+  readonly fence: Fence;
+};
+
+export function writeTouched(
+  to: FrameWriter,
+  tag: number,
+  reply: Updated & { readonly status: "TOUCHED" | "MISS" },
+): void {
+  const view = to.reserve(fencedBytesMax);
+  const inner = putUint(view, to.length + 2, 0x08, tag);
+  let at = putUint(view, inner + 2, 0x08, reply.status === "TOUCHED" ? 1 : 2);
+  at = putUint(view, at, 0x10, Math.ceil(reply.ttlMs ?? 0));
+  at = putUint(view, at, 0x18, reply.achieved);
+  at = putFence(view, at, 0x32, reply.fence);
+  to.extendTo(putHeader(view, to.length, 0x0a, putHeader(view, inner, 0x2a, at)));
+}
+
+export function writeIncremented(
+  to: FrameWriter,
+  tag: number,
+  reply: Updated & { readonly value: number; readonly version: number },
+): void {
+  const view = to.reserve(fencedBytesMax);
+  const inner = putUint(view, to.length + 2, 0x08, tag);
+  let at = putInt(view, inner + 2, 0x08, reply.value);
+  at = putUint(view, at, 0x10, reply.version);
+  at = putUint(view, at, 0x18, Math.ceil(reply.ttlMs ?? 0));
+  at = putUint(view, at, 0x20, reply.achieved);
+  at = putFence(view, at, 0x3a, reply.fence);
+  to.extendTo(putHeader(view, to.length, 0x0a, putHeader(view, inner, 0x32, at)));
 }
 
 type Lease = {

@@ -294,6 +294,12 @@ export class ItemFrame {
   /** The lease token of a fill. */
   tokenAt = 0;
   tokenEnd = 0;
+  /** The field number of a set's Condition, and its value; 0 means none. */
+  condition = 0;
+  conditionValue = 0;
+  /** The terms of an increment. */
+  delta = 1;
+  initial = 0;
 
   /**
    * Reads the GetRequest that ends at `end`. Returns false when it has a rare field.
@@ -340,6 +346,7 @@ export class ItemFrame {
       else if (key === 0x68) this.requestSeq = from.varint();
       else if (key === 0x70) this.ackedUpTo = from.varint();
       else if (key === 0x78) this.epoch = from.varint();
+      else if (key === 0x4a) isCommon = this.#readCondition(from, end);
       else isCommon = key === 0x3a && this.#readTag(from, end);
     }
     if (isCommon) from.expectEnd(end);
@@ -387,7 +394,45 @@ export class ItemFrame {
     return true;
   }
 
+  /** Reads a TouchRequest or an IncrementRequest. @throws {FrameError} when it is malformed */
+  readUpdate(from: FrameReader, end: number, isIncrement: boolean): boolean {
+    this.#reset();
+    this.delta = 1;
+    this.initial = 0;
+    // An increment has the fields of a touch, after two of its own.
+    const shift = isIncrement ? 2 * 8 : 0;
+    let isCommon = true;
+    while (isCommon && from.at < end) {
+      const key = from.varint();
+      const own = key - shift;
+      if (key === 0x0a) this.#readNamespace(from, end);
+      else if (key === 0x12) this.#readKey(from, end);
+      else if (own === 0x18 || own === 0x20) isCommon = this.#readTtl(from, own === 0x18);
+      else if (own === 0x28) this.writeConcern = from.varint();
+      else if (own === 0x32) this.#readClientId(from, end);
+      else if (own === 0x38) this.requestSeq = from.varint();
+      else if (own === 0x40) this.ackedUpTo = from.varint();
+      else if (own === 0x48) this.epoch = from.varint();
+      else if (key === 0x18) this.delta = from.signed();
+      else if (key === 0x20) this.initial = from.signed();
+      else isCommon = false;
+    }
+    if (isCommon) from.expectEnd(end);
+    return isCommon;
+  }
+
+  /** False unless the message has exactly one of its fields, and a flag is set. */
+  #readCondition(from: FrameReader, limit: number): boolean {
+    const end = from.end(limit);
+    const key = from.at < end ? from.varint() : 0;
+    if ((key & 7) !== 0 || key < 0x08 || key > 0x20) return false;
+    this.condition = key >>> 3;
+    this.conditionValue = from.varint();
+    return from.at === end && (key > 0x10 || this.conditionValue === 1);
+  }
+
   #reset(): void {
+    this.condition = 0;
     this.namespaceAt = 0;
     this.namespaceEnd = 0;
     this.keyAt = 0;

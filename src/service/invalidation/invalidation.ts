@@ -260,10 +260,11 @@ export class InvalidationService {
     const parts: ReceiptPart[] = [];
     const kept: Uint8Array[] = [];
     let existed = 0;
+    const batch = this.#cache.newBatch();
     const deleteKey = (clientKey: Uint8Array): void => {
       const key = this.#slots.storedKey(namespace, clientKey);
       const request = { kind: "delete", namespace, key, soft, copyOnly, ...scope } as const;
-      this.#cache.execute(request, options, (executed) => {
+      batch.execute(request, options, (executed) => {
         const isKept = copyOnly && !executed.ok && executed.error.code === "INVALID_ARGUMENT";
         if (isKept && keys.length > 1) kept.push(clientKey);
         else parts.push(partOf(this.#node.map(), slotsOfKey(key), executed));
@@ -278,6 +279,7 @@ export class InvalidationService {
         bytes += key.length;
         deleteKey(key);
       }
+      batch.end();
       if (at < keys.length) this.#node.timers.after(0, () => deleteFrom(at));
     };
     deleteFrom(0);

@@ -18,7 +18,7 @@ import { createStepProgram } from "../../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
 import { RunForwarder } from "../../../src/service/batch/run-forwarder.js";
-import { PeerRequests } from "../../../src/service/peer-requests.js";
+import { RequestBatch } from "../../../src/service/request-batch.js";
 import { SingleShard } from "../../core/cache/single-shard.js";
 import { eventually } from "../../eventually.js";
 import { PlainClient } from "../../redis/plain-client.js";
@@ -107,12 +107,10 @@ describe("on a forwarding node", () => {
 
   /** Makes the primary reject the next forwarded requests. */
   function rejectForwards(...codes: ErrorCode[]) {
-    const served = vi.spyOn(PeerRequests.prototype, "serveBatched");
+    const served = vi.spyOn(RequestBatch.prototype, "execute");
     for (const code of codes) {
       const error = new CacheError(code, "rejected");
-      served.mockImplementationOnce((_request, _options, respond) =>
-        respond({ ok: false, error, shard: undefined }),
-      );
+      served.mockImplementationOnce((_request, _options, respond) => respond({ ok: false, error }));
     }
     return served;
   }

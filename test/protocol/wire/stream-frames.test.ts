@@ -16,9 +16,11 @@ import {
   writeDeleted,
   writeFilled,
   writeHit,
+  writeIncremented,
   writeLeased,
   writeMiss,
   writeStored,
+  writeTouched,
 } from "../../../src/protocol/wire/reply-frames.js";
 import {
   type Encoded,
@@ -210,7 +212,8 @@ describe("operations", () => {
       { get: { key, maxStalenessMs: 0 } },
       { set: { key, tags: ["\ufffd"] } },
       { set: { key, ttlMs: 0 } },
-      { set: { key, condition: { ifAbsent: true } } },
+      { set: { key, condition: { ifAbsent: false } } },
+      { set: { key, condition: {} } },
     ];
     const reader = readerOf(SessionRequest.encode({ operations: rare }).finish());
     const frame = new OperationFrame();
@@ -373,6 +376,61 @@ describe("deletes, fills and leases", () => {
           { tag, fill: { status: resultStatus.stored, version: stamp, achieved: 3, fence } },
           { tag, get: { status: resultStatus.miss, lease: granted, loadStamp: stamp, fence } },
         ]);
+      }),
+    );
+  });
+});
+
+describe("increments and touches", () => {
+  const signed = fc.oneof(
+    number,
+    number.map((one) => 0 - one),
+  );
+  const { IncrementRequest, TouchRequest } = cache.v1;
+
+  it("are read as the generated code writes them", () => {
+    const terms = { ttlMs: number.filter(Boolean), writeConcern: fc.nat(3), epoch: number };
+    const common = fc.record({ ...terms, requestSeq: number, ackedUpTo: number });
+    const item = new ItemFrame();
+    fc.assert(
+      fc.property(common, signed, signed, (fields, delta, initial) => {
+        let reader = readerOf(IncrementRequest.encode({ delta, initial, ...fields }).finish());
+        expect(item.readUpdate(reader, reader.buffer.length, true)).toBe(true);
+        expect(item).toMatchObject({ delta, initial, ...fields });
+        reader = readerOf(TouchRequest.encode(fields).finish());
+        expect(item.readUpdate(reader, reader.buffer.length, false)).toBe(true);
+        expect(item).toMatchObject({ ...fields });
+      }),
+    );
+  });
+
+  it("reject a delta that is no safe integer", () => {
+    for (const last of [[0x80, 0xf0, 0xff, 1], [0xff, 0xff, 0xff, 3], [0xff]]) {
+      const reader = readerOf(Uint8Array.of(...new Array(6).fill(0x80), ...last));
+      expect(() => reader.signed()).toThrow(FrameError);
+    }
+  });
+
+  it("have results that the generated code reads", () => {
+    const fence = fc.record({ shard: fc.nat(4096), epoch: number, sequence: number });
+    const ttlMs = fc.option(number.filter(Boolean), { nil: undefined });
+    const replies = fc.record({
+      value: signed,
+      version: number,
+      achieved: fc.nat(9),
+      ttlMs,
+      fence,
+    });
+    fc.assert(
+      fc.property(number, replies, (tag, reply) => {
+        const writer = new FrameWriter(16);
+        writeIncremented(writer, tag, reply);
+        writeTouched(writer, tag, { status: "TOUCHED", ...reply });
+        const [first, second] = SessionResponse.decode(writer.written).results;
+        const { value, version, achieved } = reply;
+        const shared = { achieved, ttlMs: reply.ttlMs ?? null, fence: { ...reply.fence } };
+        expect(first).toMatchObject({ tag, increment: { value, version, ...shared } });
+        expect(second).toMatchObject({ tag, touch: { status: 1, ...shared } });
       }),
     );
   });

@@ -1,5 +1,5 @@
-// Hand-written protobuf decoding for the SDK's request stream: deletes, and the reads and writes of
-// `getOrLoad`. Strings that repeat between operations are interned.
+// Hand-written protobuf decoding for the SDK's request stream: common writes, and the reads and
+// writes of `getOrLoad`. Strings that repeat between operations are interned.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { bytesIn, emptyView, rangesEqual, viewOf } from "../../../base/byte-ranges.js";
@@ -9,10 +9,12 @@ import {
   type FillRequest,
   type LoadRequest,
   noNumericOptions,
+  type SetCondition,
 } from "../../../model/data-request.js";
+import type { FastPathItem, KeyWrite } from "../../../model/fast-path-item.js";
 import { limits } from "../../../model/limits.js";
 import type { FrameReader } from "../../../protocol/wire/frame-reader.js";
-import type { ItemFrame } from "../../../protocol/wire/request-frames.js";
+import { type ItemFrame, operationField } from "../../../protocol/wire/request-frames.js";
 import { loadRequest, parseLeaseToken } from "../load-translation.js";
 import {
   deleteOf,
@@ -90,6 +92,31 @@ export function decodeLoad(frame: FrameReader, item: ItemFrame, namespace: strin
     near,
     depth,
   });
+}
+
+/**
+ * The request of a write that is not a simple set. Its bytes are views of the frame.
+ * @param item already points at the write
+ */
+export function keyWriteOf(
+  field: number,
+  fields: ItemFrame,
+  item: FastPathItem,
+  namespace: string,
+): KeyWrite {
+  if (field === operationField.set) return item.toRequest(namespace, conditionOf(fields));
+  const { key, ttl, writeConcern, clientId, requestSeq, ackedUpTo } = item;
+  const identity = { clientId, requestSeq, ackedUpTo };
+  if (field === operationField.delete) return deleteOf(namespace, key, identity);
+  if (field === operationField.touch)
+    return { kind: "touch", namespace, key, ttl, writeConcern, identity };
+  const { delta, initial } = fields;
+  return { kind: "increment", namespace, key, delta, initial, ttl, writeConcern, identity };
+}
+
+function conditionOf({ condition, conditionValue: version }: ItemFrame): SetCondition {
+  if (condition <= 2) return { kind: condition === 1 ? "if-absent" : "if-present" };
+  return { kind: condition === 3 ? "if-version" : "source-version", version };
 }
 
 /** @throws {CacheError} when a field is out of range */

@@ -1,5 +1,5 @@
-// Delays the responses to an SDK client's deletes and `insync` sets until the shard's replicas have
-// acknowledged them. They are rows of parallel arrays, to avoid allocation. Writes that one
+// Delays the responses to an SDK client's deletes and `insync` writes until the shard's replicas
+// have acknowledged them. They are rows of parallel arrays, to avoid allocation. Writes that one
 // acknowledgement completes get their responses in one frame. Hot path: `npm run bench -- sdk`.
 
 import { pooledCopy } from "../../../base/byte-pool.js";
@@ -7,12 +7,13 @@ import { distantPast, type Instant } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { Waiter } from "../../../driver/shard/held-replies.js";
 import type { CacheError } from "../../../model/cache-error.js";
+import type { DataReply } from "../../../model/data-request.js";
 import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { MeteredRequests } from "../../../service/traffic/request-meter.js";
 import type { ConnectedClient } from "../../admission/connected-clients.js";
 
-/** `absent` is the result of a delete that found no item. */
-export type WriteResult = "stored" | "deleted" | "absent";
+/** `absent` is the result of a delete that found no item. Other writes build their own reply. */
+export type WriteResult = "stored" | "deleted" | "absent" | ((sequence: Sequence) => DataReply);
 
 export type HeldWritesDeps = {
   readonly client?: ConnectedClient | undefined;
@@ -39,7 +40,7 @@ export class HeldWrites implements Waiter {
   readonly #tags: number[] = [];
   readonly #results: WriteResult[] = [];
   /** For the slow log. Copying the key of every set would cost too much. */
-  readonly #deletedKeys: (Uint8Array | undefined)[] = [];
+  readonly #keys: (Uint8Array | undefined)[] = [];
   readonly #startedAt: Instant[] = [];
   readonly #shards: (ShardFastPath | undefined)[] = [];
   readonly #meters: (MeteredRequests | undefined)[] = [];
@@ -60,7 +61,7 @@ export class HeldWrites implements Waiter {
     const ticket = this.#freeTickets.pop() ?? this.#tags.length;
     this.#tags[ticket] = tag;
     this.#results[ticket] = result;
-    this.#deletedKeys[ticket] = undefined;
+    this.#keys[ticket] = undefined;
     this.#startedAt[ticket] = startedAt;
     this.#shards[ticket] = shard;
     this.#meters[ticket] = meter;
@@ -68,16 +69,17 @@ export class HeldWrites implements Waiter {
     return ticket;
   }
 
-  /** Names the delete with this ticket in the slow log. */
+  /** Names the write with this ticket in the slow log. */
   setKey(ticket: number, key: Uint8Array): void {
-    this.#deletedKeys[ticket] = pooledCopy(key, 0, key.length);
+    this.#keys[ticket] = pooledCopy(key, 0, key.length);
   }
 
   release(sequence: Sequence, ticket: number): void {
     const shard = this.#shards[ticket];
+    const result = this.#results[ticket] as WriteResult;
     const tag = this.#complete(ticket, undefined);
     if (tag === noTag || shard === undefined) return;
-    this.#deps.onAcknowledged(tag, this.#results[ticket] as WriteResult, sequence, shard);
+    this.#deps.onAcknowledged(tag, result, sequence, shard);
   }
 
   fail(error: CacheError, ticket: number): void {
@@ -107,14 +109,19 @@ export class HeldWrites implements Waiter {
     const ms = now() - (this.#startedAt[ticket] ?? distantPast);
     const meter = this.#meters[ticket];
     meter?.add(ms, error?.code);
-    const key = this.#deletedKeys[ticket];
-    this.#deletedKeys[ticket] = undefined;
+    const key = this.#keys[ticket];
+    this.#keys[ticket] = undefined;
     if (client?.isSlow(ms))
-      client.logSlow(meter?.namespace || undefined, key ? ["delete", key] : ["set"], ms);
+      client.logSlow(
+        meter?.namespace || undefined,
+        key ? [meter?.operation ?? "", key] : ["set"],
+        ms,
+      );
     const tag = this.#tags[ticket] ?? noTag;
     this.#tags[ticket] = noTag;
-    // A stream may outlive the replica of a shard.
+    // A stream may outlive the replica of a shard, and the frame of a request.
     this.#shards[ticket] = undefined;
+    this.#results[ticket] = "stored";
     this.#freeTickets.push(ticket);
     if (tag !== noTag) this.pendingCount--;
     return tag;

@@ -24,7 +24,7 @@ export function deleteLocally(
   const { item, now, mapVersion } = batch;
   item.setKeyRange(viewOf(request.key), 0, request.key.length);
   const shard = batch.primary(route, 0);
-  const existed = shard?.delete(item, request, now);
+  const existed = shard?.apply(item, request, now)?.existed;
   if (shard === undefined || existed === undefined) return undefined;
   onApplied?.();
   const { replica } = shard;
