@@ -49,6 +49,20 @@ export const plainMutants: readonly Mutant[] = [
     test: "test/service/fast-path.test.ts",
   },
   {
+    name: "request-batch-without-lease",
+    rule: "§4 check the lease last ⚑, also for a list of requests",
+    at: "request-batch-needs-lease",
+    change: alwaysTrue,
+    test: "test/service/request-batch.test.ts",
+  },
+  {
+    name: "long-mget-overtakes-a-command",
+    rule: "§16 a connection's commands on one slot run in order, also in a long MGET",
+    at: "long-mget-follows-earlier-commands",
+    change: alwaysFalse,
+    test: "test/api/many-keys.test.ts",
+  },
+  {
     name: "plain-requests-under-an-old-record",
     rule: "§4 only the primary that the log names serves",
     at: "new-record-is-judged-again",

@@ -24,12 +24,13 @@ import type { RunForwarder } from "../../service/batch/run-forwarder.js";
 import { failureReply } from "./admission.js";
 import type { CommandBatch } from "./batch/command-batch.js";
 import type { GroupWriter, JoinedStep, JoinedWrites } from "./batch/joined-writes.js";
+import { LongMget } from "./batch/long-mget.js";
 import type { PendingRun } from "./batch/pending-run.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
 import { errorOf, type StepResponse } from "./command-dispatch.js";
 import type { Call } from "./command-stats.js";
 import { isScript } from "./commands/scripting.js";
-import type { MaybeAsync } from "./maybe-async.js";
+import { andThen, type MaybeAsync } from "./maybe-async.js";
 import { mayMove, moveAcrossSlots } from "./moves/cross-slot-moves.js";
 import { groupBySlot, runPerSlot, type SlotKeys } from "./multi-key.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
@@ -37,6 +38,7 @@ import { isNativeDelete, runNative } from "./native-commands.js";
 import type { ReplyEntry } from "./reply-queue.js";
 import { batchableCount, concurrentCount, mayJoin, perCommandErrors } from "./shared-steps.js";
 import { type SlotCommand, SlotQueues } from "./slot-queues.js";
+import { firstReadsMax } from "./slot-rounds.js";
 
 /** The pipeline's interface to its connection. */
 export type ReplySink = {
@@ -83,8 +85,8 @@ export class CommandPipeline {
   /** The last command's slot, and the number of consecutive earlier commands on that slot. */
   #lastSlot: Slot | undefined;
   #sameSlotCount = 0;
-  /** The slots that a command on many slots will reach in its later rounds. */
-  readonly #reserved = new Set<Slot>();
+  /** The slots that a command on many slots will reach in its later rounds, with its identity. */
+  readonly #reserved = new Map<Slot, object>();
   /** The number of applied writes that await replica acknowledgement. */
   #unacknowledged = 0;
 
@@ -263,7 +265,7 @@ export class CommandPipeline {
     try {
       if (kind === "proxy" && command.spread !== undefined) {
         services.data.checkArguments(namespace, command, args);
-        reply = runPerSlot(command, args, groups, runPart);
+        reply = this.#runSlots(command, args, groups, runPart);
       }
     } catch (error) {
       reply = failureReply(error, command.name, errors);
@@ -274,13 +276,34 @@ export class CommandPipeline {
     }
     pending = open();
     for (const part of parts) part.replyEntry = pending;
-    if (isOrdered) for (const { slot } of groups.slice(parts.length)) this.#reserved.add(slot);
+    const started = new Set(parts.map(({ slot }) => slot));
+    const later = isOrdered ? groups.filter(({ slot }) => !started.has(slot)) : [];
+    for (const { slot } of later) this.#reserved.set(slot, groups);
     const finish = (merged: Reply): void => {
-      for (const { slot } of groups.slice(parts.length)) this.#reserved.delete(slot);
+      // A later command may have reserved a slot that this one has reached.
+      for (const { slot } of later)
+        if (this.#reserved.get(slot) === groups) this.#reserved.delete(slot);
       complete(pending, merged);
     };
     reply.then(finish).catch(this.#abandon);
     return true;
+  }
+
+  #runSlots(
+    command: ItemCommand,
+    args: Args,
+    groups: readonly SlotKeys[],
+    runPart: (args: Args, slot: Slot) => MaybeAsync<Reply>,
+  ): MaybeAsync<Reply> {
+    if (command.spread !== "list" || groups.length <= firstReadsMax)
+      return runPerSlot(command, args, groups, runPart);
+    const { batch, forwarder } = this.#deps;
+    const deps = { client: this.#client, batch, forwarder, queues: this.#queues };
+    const mget = new LongMget(deps, args, groups);
+    return andThen(
+      mget.read(),
+      () => mget.error ?? runPerSlot(command, args, mget.declined, runPart, mget),
+    );
   }
 
   #move(command: ItemCommand, args: Args, groups: readonly SlotKeys[]): boolean {

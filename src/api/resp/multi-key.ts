@@ -48,14 +48,19 @@ export function argsForSlot({ keys }: ItemCommand, args: Args, { indexes }: Slot
   return slotArgs;
 }
 
-/** Runs a command slot by slot, in rounds. @param run returns an encoded reply */
+/**
+ * Runs a command slot by slot, in rounds.
+ * @param run returns an encoded reply
+ * @param earlier the values of an MGET's other slots, with their size
+ */
 export function runPerSlot(
   command: ItemCommand,
   args: Args,
   groups: readonly SlotKeys[],
   run: (args: Args, slot: Slot) => MaybeAsync<Reply>,
+  earlier?: { readonly values: Reply[]; readonly bytes: number },
 ): MaybeAsync<Reply> {
-  let [received, sent] = [0, 0];
+  let [received, sent] = [earlier?.bytes ?? 0, 0];
   let sizeError: Reply | undefined;
   const enforceLimit = (reply: Reply): Reply => {
     received += encodedBytes(reply).length;
@@ -69,7 +74,7 @@ export function runPerSlot(
   };
   const values = { bytes: () => received + sent, isRead: !command.writes };
   const replies = runInRounds(groups, runGroup, command.spread === "sum" ? undefined : values);
-  return andThen(replies, (all) => mergeReplies(command, groups, all));
+  return andThen(replies, (all) => mergeReplies(command, groups, all, earlier?.values));
 }
 
 const minus = 0x2d;
@@ -84,6 +89,7 @@ export function mergeReplies(
   { spread }: ItemCommand,
   groups: readonly SlotKeys[],
   replies: readonly Reply[],
+  values?: Reply[],
 ): Reply {
   for (const one of replies) if (isError(one) || encodedBytes(one)[0] === minus) return one;
   if (spread === "ok") return ok;
@@ -92,7 +98,8 @@ export function mergeReplies(
     return counts.reduce((sum, count) => sum + Number(count), 0);
   }
   // Every argument is a key, so a key's position is also the position of its reply.
-  const items = new Array<Reply>(groups.reduce((sum, { indexes }) => sum + indexes.length, 0));
+  const items =
+    values ?? new Array<Reply>(groups.reduce((sum, { indexes }) => sum + indexes.length, 0));
   groups.forEach(({ indexes }, at) => {
     const list = encodedBytes(replies[at] ?? null);
     let start = list.indexOf(newline) + 1;

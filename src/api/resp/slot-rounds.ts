@@ -7,7 +7,7 @@ import { allOf, type MaybeAsync } from "./maybe-async.js";
 /** The maximum number of slots per round. */
 const slotsPerRoundMax = 256;
 /** The first round of reads is smaller, since the size of remote values is not yet known. */
-const firstReadsMax = 64;
+export const firstReadsMax = 64;
 /** A request of more slots has already taken long to parse, so its first round has only one. */
 const largeSlots = 4096;
 const roundBytes = 2 * 1024 * 1024;

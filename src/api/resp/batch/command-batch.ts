@@ -160,6 +160,21 @@ export class CommandBatch {
     return run;
   }
 
+  /**
+   * Begins a batch in which the caller reads the keys of an admitted MGET through `executor`, and
+   * which it ends. Returns where they may be read; undefined if no batch can read them.
+   */
+  beginKeys(client: Client, args: Args): "node" | "cluster" | undefined {
+    if (!this.#beginOne(client, args.slice(0, 2))) return undefined;
+    const { isBatchable, allowsReads } = this.#executor.route;
+    if (!isBatchable || !allowsReads) return undefined;
+    return this.#mayForward(client) ? "cluster" : "node";
+  }
+
+  get executor(): BatchExecutor {
+    return this.#executor;
+  }
+
   /** Looks up the client's namespace. Returns false if its commands are never batched. */
   #select(client: Client): boolean {
     // Only a step reports what client-side caches and the importer need, and carries NO-TOUCH.

@@ -250,7 +250,9 @@ function takeReply(): Reply {
   return { kind: "encoded", bytes: writer.takeFrom(0) };
 }
 
-function timeoutError(commands: readonly RunCommand[]): ReturnType<typeof errorOf> | undefined {
+export function timeoutError(
+  commands: readonly RunCommand[],
+): ReturnType<typeof errorOf> | undefined {
   const late = commands.find(({ outcome }) => outcome === "timed-out");
   if (late === undefined) return undefined;
   const text = `the primary on ${late.shard.primary?.node} did not respond in time`;
