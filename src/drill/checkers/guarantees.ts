@@ -109,7 +109,7 @@ const invariants: Readonly<Record<string, readonly [name: string, statement: str
   ],
   I60: [
     "surviving replica",
-    "a stall before a crash loses only the items that changed meanwhile, if a third node is healthy",
+    "a stall before a crash loses only the items changed meanwhile, if a third node is healthy",
   ],
   I61: ["link writes", "a link's repeats remove no write that nothing has invalidated"],
 };
