@@ -1,6 +1,6 @@
 // The rule for failed assertions and other unexpected exceptions, which all listeners share.
 //
-// One that interrupts a commit, or the application or replication of a record, stops the node: its
+// One that interrupts the logging, application or replication of a record stops the node: its
 // data may differ from its replicas'. Parsing and evaluation change nothing, so an exception there
 // fails only its request. Otherwise a client that retries could stop one node after another.
 

@@ -86,7 +86,7 @@ export class Interruptions {
       if (!driver.replica.isPrimary()) return false;
       const records = interruptionRecords(state(), elapsed(interruption.since, at));
       // ⚑ long-hang-is-distrusted
-      if (records.length > 0) driver.outages.log(records, at.now);
+      if (records.length > 0) driver.outages.logStale(records, at.now);
       return true;
     }
     if (interruption.primary?.epoch !== epoch) interruption.primary = { epoch, seenAt: at.now };

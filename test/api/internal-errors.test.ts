@@ -76,15 +76,11 @@ it.each(Object.entries(writes))(
   async (_, write) => {
     const onFatal = vi.fn();
     await using node = await startRedisNode({}, onFatal);
-    const { append } = Primary.prototype;
-    vi.spyOn(Primary.prototype, "appendPlain").mockImplementation(broken);
-    vi.spyOn(Primary.prototype, "append").mockImplementation(function (
-      this: Primary,
-      records,
-      now,
-    ) {
+    const { log } = Primary.prototype;
+    vi.spyOn(Primary.prototype, "logPlain").mockImplementation(broken);
+    vi.spyOn(Primary.prototype, "log").mockImplementation(function (this: Primary, records, now) {
       const isWrite = records.some(({ kind }) => kind === "set" || kind === "group");
-      return isWrite ? broken() : append.call(this, records, now);
+      return isWrite ? broken() : log.call(this, records, now);
     });
     await write(node).catch(String);
     expect(onFatal.mock.calls).toEqual([[expect.stringContaining("injected")]]);

@@ -94,7 +94,7 @@ function fill(stage: Stage, shards: readonly ShardId[], items: number): void {
         const named = { kind: "set", namespace, key: utf8(`item-${at}`), value } as const;
         return { ...named, stamp: replica.replica.last(), ...rareFields.usual, dedupe: undefined };
       });
-      replica.replica.append(records, clock.now());
+      replica.replica.log(records, clock.now());
     });
     stage.runFor(100);
   }

@@ -119,7 +119,7 @@ export class CoreNode {
   }
 
   append(records: readonly DataRecord[]): Sequence {
-    return records.length > 0 ? this.replica.append(records, this.now) : this.replica.last();
+    return records.length > 0 ? this.replica.log(records, this.now) : this.replica.last();
   }
 
   tick(): void {
@@ -179,7 +179,7 @@ export class CoreNode {
       replica,
       slots: () => (this.record as Shard).slots,
       mayServe: () => this.mayServe,
-      append: (records) => this.append(records),
+      log: (records) => this.append(records),
     });
     return { store, replica, flushes, configs: new ConfigLog(store) };
   }

@@ -96,7 +96,7 @@ export class Primary {
    */
   #acked: Sequence = noSequence;
   /**
-   * The handover in progress. Invariant: once it is set, no client write is appended and no replica
+   * The handover in progress. Invariant: once it is set, no client write is logged and no replica
    * is added to a proposal, so that the backups can reach the end of the log. It is never cleared:
    * an aborted handover starts a new epoch.
    */
@@ -147,7 +147,7 @@ export class Primary {
     this.#sender = new LogSender(shard, senderOptions);
     this.#sender.configure(shard, now);
     this.#followStandby(now);
-    this.#log({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
+    this.#logAt({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
     if (data.beganAsStandby) {
       const { epoch } = standbyPromotionOf(shard) ?? shard;
       outbox.reportPromotion({ epoch, items: dropMissedItems(data, options.takeover, now) });
@@ -248,14 +248,14 @@ export class Primary {
   }
 
   /** Assigns sequences to the records, applies and queues them. */
-  append(records: readonly DataRecord[], now: Instant): Sequence {
-    assert(this.#releasing === undefined, "I13: append after the release began");
+  log(records: readonly DataRecord[], now: Instant): Sequence {
+    assert(this.#releasing === undefined, "I13: a record after the release began");
     return this.#logAll(records, now);
   }
 
-  /** Appends a plain set that has been evaluated as the next record. */
-  appendPlain(item: FastPathItem, now: Instant): void {
-    assert(this.#releasing === undefined, "I13: append after the release began");
+  /** Logs a plain set that has been evaluated as the next record. */
+  logPlain(item: FastPathItem, now: Instant): void {
+    assert(this.#releasing === undefined, "I13: a record after the release began");
     const before = this.#data.last;
     assert(item.sequence === nextSequence(before), "I9: a plain set follows the last record");
     this.#data.apply(item);
@@ -281,7 +281,7 @@ export class Primary {
     this.#tickedAt = later(this.#tickedAt, now);
   }
 
-  /** Stops appends; the release is complete once all required members have caught up. */
+  /** Stops logging; the release is complete once all required members have caught up. */
   beginRelease(operation: number): void {
     if (this.#releasing !== undefined) return;
     this.#releasing = operation;
@@ -418,7 +418,7 @@ export class Primary {
    */
   #endOutage(now: Instant): void {
     if (this.#releasing !== undefined || this.#data.outageMs !== undefined) return;
-    this.append([{ kind: "time", now: this.#data.clock.now(now) }], now);
+    this.log([{ kind: "time", now: this.#data.clock.now(now) }], now);
   }
 
   /**
@@ -536,7 +536,7 @@ export class Primary {
   #logAll(records: readonly DataRecord[], now: Instant): Sequence {
     assertNotReleased(this.#released, "a record");
     const before = this.#data.last;
-    for (const record of records) this.#log(record, nextSequence(this.#data.last), now);
+    for (const record of records) this.#logAt(record, nextSequence(this.#data.last), now);
     this.#onLogged(before, now);
     // With backups, `acked` advances only when an ack arrives.
     if (this.#inSync.hasNoBackups) this.#updateAcked();
@@ -549,7 +549,7 @@ export class Primary {
     }
   }
 
-  #log(record: DataRecord, sequence: Sequence, now: Instant): void {
+  #logAt(record: DataRecord, sequence: Sequence, now: Instant): void {
     this.#data.apply({ sequence, time: this.#data.clock.now(now), record });
   }
 
@@ -696,7 +696,7 @@ export class Primary {
     const time = this.#data.clock.now(now);
     if (!this.#data.store.isExpiryDue(time)) return;
     this.#timeLoggedAt = now;
-    this.append([{ kind: "time", now: time }], now);
+    this.log([{ kind: "time", now: time }], now);
   }
 
   /** Excludes the primary's own pauses from its replicas' timeouts. */

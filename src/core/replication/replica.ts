@@ -230,7 +230,7 @@ export class Replica {
     this.#primary?.receiveNotesAck(since, last);
   }
 
-  /** Whether `append` is allowed: primary, and no release begun. */
+  /** Whether `log` is allowed: primary, and no release begun. */
   isPrimary(): boolean {
     return this.#primary !== undefined && !this.#primary.releasing;
   }
@@ -239,17 +239,17 @@ export class Replica {
    * Assigns sequences to the records, applies them here and queues them for the replicas. Returns
    * the last sequence. Only while {@link isPrimary}.
    */
-  append(records: readonly DataRecord[], now: Instant): Sequence {
-    assert(this.#primary !== undefined, () => `append to shard ${this.#shardId} as ${this.#role}`);
+  log(records: readonly DataRecord[], now: Instant): Sequence {
+    assert(this.#primary !== undefined, () => `log in shard ${this.#shardId} as ${this.#role}`);
     this.#now = now;
-    return this.#primary.append(records, now);
+    return this.#primary.log(records, now);
   }
 
-  /** Appends a plain set whose sequence and time are already assigned. */
-  appendPlain(item: FastPathItem, now: Instant): void {
-    assert(this.#primary !== undefined, "a plain set is appended by the primary");
+  /** Logs a plain set whose sequence and time are already assigned. */
+  logPlain(item: FastPathItem, now: Instant): void {
+    assert(this.#primary !== undefined, "a plain set is logged by the primary");
     this.#now = now;
-    this.#primary.appendPlain(item, now);
+    this.#primary.logPlain(item, now);
   }
 
   /**
@@ -311,7 +311,7 @@ export class Replica {
     return this.#data.sweep(max);
   }
 
-  /** Begins a handover: appends stop, and the release is complete once everything is acked. */
+  /** Begins a handover: logging stops, and the release is complete once everything is acked. */
   beginRelease(operation: number, now: Instant): void {
     this.#now = now;
     this.#primary?.beginRelease(operation);

@@ -46,7 +46,7 @@ type Hold = {
   until: Instant;
   /** Whether its namespace was flushed, so that its owner may carry an invalidated value. */
   isFlushed: boolean;
-  /** Of its namespace. An operator's flush raises it instead of committing a write. */
+  /** Of its namespace. An operator's flush raises it instead of logging a write. */
   readonly generation: number | undefined;
   /** Whether {@link KeyHolds.take} has granted or confirmed it, rather than only a step. */
   isTaken: boolean;
@@ -96,7 +96,7 @@ export class KeyHolds {
       if (action === "release") this.#free(name, call.now);
       return true;
     }
-    // A write is checked when it commits, so that a repeated one still gets its first result.
+    // A write is checked when it is logged, so that a repeated one still gets its first result.
     const isRequired = action === "require" || action === "prepare-delete";
     if (isRequired && request.isRead) refuse(call, errorFor("hold-lost"));
     else if (action !== "acquire") return true;

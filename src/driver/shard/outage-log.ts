@@ -23,7 +23,7 @@ type OutageLogOptions = {
   readonly importLosses: Pick<ImportLossReports, "onStale">;
   readonly state: () => ControlState;
   readonly slots: () => Shard["slots"];
-  readonly append: (records: readonly DataRecord[], now: Instant) => void;
+  readonly log: (records: readonly DataRecord[], now: Instant) => void;
   readonly submit: (command: Command) => void;
 };
 
@@ -41,21 +41,21 @@ export class OutageLog {
    * acknowledged writes.
    */
   record(shard: Shard, state: ControlState, outage: Outage, now: Instant): void {
-    const { store, links, append, submit } = this.#options;
+    const { store, links, log, submit } = this.#options;
     const { records, postponed } = outageRecords(state, outage, store);
     // ⚑ long-outage-is-distrusted
-    this.log(records, now);
+    this.logStale(records, now);
     this.#postponed = [...this.#postponed, ...postponed];
     const report = staleReport(state, outage, { store, shard });
     if (report !== undefined) submit(report);
     const staleIds = [...records, ...postponed].flatMap(({ namespaces }) => namespaces);
     const gaps = links.forOutage(staleIds, outage.beganStale);
-    if (gaps.length > 0) append(gaps, now);
+    if (gaps.length > 0) log(gaps, now);
   }
 
-  log(records: readonly StaleRecord[], now: Instant): void {
-    const { append, importLosses, slots } = this.#options;
-    append(records, now);
+  logStale(records: readonly StaleRecord[], now: Instant): void {
+    const { log, importLosses, slots } = this.#options;
+    log(records, now);
     // ⚑ stale-items-are-import-losses
     importLosses.onStale(records, slots());
   }
@@ -64,7 +64,7 @@ export class OutageLog {
   logPostponed(now: Instant): void {
     if (this.#postponed.length === 0) return;
     if (this.#options.state().clusterVersion < distrustCopiesVersion) return;
-    this.log(this.#postponed, now);
+    this.logStale(this.#postponed, now);
     this.#postponed = [];
   }
 }

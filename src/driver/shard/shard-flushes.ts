@@ -64,7 +64,7 @@ export type ShardFlushesOptions = {
   readonly replica: Replica;
   readonly slots: () => SlotRange;
   readonly mayServe: () => boolean;
-  readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
+  readonly log: (records: readonly DataRecord[], now: Instant) => Sequence;
 };
 
 /** The maximum displayed length of an origin's error message. */
@@ -152,7 +152,7 @@ export class ShardFlushes {
     { action, key }: Pick<RejectedWritesRequest, "action" | "key">,
     now: Instant,
   ): { readonly items: RejectedWritesReply["items"]; readonly requiredSequence: Sequence } {
-    const { store, append, replica } = this.#options;
+    const { store, log, replica } = this.#options;
     const queue = this.#queueOf(id);
     const items: RejectedWritesReply["items"][number][] = [];
     const dropped: Pick<DirtyItem, "key" | "version">[] = [];
@@ -172,7 +172,7 @@ export class ShardFlushes {
     }
     if (dropped.length === 0) return { items, requiredSequence: 0 as Sequence };
     const record = { kind: "clean", namespace: id, items: dropped, isDropped: true } as const;
-    return { items, requiredSequence: append([record], now) };
+    return { items, requiredSequence: log([record], now) };
   }
 
   stats(now: Instant): readonly FlushStats[] {
@@ -225,7 +225,7 @@ export class ShardFlushes {
   }
 
   #begin(id: NamespaceId, isWriteBehind: boolean, now: Instant, known?: Registrations): void {
-    const { store, append, slots } = this.#options;
+    const { store, log, slots } = this.#options;
     const queue = this.#queueOf(id);
     const namespace = store.configOf(id)?.name;
     if (namespace === undefined) return;
@@ -237,7 +237,7 @@ export class ShardFlushes {
     const isSpare = queue.isTaken && !queue.isFenceNeeded && !queue.mayBeReclaimed;
     if (rows.length === 0 && (isFenced || isSpare)) return;
     queue.mayBeReclaimed = false;
-    queue.begin(append([{ kind: "flush" }], now), items);
+    queue.begin(log([{ kind: "flush" }], now), items);
     this.#ready.set(queue, {
       namespace,
       rows,
@@ -330,6 +330,6 @@ export class ShardFlushes {
       // ⚑ yielded-is-not-fenced
       if (!queue.isTaken) records.push({ kind: "fence", namespace: id });
     }
-    if (records.length > 0) this.#options.append(records, now);
+    if (records.length > 0) this.#options.log(records, now);
   }
 }

@@ -51,7 +51,7 @@ export type ShardLoadsOptions = {
   readonly read: ReadResult;
   readonly mayServe: () => boolean;
   readonly state: () => { readonly clusterVersion: number };
-  readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
+  readonly log: (records: readonly DataRecord[], now: Instant) => Sequence;
   /** The reply to the last read. */
   readonly reply: (request: LoadRequest, hit: boolean, now: Instant) => GetReply;
   /**
@@ -318,7 +318,7 @@ export class ShardLoads {
   beginEpoch(takeover: "clean" | "fenced", now: Instant): void {
     // ⚑ failover-ends-loads
     if (takeover === "clean" || !this.#options.store.hasLeases()) return;
-    this.#options.append([{ kind: "leases-end" }], now);
+    this.#options.log([{ kind: "leases-end" }], now);
   }
 
   /** Fails all waiting calls, because the shard has moved. */
@@ -340,7 +340,7 @@ export class ShardLoads {
    * @param mayWait whether the caller may wait for the lease holder instead of loading too
    */
   #decide(request: LoadRequest, now: Instant, mayWait = true): Decision {
-    const { store, replica, append, read } = this.#options;
+    const { store, replica, log, read } = this.#options;
     const id = store.resolve(request.namespace)?.id;
     if (id === undefined) return { kind: "refuse", error: unknownNamespace(request.namespace) };
     const time = replica.shardTime(now);
@@ -379,7 +379,7 @@ export class ShardLoads {
     const isPermitted =
       origin === undefined || origin.mayLoad(this.#addressOf(request), now, request.depth);
     if (leaseState.kind === "free" && isPermitted) {
-      const stamp = append([leaseState.record], now);
+      const stamp = log([leaseState.record], now);
       this.#options.derived.onLease(stamp, now);
       // The lease's time starts when the caller receives it.
       const until = after(now, 2 * limits.loadLeaseMsMax);
@@ -480,7 +480,7 @@ export class ShardLoads {
 
   /** Revokes undelivered leases once this replica serves again. */
   #endUndelivered(now: Instant): void {
-    const { store, replica, append, mayServe } = this.#options;
+    const { store, replica, log, mayServe } = this.#options;
     if (this.#undelivered.length === 0) return;
     if (!replica.isPrimary()) this.#undelivered = [];
     if (!mayServe()) return;
@@ -489,7 +489,7 @@ export class ShardLoads {
     for (const { request, lease } of undelivered) {
       const context = { now: replica.shardTime(now), last: replica.last() };
       const ended = store.evaluate(unusedLoad({ ...request, lease }), context);
-      if (ended.kind === "apply") append(ended.records, now);
+      if (ended.kind === "apply") log(ended.records, now);
     }
   }
 

@@ -78,9 +78,9 @@ type ShardWritesDeps = {
   readonly flushes: Pick<ShardFlushes, "onBaseNeeded" | "blocker" | "onNamespaceInvalidated">;
   /** Reports that there are effects to carry out. */
   readonly markDirty: () => void;
-  readonly append: (records: readonly DataRecord[], now: Instant, cause?: WriteCause) => Sequence;
-  /** Runs the follow-up work of `append` for records that are already logged. */
-  readonly onAppended: (records: readonly DataRecord[], now: Instant) => void;
+  readonly log: (records: readonly DataRecord[], now: Instant, cause?: WriteCause) => Sequence;
+  /** Runs the follow-up work of `log` for records that are already logged. */
+  readonly onLogged: (records: readonly DataRecord[], now: Instant) => void;
   readonly evict: (evictions: readonly Eviction[], now: Instant) => void;
   readonly replyContext: (now: Instant, sequence: Sequence) => ReplyContext;
 };
@@ -94,7 +94,7 @@ type Source = WriteCause & {
 };
 
 /** Not an object with a `kind`, which every write would have to allocate. */
-type CommitOutcome =
+type LogOutcome =
   /** The write is logged, up to this sequence. */
   | Sequence
   /** The write is rejected, and has had no effect. */
@@ -158,13 +158,13 @@ export class ShardWrites {
   }
 
   #reject(request: MutationRequest, evaluation: Rejected, call: ShardCall): boolean {
-    const { driver, node, loads, append, markDirty } = this.#deps;
+    const { driver, node, loads, log, markDirty } = this.#deps;
     if (request.kind === "step" && hasReason(evaluation, "slice-exceeded")) {
       return node.longSteps.add(driver, request, call);
     }
     if (evaluation.records !== undefined) {
       if (request.kind === "fill") loads.onUnstorable(request);
-      append(evaluation.records, call.now);
+      log(evaluation.records, call.now);
     }
     const error = new CacheError(evaluation.code, evaluation.message);
     if (evaluation.awaitsEviction) {
@@ -194,14 +194,14 @@ export class ShardWrites {
    * @param source absent in a batch, whose requests cannot wait
    * @param cause decides what linked clusters receive; without it, the records do
    */
-  commit(
+  logWrite(
     change: FastPathItem | readonly DataRecord[],
     evictions: readonly Eviction[] | undefined,
     minInSync: number,
     now: Instant,
     source?: Source,
     cause: WriteCause | undefined = source,
-  ): CommitOutcome {
+  ): LogOutcome {
     const { driver, node } = this.#deps;
     const { longSteps, holds, throttles } = node;
     if (counterOf(driver.replica.last()) >= counterThresholds.rejectWrites) return epochExhausted();
@@ -228,10 +228,10 @@ export class ShardWrites {
         return blocked;
     }
     if (evictions !== undefined && evictions.length > 0) this.#deps.evict(evictions, now);
-    if (!(change instanceof FastPathItem)) return this.#deps.append(change, now, cause);
+    if (!(change instanceof FastPathItem)) return this.#deps.log(change, now, cause);
     try {
-      driver.replica.appendPlain(change, now);
-      if (driver.fastPath.mayHaveWaiters || !driver.isListed) this.#deps.onAppended([change], now);
+      driver.replica.logPlain(change, now);
+      if (driver.fastPath.mayHaveWaiters || !driver.isListed) this.#deps.onLogged([change], now);
     } catch (error) {
       throw new CommitError(error);
     }
@@ -302,7 +302,7 @@ export class ShardWrites {
     evaluation: Extract<Evaluation, { kind: "apply" }>,
     call: ShardCall,
     { minInSync, needsRegions }: AckRequirement,
-  ): CommitOutcome {
+  ): LogOutcome {
     const { step, elsewhere, records } = evaluation;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     const emptied = step?.emptied;
@@ -317,7 +317,7 @@ export class ShardWrites {
       emptied,
       recreated: step?.recreated,
     };
-    const sequence = this.commit(records, elsewhere, minInSync, call.now, source);
+    const sequence = this.logWrite(records, elsewhere, minInSync, call.now, source);
     if (typeof sequence !== "number" || request.kind !== "step") return sequence;
     if (request.identity && step && hasLargeResult(evaluation)) {
       const { driver, node } = this.#deps;

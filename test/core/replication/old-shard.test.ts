@@ -17,7 +17,7 @@ function withLargeTables(seed: number): World {
   const outcome = { status: "MISS", value: 0, expiresAt: shardTime(0) } as const;
   for (let requestSeq = 1; requestSeq <= 1000; requestSeq++) {
     const dedupe = { clientId: clientId("c"), requestSeq, ackedUpTo: 0, outcome };
-    world.primary.replica.append([{ kind: "outcome", dedupe, insync: false }], world.instant);
+    world.primary.replica.log([{ kind: "outcome", dedupe, insync: false }], world.instant);
   }
   return world;
 }

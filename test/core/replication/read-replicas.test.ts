@@ -89,7 +89,7 @@ describe("a replica that was ahead of the promoted read replica", () => {
     const world = new World(1).withReplicas("n1", "n2");
     takeOver(world, () => world.primary.set("late", "1", world.instant));
     const { replica } = world.node("n3");
-    replica.append([{ kind: "drop", namespace: 7 as never, version: 99 }], world.instant);
+    replica.log([{ kind: "drop", namespace: 7 as never, version: 99 }], world.instant);
     world.heal();
     world.run(1500);
     expect(loggedKinds(world)).not.toContain("delete");

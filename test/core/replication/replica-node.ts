@@ -92,7 +92,7 @@ export class ReplicaNode {
 
   /** Logs the config of the namespace that all tests use. */
   configureNamespace(now: Instant, generation = 1): void {
-    this.replica.append(
+    this.replica.log(
       [
         {
           kind: "config",
@@ -115,7 +115,7 @@ export class ReplicaNode {
     const evaluation = this.store.evaluate(request, context);
     if (evaluation.kind === "refuse") throw new Error(evaluation.message);
     if (evaluation.kind === "answer") return undefined;
-    return this.replica.append(evaluation.records, now);
+    return this.replica.log(evaluation.records, now);
   }
 
   set(key: string, value: string, now: Instant, ttl: number | "none" = "none"): Sequence {
@@ -130,7 +130,7 @@ export class ReplicaNode {
   }
 
   append(record: DataRecord, now: Instant): Sequence {
-    return this.replica.append([record], now);
+    return this.replica.log([record], now);
   }
 
   copyOf(key: string): TransferredItem | undefined {
