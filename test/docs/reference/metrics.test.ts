@@ -37,6 +37,13 @@ const metricsByLabels: Readonly<Record<string, readonly string[]>> = {
   to: ["replication_lag_records"],
 };
 
+/** The page leaves these to their descriptions in /metrics. */
+function isForDebugging(name: string): boolean {
+  const raft = /_(?:raft_(?:\w+_index|snapshots|syncs|term)|map_version|lease_confirmations)/;
+  const replication = /_(?:peer_sent_frames|replication_(?:events|dropped)|rewind|verified_ranges)/;
+  return raft.test(name) || replication.test(name);
+}
+
 function labelsOf(name: string): string[] {
   const short = name.replace("holdfast_", "");
   const [labels] = Object.entries(metricsByLabels).find(([, names]) => names.includes(short)) ?? [];
@@ -59,7 +66,7 @@ it.each(["node", "origin worker", "purge worker", "link worker"])(
   "lists the metrics of the %s",
   (program) => {
     const rows = Object.keys(metricHelp)
-      .filter((name) => programOf(name) === program)
+      .filter((name) => programOf(name) === program && !isForDebugging(name))
       .toSorted()
       .map((name) => {
         const labels = labelsOf(name).join();
