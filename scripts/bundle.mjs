@@ -39,7 +39,8 @@ async function bundleModules(entries) {
 const internalProperties = `outage writes loads until callers calls options fields loaded startedAt
   isSilent isDown reporter wasRecovering record recordAll recordResponse recordFailure recordReport
   recordAttempt findValue beginLoad removeValue clearValues undisputed confirm probe hasFallback
-  onUnused waitMs inNamespace everywhere number messages texts clientId running`.split(/\s+/);
+  onUnused waitMs inNamespace everywhere number messages texts clientId running permits enqueue
+  mayBegin ttlMs`.split(/\s+/);
 
 /** Bundles a standalone entry point, which depends on neither the others nor Node.js. */
 async function bundleAlone({ name, code }) {

@@ -1,13 +1,15 @@
 // Parses and formats sizes and durations such as "64mb" and "10m", for configs, flags and commands.
 
 /** Powers of 1024 by all their names: "64mb", "64MiB", "64Mi" (Kubernetes), "64m" (Docker). */
-const sizeUnits: ReadonlyMap<string, number> = new Map([
-  ["", 1],
-  ["b", 1],
-  ...["k", "m", "g", "t"].flatMap((letter, at) =>
+function listSizeUnits(): ReadonlyMap<string, number> {
+  const multiples = ["k", "m", "g", "t"].flatMap((letter, at) =>
     ["", "b", "i", "ib"].map((rest): [string, number] => [letter + rest, 1024 ** (at + 1)]),
-  ),
-]);
+  );
+  return new Map([["", 1], ["b", 1], ...multiples]);
+}
+
+// The annotation lets bundles that parse only durations omit this table.
+const sizeUnits = /* @__PURE__ */ listSizeUnits();
 
 const durationUnits: ReadonlyMap<string, number> = new Map([
   ["", 1],

@@ -89,7 +89,7 @@ describe.each(Object.entries(loads))("%s", (method, load) => {
   });
 });
 
-it("the fetch client serves hits to a read-only user, and denies a miss", async () => {
+it("the fetch client serves hits to a read-only user, and loads a miss", async () => {
   await using user = await createUser("reader", "default");
   const endpoints = [`https://${secure.node.httpAddress}`];
   const client = connectByFetch({
@@ -99,9 +99,11 @@ it("the fetch client serves hits to a read-only user, and denies a miss", async 
   });
   const items = client.namespace("default", { codec: fetchText });
   expect(await items.getOrLoad("cached", async () => "loaded")).toBe("from the cache");
-  await expect(items.getOrLoad("missing", async () => "loaded")).rejects.toMatchObject({
-    code: "PERMISSION_DENIED",
-  });
+  const warn = vi.spyOn(console, "warn").mockReturnValue();
+  expect(await items.getOrLoad("missing", async () => "loaded")).toBe("loaded");
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/cannot store .* default.*writer/)]]);
+  const strict = items.getOrLoad("missing", async () => "loaded", { strict: true });
+  await expect(strict).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
 });
 
 it("a near cache reports a denied subscription", async () => {

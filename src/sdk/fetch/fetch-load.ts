@@ -251,7 +251,10 @@ export class FetchLoad<Value> {
       if (code === "PERMISSION_DENIED") {
         // The reader role gets no lease, but may read cached values.
         const reply = await (mayUseReplica ? read([]) : get([linearizable]));
-        if ([hit, stale, negative].includes(reply.number(pb.GetResponse_status))) return reply;
+        if (reply.number(pb.GetResponse_status) !== pb.GetResponse_Status_MISS) return reply;
+        if (this.#options.strict) throw error;
+        warnNotStored(this.#item[0], error as CacheError);
+        return reply;
       }
       // The loader would miss unflushed changes, or add to the load of a busy origin.
       if (code === "ORIGIN_BUSY") throw error;
@@ -302,9 +305,15 @@ export class FetchLoad<Value> {
   ): Promise<Result<Value>> {
     const lease = leaseOf(reply);
     const isKept = reply === undefined && this.#outageMs > 0;
-    const keep = isKept ? this.#calls.outage.beginLoad(group.name, this.#item[1]) : undefined;
     const load: SharedLoad = { until: Date.now() + this.#hardMs };
     group.load = load;
+    if (reply === undefined) {
+      const { permits } = this.#calls.outage;
+      permits.enqueue(load);
+      while (!permits.mayBegin(load)) await raceWithTimeout(pollMs);
+      load.until = Date.now() + this.#hardMs;
+    }
+    const keep = isKept ? this.#calls.outage.beginLoad(group.name, this.#item[1]) : undefined;
     const running = this.#runWithLease(lease, cached);
     const { value, bytes, fields } = await running.catch(async (error: unknown) => {
       load.outcome = { error };
@@ -335,7 +344,7 @@ export class FetchLoad<Value> {
     fields: readonly ProtoField[],
   ): Promise<void> {
     const lease = leaseOf(reply);
-    let isUnstorable = false;
+    let isUnstorable = fields === releaseFields;
     const response = await this.#fill(lease, fields, (error) => {
       // What may be outdated must stay out of other caches too.
       if (error.retryable) load.status = "STALE";
@@ -346,12 +355,11 @@ export class FetchLoad<Value> {
       response?.number(pb.FillResponse_status) === pb.FillResponse_Status_SUPERSEDED
         ? "STALE"
         : "LOADED";
-    if (response !== undefined) return;
     // No refresh can replace the old value, so it would be served for its whole grace period.
     if (isUnstorable && reply?.number(pb.GetResponse_status) === stale)
       await this.#dropReloadable();
     // Other callers would wait for the lease of a rejected value until it expires.
-    await this.#fill(lease, releaseFields);
+    if (response === undefined) await this.#fill(lease, releaseFields);
   }
 
   /** A refresh may outlast the callers' timeout, unless the application has chosen that. */
@@ -417,13 +425,12 @@ export class FetchLoad<Value> {
     return { value, bytes, fields: [...common, ...stored] };
   }
 
-  /** @throws {CacheError} INVALID_ARGUMENT if the codec cannot encode a value other than null */
+  /** Returns undefined if the codec cannot encode the value. */
   #encode(value: Value): Uint8Array | undefined {
     try {
       return new Uint8Array(encodeValue(this.#codec, value));
     } catch (error) {
-      // This client has no events by which it could report a value that is never cached.
-      if (value !== null) throw error;
+      warnNotStored(this.#item[0], error as CacheError);
       return undefined;
     }
   }

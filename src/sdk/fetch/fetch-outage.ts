@@ -2,6 +2,8 @@
 // client for each request and drop its timers afterwards, so the state is shared, calls start the
 // probes, and what no probe has confirmed expires.
 
+import { FetchPermits } from "./fetch-permits.js";
+
 /** Milliseconds without any response that count as an outage. A restart is shorter. */
 const silenceMs = 1000;
 const rememberMs = 5000;
@@ -32,6 +34,7 @@ export function outageOf(send: object, endpoints: readonly string[]): FetchOutag
 }
 
 export class FetchOutage {
+  readonly permits = new FetchPermits();
   /** Values for `outageTtl`. Removing an entry also detaches the running loads of its key. */
   readonly #values = new Map<string, { readonly key: unknown; loaded?: LoadedValue }>();
   #respondedAt = 0;

@@ -106,6 +106,34 @@ it("supports cacheTimeout and outageTtl", async () => {
   expect((await read())[0]).toBe("3");
 });
 
+it.each([
+  ["32 at a time", 50, 32],
+  ["and one more for each 100 ms in which none ends", 250, 34],
+])("runs loads without the cache %s", async (_, loadMs, expected) => {
+  states = ["killed", "killed", "killed"];
+  let [running, peak] = [0, 0];
+  const load = async (): Promise<string> => {
+    peak = Math.max(peak, ++running);
+    await new Promise((wake) => setTimeout(wake, loadMs));
+    return `${running--}`;
+  };
+  const calls = Array.from({ length: 200 }, (_, at) => items().getOrLoad(`k${at}`, load));
+  const [values] = await timed(Promise.all(calls));
+  expect(values).toHaveLength(200);
+  expect(peak).toBe(expected);
+});
+
+it("runs nested loads while their outer loads hold all permits", async () => {
+  states = ["killed", "killed", "killed"];
+  const inner = (at: number) => items().getOrLoad(`inner${at}`, () => "v");
+  const calls = Array.from({ length: 200 }, (_, at) =>
+    items().getOrLoad(`k${at}`, () => inner(at)),
+  );
+  const [values, ms] = await timed(Promise.all(calls));
+  expect(values).toEqual(Array(200).fill("v"));
+  expect(ms).toBeLessThan(5000);
+});
+
 it.each<[string, string, () => Promise<unknown>]>([
   ["a set of another key", "old", () => items().set("other", "v")],
   ["a set", "new", () => items().set("k", "v")],
