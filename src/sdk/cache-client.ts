@@ -33,6 +33,7 @@ import type { ClusterMap, ShardView } from "./map/shard-view.js";
 import { TopologyWatcher } from "./map/topology.js";
 import { checkMethodOptions } from "./method-options.js";
 import type { NamespaceClient } from "./namespace-client.js";
+import { NamespaceClients } from "./namespace-clients.js";
 import { HotKeys, hotTickMs } from "./near/hot-keys.js";
 import { KeyWatches } from "./near/key-watches.js";
 import { NearCache, type NearSettings, type NearStats, nearTickMs } from "./near/near-cache.js";
@@ -144,6 +145,7 @@ export class CacheClient implements AsyncDisposable {
   #clusterId = "";
   readonly #streams: NodeStreams;
   readonly #deps: ClientDeps;
+  readonly #namespaces = new NamespaceClients();
   /** The clients of the `fallback` clusters. */
   readonly #fallbacks: readonly CacheClient[];
   #isClosed = false;
@@ -504,7 +506,8 @@ export class CacheClient implements AsyncDisposable {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    return namespaceClient(name, codecOf(options), this.#deps);
+    const codec = codecOf(options);
+    return this.#namespaces.get(name, codec, () => namespaceClient(name, codec, this.#deps));
   }
 
   /**

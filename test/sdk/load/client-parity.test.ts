@@ -1,0 +1,43 @@
+// Rules of get-or-load that the SDK and `holdfast/fetch` share, and that need one node. The others
+// are in test/clients/cases.ts.
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { connect as connectByFetch } from "../../../src/sdk/fetch.js";
+import { type CacheClient, type Codec, connect, json } from "../../../src/sdk/index.js";
+import { eventually } from "../../eventually.js";
+import { type OneNode, startOneNode } from "../../server/one-node.js";
+
+let node: OneNode;
+let sdk: CacheClient;
+beforeAll(async () => {
+  node = await startOneNode();
+  sdk = await connect({ endpoints: [node.address] });
+  await eventually(() => sdk.namespace("default").set("ready", "1"));
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(async () => {
+  await sdk.close();
+  await node[Symbol.asyncDispose]();
+});
+
+describe.each(["sdk", "fetch"])("%s", (kind) => {
+  const options: { readonly codec: Codec<unknown> } = { codec: json() };
+  const items = () =>
+    kind === "sdk"
+      ? sdk.namespace("default", options)
+      : connectByFetch({ endpoints: [`http://${node.httpAddress}`] }).namespace("default", options);
+
+  it("shares a load between callers that each ask for the namespace", async () => {
+    const load = vi.fn(() => Promise.reject(new Error("no database")));
+    const calls = Array.from({ length: 20 }, () => items().getOrLoad(`${kind}-shared`, load));
+    for (const result of await Promise.allSettled(calls)) expect(result.status).toBe("rejected");
+    expect(load).toHaveBeenCalledOnce();
+  });
+
+  it("returns a value that it cannot encode, and drops the stale one", async () => {
+    vi.spyOn(console, "warn").mockReturnValue();
+    const key = `${kind}-unencodable`;
+    await items().set(key, "old", { ttl: "1ms", grace: "1h" });
+    await eventually(async () => expect(await items().getOrLoad(key, () => 7n)).toBe(7n));
+    expect(await items().getOrLoad(key, () => "new")).toBe("new");
+  });
+});
