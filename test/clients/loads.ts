@@ -1,40 +1,22 @@
 // Runs the six get-or-load examples together against one cluster with TLS and users.
 
 import { deepStrictEqual, match } from "node:assert";
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type NamespaceClient, text } from "../../src/sdk/index.js";
 import { Balancer } from "../queues/balancer.js";
 import { ProcessCluster } from "../support/cluster.js";
 import { log } from "../support/command-line.js";
 import { buildExamples, concurrency, type ExampleApp, startExamples } from "./example-apps.js";
+import { Origin } from "./origin.js";
 import { nodes, type Row, restartNode } from "./restarts.js";
 
 const itemBytesMax = 4096;
 
-/** The applications' database. An empty row does not exist. */
-class Origin {
-  readonly loads = new Map<string, number>();
-  /** Replaces the first load of a key. All others return "fresh". */
-  readonly firstLoads = new Map<string, () => Promise<string>>();
-  readonly server = createServer(({ url = "" }, response) => {
-    const key = url.slice(1);
-    const earlier = this.loads.get(key) ?? 0;
-    this.loads.set(key, earlier + 1);
-    const row = earlier === 0 ? this.firstLoads.get(key)?.() : undefined;
-    response.setHeader("connection", "close");
-    (row ?? delay(20, "fresh")).then(
-      (value) => response.end(value),
-      () => response.writeHead(500).end(),
-    );
-  });
-}
-
 async function checkStampede(origin: Origin, key: string, callers: ExampleApp[]): Promise<Row> {
   origin.firstLoads.set(key, () => delay(1500, "once"));
-  const results = await Promise.all(callers.map((app) => app.getOrLoad(key)));
+  const results = await Promise.all(callers.map((app) => app.call(key)));
   const loads = origin.loads.get(key) ?? 0;
   deepStrictEqual([key, new Set(results), loads], [key, new Set(["once"]), 1]);
   return { how: "stampede", client: key, misses: callers.length, loads };
@@ -55,10 +37,11 @@ async function checkOutcomes(
     ["failed-fill", async () => "x".repeat(2 * itemBytesMax), /^x+,fresh$/],
     ["failed-load", () => Promise.reject(new Error("down")), /^error .*500.*,fresh$/],
   ];
+  await origin.untilCaching(app);
   for (const [name, load, expected] of cases) {
     const key = `${app.name}-${name}`;
     origin.firstLoads.set(key, () => load(key));
-    const results = `${await app.getOrLoad(key)},${await app.getOrLoad(key)}`;
+    const results = `${await app.call(key)},${await app.call(key)}`;
     match(results, expected, `${key} returned ${results}`);
   }
   return { how: "outcomes", client: app.name, passed: cases.length };
@@ -94,9 +77,7 @@ async function checkFailures(
   app: ExampleApp,
 ): Promise<void> {
   // The key is also the tag, and too long for one.
-  const callers = Array.from({ length: concurrency }, () =>
-    app.getOrLoad(app.name.padEnd(300, "x")),
-  );
+  const callers = Array.from({ length: concurrency }, () => app.call(app.name.padEnd(300, "x")));
   deepStrictEqual([app.name, new Set(await Promise.all(callers))], [app.name, new Set(["fresh"])]);
   const [key, ttl] = [`${app.name}-refresh`, 1000];
   // Slow loads make early refreshes likely.
@@ -105,7 +86,7 @@ async function checkFailures(
   for (let attempt = 0; attempt < 500; attempt++) {
     const startedAt = performance.now();
     await items.set(key, "cached", { ttl, ttlJitterPct: 0 });
-    const result = await app.getOrLoad(key);
+    const result = await app.call(key);
     if (origin.loads.delete(key) && performance.now() - startedAt < ttl) {
       return deepStrictEqual([key, result], [key, "cached"]);
     }
@@ -123,7 +104,7 @@ async function callDuring(fault: Promise<void>, how: string, app: ExampleApp): P
   const loop = async (): Promise<void> => {
     for (; !isOver; await delay(100)) {
       const startedAt = performance.now();
-      const result = await app.getOrLoad(`${app.name}-${how}-${row.calls++ >> 2}`);
+      const result = await app.call(`${app.name}-${how}-${row.calls++ >> 2}`);
       row.slowestMs = Math.max(row.slowestMs, Math.round(performance.now() - startedAt));
       if (result === "fresh") continue;
       row.errors++;
@@ -164,16 +145,17 @@ export async function checkLoads(basePort: number): Promise<Row[]> {
   await admin.setNamespace("default", { max_item_bytes: `${itemBytesMax}`, ttl_negative: "1m" });
   await admin.users.create("app", [{ role: "writer", namespaces: "default" }]);
   await using balancer = await Balancer.start(nodes.map((_, at) => basePort + 50 + at));
-  const origin = new Origin();
-  await using server = origin.server.listen(0, "127.0.0.1");
-  await once(server, "listening");
+  await using origin = await Origin.start();
+  const { HOLDFAST_CA = "" } = await cluster.environment();
+  const { token } = await admin.users.newToken("app");
+  writeFileSync(join(dirname(HOLDFAST_CA), "app.token"), token);
   const env = {
-    ...(await cluster.environment()),
-    HOLDFAST_TOKEN: (await admin.users.newToken("app")).token,
+    HOLDFAST_CA,
+    HOLDFAST_TOKEN: token,
     NODES: cluster.addresses.join(),
     PROXY_PORT: `${balancer.port}`,
     CLUSTER_PORT: `${basePort + 150}`,
-    ORIGIN: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    ORIGIN: origin.url,
     no_proxy: "localhost,127.0.0.1",
   };
   const apps = startExamples(env);

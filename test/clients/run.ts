@@ -1,13 +1,13 @@
 // npm run acceptance -- clients: third-party clients in six languages, through restarts and
-// crashes. `--only loads` runs the get-or-load examples, and `--only appends` the Redis writers.
-// docs/examples/README.md lists the packages that it needs.
+// crashes. README.md describes its parts, and lists the packages that it needs.
 
 import { type BenchOptions, type BenchResult, runBench } from "../support/command-line.js";
 import { checkAppends } from "./appends.js";
+import { checkCases } from "./case-runner.js";
 import { checkLoads } from "./loads.js";
 import type { Row } from "./restarts.js";
 
-const parts = { loads: checkLoads, appends: checkAppends };
+const parts = { cases: checkCases, loads: checkLoads, appends: checkAppends };
 
 async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   const rows: Row[] = [];

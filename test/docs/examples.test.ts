@@ -1,7 +1,7 @@
 // The examples of docs/examples, run as a reader runs them: in separate processes, against a real
 // node and a real PostgreSQL.
 import { execFile, execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -156,44 +156,10 @@ async function runPython(path: string, ...values: string[]): Promise<string> {
   return stdout;
 }
 
-it.skipIf(!hasPython)("Python writes, reads and invalidates with the proto alone", async () => {
-  expect(await runPython("python/client.py", "greeting", "hello")).toMatch(
-    /^hello, version \d+\ngreeting: HIT\nabsent: MISS\n$/,
-  );
-});
-
 it.skipIf(!hasPython)("Python computes slots and reads on a Session stream", async () => {
   await using client = await connect({ endpoints: [node.address] });
   const keys = ["123456789", "user:{123456789}:name", "{}{a}", "{{a}}", "}{a", "é"];
   for (const key of keys) await client.namespace("default").set(key, "v");
   const lines = keys.map((key) => `${key} in slot ${slotOfText(key)}: HIT\n`);
   expect(await runPython("python/routing.py", ...keys)).toBe(lines.join(""));
-});
-
-/** Debian's Go libraries, which need no module proxy. */
-const goLibraries = "/usr/share/gocode";
-const hasGo =
-  // Only version 1.5 has this file. With 1.3, gRPC cannot decode current generated messages.
-  existsSync(join(goLibraries, "src/github.com/golang/protobuf/proto/wrappers.go")) &&
-  existsSync(join(goLibraries, "src/google.golang.org/grpc")) &&
-  ["go", "protoc", "protoc-gen-go", "protoc-gen-go-grpc"].every((program) => {
-    return spawnSync(program, ["--version"]).error === undefined;
-  });
-if (!hasGo) process.stderr.write("skipped: the example in Go needs the packages in .ci/run\n");
-
-it.skipIf(!hasGo)("Go writes, reads and invalidates with generated stubs", async () => {
-  const run = promisify(execFile);
-  const sources = join(folder, "src");
-  mkdirSync(sources);
-  const protos = ["cache", "admin", "origin"].map((name) => `cache/v1/${name}.proto`);
-  const outputs = [`--go_out=${sources}`, `--go-grpc_out=${sources}`];
-  await run("protoc", ["-I", join(repoRoot, "proto"), ...outputs, ...protos]);
-  const paths = { GOPATH: `${folder}:${goLibraries}`, GOCACHE: join(folder, "go-cache") };
-  const env = { ...process.env, ...paths, GO111MODULE: "off" };
-  const args = [example("go/main.go"), "-endpoint", node.address, "greeting", "hello"];
-  const unoptimized = ["-gcflags=google.golang.org/...=-N -l", "-ldflags=-w"];
-  const { stdout } = await run("go", ["run", ...unoptimized, ...args], { env });
-  expect(stdout).toMatch(
-    /^hello, version \d+\ngreeting: HIT\nabsent: MISS\nafter invalidation: MISS\n$/,
-  );
 });

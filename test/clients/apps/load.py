@@ -1,4 +1,4 @@
-"""Drives both Python examples; see ../example-apps.ts."""
+"""Drives the Python example for Redis; see ../example-apps.ts."""
 
 import os
 import sys
@@ -6,16 +6,10 @@ from threading import Thread
 from urllib.request import urlopen
 
 import redis
+from redis_cache import connect, get_or_load
 
 env = os.environ
-if sys.argv[1] == "grpc":
-    from grpc_cache import connect, get_or_load
-
-    address = f"ipv4:{env['NODES']}", "localhost"
-else:
-    from redis_cache import connect, get_or_load
-
-    address = "localhost", int(env["PROXY_PORT"])
+address = "localhost", int(env["PROXY_PORT"])
 secure = {"password": env["HOLDFAST_TOKEN"], "ssl_ca_certs": env["HOLDFAST_CA"]}
 if env.get("CLIENT") == "cluster":
     cache = redis.RedisCluster("127.0.0.1", int(env["CLUSTER_PORT"]), ssl=True, **secure)
