@@ -2,23 +2,24 @@
 // load/local-permits.ts. Waiting loads poll, because edge runtimes drop a request's pending work
 // when the request ends: no load can rely on another to wake it.
 
-import type { SharedLoad } from "./load-groups.js";
+/** It has ended once it has an outcome, and counts as abandoned after the `Date.now()` `until`. */
+type Load = { readonly until: number; readonly outcome?: unknown };
 
 const loadsMax = 32;
 /** If no load ends for this many milliseconds, another may start, since a loader may await it. */
 const stallMs = 100;
 
 export class FetchPermits {
-  readonly #running = new Set<SharedLoad>();
-  readonly #queue: SharedLoad[] = [];
+  readonly #running = new Set<Load>();
+  readonly #queue: Load[] = [];
   #changedAt = 0;
 
-  enqueue(load: SharedLoad): void {
+  enqueue(load: Load): void {
     this.#queue.push(load);
   }
 
   /** Whether a queued load has got a permit, or has timed out and runs regardless. */
-  mayBegin(load: SharedLoad): boolean {
+  mayBegin(load: Load): boolean {
     const now = Date.now();
     const running = this.#running;
     for (const one of running) {
