@@ -58,6 +58,16 @@ export const removals: readonly Removal[] = [
       ],
     },
   },
+  {
+    step: "The type `Role`",
+    lines: {
+      "sdk.txt": [
+        "PolicyUser.grants: readonly Flat<{ readonly role: 'reader' | 'writer' | 'operator' | " +
+          "'admin'; readonly namespaces: string; } & {}>[]",
+      ],
+    },
+  },
+  { step: "needs TLS or `--insecure`" },
   { step: "cached(client, query)" },
   { step: "Drizzle" },
   { step: "holdfast_namespace_" },

@@ -79,7 +79,10 @@ export async function openArchive({ path, version }: Archive, how: Start): Promi
   try {
     const folder = launcher.data;
     unpack(readFileSync(path), folder);
-    await launcher.configure(({ redisAddresses }) => ({ redisProxy: redisAddresses?.redisProxy }));
+    // The upgrade step for open clusters that have users.
+    await launcher.configure(({ redisAddresses }) => {
+      return { insecure: true, redisProxy: redisAddresses?.redisProxy };
+    });
     const clock = clockOptions(folder);
     if (how === "after crashes") {
       if (version < supportedVersions.oldest) await crashAt("raise-version", launcher, clock);
