@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { connect as connectHttp2 } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import type { NodeId } from "../../src/model/ids.js";
@@ -116,12 +117,18 @@ it.each(["a", "z"])(
         isOpen() && Date.parse(valid_to) < realNow() + 2 * dayMs === isOld ? subject.CN : [],
       );
     expect(open(true)).toEqual(expect.arrayContaining([id, "early"]));
+    // The SDK reads its files at most once a second.
+    await delay(1000);
     const expiries = added.mock.calls.map(([{ valid_to }]) => Date.parse(valid_to));
     setClock(Math.min(...expiries) - 2000);
     await eventually(() => expect(open(true)).toEqual([]));
     await eventually(() => expect(open(false)).toEqual(expect.arrayContaining([id, "early"])));
     isDone = true;
     await load;
+    const renewed = added.mock.calls
+      .slice(expiries.length)
+      .map(([one]) => Date.parse(one.valid_to));
+    expect(renewed.filter((time) => time < realNow() + 2 * dayMs)).toEqual([]);
     const counts = await items.getMany(Array.from({ length: 16 }, (_, at) => `k${at}`));
     expect(counts.reduce((sum, one) => sum + Number(one), 0)).toBe(sent);
     const { nodes, losses } = node.running.node.state;

@@ -296,7 +296,8 @@ export class ChannelPool {
     }
     const reconnect = (): void => {
       if (this.#connections.get(address) !== link || !isMember(address)) return;
-      const { client } = link.retryAt === never ? link : this.#open(address, link);
+      const isReusable = link.retryAt === never && !isRotated(link.client);
+      const { client } = isReusable ? link : this.#open(address, link);
       client.getChannel().getConnectivityState(true);
     };
     setTimeout(reconnect, health.suspectUntil(address) - at).unref();
