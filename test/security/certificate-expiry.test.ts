@@ -108,6 +108,7 @@ it.each(["a", "z"])(
     onTestFinished(() => {
       isDone = true;
     });
+    await until("the first response", () => sent > 1);
     await issue(authority, "user", "early", 3);
     await issue(authority, "node", id, 3);
     await until("the reload", () => second.log().includes("certificates reloaded"));
