@@ -21,6 +21,8 @@ type Reported = Pick<DrillFacts, "losses" | "evictions"> & {
 const pollMs = 500;
 /** Statistics are collected from every node. */
 const statsPollMs = 2000;
+/** A leader that is short of CPU extends the lease by itself. */
+const leaseExtensionMs = 10_000;
 const eventsMax = 20_000;
 const allSlots = [0, slotCount - 1] as const;
 
@@ -169,7 +171,8 @@ export class ClusterObserver {
     // Splits and merges give a shard's id to other slots.
     const firstResharding = Math.min(...indexesOf("split", "merge"));
     // A deposed primary may serve until its lease ends.
-    const periodOf = ({ from, seenAt }: Sighting) => ({ from, until: seenAt + 2 * this.leaseMs });
+    const afterMs = 2 * this.leaseMs + leaseExtensionMs;
+    const periodOf = ({ from, seenAt }: Sighting) => ({ from, until: seenAt + afterMs });
     const recorded = [...this.#losses.values()].flatMap(({ loss, ...seen }): ReportedLoss[] => {
       const { clean, shard, toEpoch, isEmptied, standby, staleNamespaces } = loss;
       if (clean || staleNamespaces?.includes(this.#namespace) === false) return [];

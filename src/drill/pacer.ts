@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 /** Beyond this, the cluster is not keeping up, and more requests would only harm it. */
-const inFlightMax = 1024;
+const inFlightMax = 512;
 const tickMs = 5;
 /** After a stall, it catches up on this much time at most. */
 const burstMs = 50;

@@ -42,7 +42,7 @@ async function observe({ losses = [], rows = [], evicted = 0, ...reports }: Repo
   return { ...(await observer.finish(0)), events: observer.events };
 }
 
-const period = { from: 0, until: endMs + 2 * leaseMs };
+const period = { from: 0, until: endMs + 2 * leaseMs + 10_000 };
 const ofShard = (extent: string) => [{ extent, slots: [8192, 16_383], ...period }];
 const ofAll = (extent: string) => [{ extent, slots: [0, 16_383], ...period }];
 

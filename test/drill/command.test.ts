@@ -48,6 +48,14 @@ async function scratchNamespaces() {
   return all.filter(({ name }) => name.startsWith("drill-"));
 }
 
+function untilCreated() {
+  return eventually(async () => {
+    const [scratch] = await scratchNamespaces();
+    if (scratch === undefined) throw new Error("no scratch namespace yet");
+    return scratch;
+  });
+}
+
 it("passes, writes its files, and touches no other namespace", async () => {
   await secure.admin.namespace("default").set("set:0", "mine");
   const [report, history] = [join(folder, "drill.html"), join(folder, "drill.jsonl")];
@@ -73,11 +81,7 @@ it.each([
   const linked = from !== "none" && { link: "deletes", ttl_max: "1m" };
   const others = { ttl_default: "1s", origin_rate: "1", max_bytes: "1mb", ...linked };
   await secure.admin.admin.createNamespace(like, { ...copied, ...others });
-  const created = eventually(async () => {
-    const [scratch] = await scratchNamespaces();
-    if (scratch === undefined) throw new Error("no scratch namespace yet");
-    return scratch;
-  });
+  const created = untilCreated();
   const interruption = created.then(() => signal);
   const run = await drill("tester", ["--like", like], { interruption });
   expect([run.code, run.result]).toMatchObject([code, { interrupted: true }]);
@@ -86,6 +90,21 @@ it.each([
   expect([writeConcern, readMode, eviction]).toEqual(["insync", "bounded", to]);
   expect([link, ttlDefaultMs]).toEqual([config.link, config.ttlDefaultMs]);
   expect(await scratchNamespaces()).toEqual([]);
+});
+
+it("raises no alarm when its items are evicted", async () => {
+  const { admin } = secure.admin;
+  const interruption = untilCreated().then(async ({ name }) => {
+    const total = async () => (await admin.namespaceStats({ name })).stats[0];
+    await eventually(async () => expect((await total())?.hits).toBeGreaterThan(500));
+    await admin.setNamespace(name, { max_items: "100" });
+    await eventually(async () => expect((await total())?.items).toBeLessThan(200));
+    return "SIGINT" as const;
+  });
+  const { result } = await drill("tester", [], { interruption });
+  expect(result.verdict).toBe("passed");
+  expect(Object.keys(result.lostWrites)).toEqual(["eviction"]);
+  expect(result.unchangedItems.kept).toBeLessThan(result.unchangedItems.total);
 });
 
 it.each(["operator", "writer"])("names the roles that a mere %s lacks", async (user) => {

@@ -236,7 +236,7 @@ describe("the cluster's events", () => {
   });
 
   it("are listed beside the errors of their time", () => {
-    const events = [{ kind: "fence" }, { kind: "failover", text: "n1 → n2, n3, shard 0–1: <b>" }];
+    const events = [{ kind: "fence" }, { kind: "failover", text: "n1 → n2, n3, 2 shards: <b>" }];
     expect(result.disruptions).toMatchObject([{ fromMs: 300, errors: { NO_PRIMARY: 2 }, events }]);
   });
 

@@ -1,7 +1,6 @@
 // Turns the cluster's history during a drill into what its report shows: the faults that the events
 // imply, each shard's primaries, and one line for each group of events.
 
-import { rangesText } from "../../model/id-ranges.js";
 import type { HistoryView } from "../../sdk/index.js";
 import type { EpochEvent, FaultEvent, ServingEvent } from "../history/run-events.js";
 
@@ -68,7 +67,7 @@ function lineOf(group: readonly ClusterEvent[]): EventLine {
   const targets = [...new Set(group.map(({ to }) => to))].filter((to) => to !== "" && to !== from);
   const shards = [...new Set(group.flatMap((event) => event.shards))];
   const nodes = [from, targets.join(", ")].filter(Boolean).join(" → ");
-  const count = shards.length > 4 ? `${shards.length} shards` : `shard ${rangesText(shards)}`;
+  const count = shards.length === 1 ? `shard ${shards[0]}` : `${shards.length} shards`;
   const subject = [nodes, shards.length > 0 && count].filter(Boolean).join(", ");
   // The reason of one row may hold its own figures. It may also be another user's text.
   const isCommon = group.every((event) => event.reason === reason);
