@@ -3,9 +3,9 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { impliedIn } from "../../src/drill/checkers/implied.js";
 import type { History } from "../../src/drill/history/history.js";
 import { historyText, readHistory } from "../../src/drill/history/history-file.js";
-import { impliedIn } from "../../src/drill/history/implied.js";
 import {
   eventsPathOf,
   eventsText,

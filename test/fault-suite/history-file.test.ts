@@ -2,6 +2,7 @@
 // reported.
 import { describe, expect, it } from "vitest";
 import { checkHistory } from "../../src/drill/checkers/history-checks.js";
+import { impliedIn } from "../../src/drill/checkers/implied.js";
 import {
   type Action,
   History,
@@ -9,7 +10,6 @@ import {
   type Result,
 } from "../../src/drill/history/history.js";
 import { historyText, readHistory } from "../../src/drill/history/history-file.js";
-import { impliedIn } from "../../src/drill/history/implied.js";
 import type { RunEvent } from "../../src/drill/history/run-events.js";
 
 const defaultResult: Result = { version: 5, sequence: 6, shard: 1, epoch: 7 };

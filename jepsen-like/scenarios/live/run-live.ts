@@ -4,9 +4,9 @@
 import { writeFileSync } from "node:fs";
 import { utf8 } from "../../../src/base/bytes.js";
 import { checkHistory } from "../../../src/drill/checkers/history-checks.js";
+import { impliedIn } from "../../../src/drill/checkers/implied.js";
 import { demand, Violation } from "../../../src/drill/checkers/violation.js";
 import { historyText } from "../../../src/drill/history/history-file.js";
-import { impliedIn } from "../../../src/drill/history/implied.js";
 import { eventsPathOf, eventsText } from "../../../src/drill/history/run-events.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { checkCutOff } from "../../invariants/cut-off.js";

@@ -2,7 +2,11 @@
 // end, ordered by time. Other tools can check these files, and this suite can check theirs.
 
 import { type Action, History, type Operation, type Result } from "./history.js";
-import type { ImpliedOperation } from "./implied.js";
+
+/** An operation of unknown outcome that no client requested, or not a second time. */
+export type ImpliedOperation = Pick<Operation, "action" | "namespace" | "key"> & {
+  readonly since: number;
+};
 
 /** The message names the file and the line. */
 export class HistoryFileError extends Error {

@@ -3,12 +3,10 @@
 
 import { utf8 } from "../../base/bytes.js";
 import { slotOf } from "../../model/slot.js";
-import { type Implied, impliedBy } from "../checkers/object-models.js";
-import type { History } from "./history.js";
-import { coldStartsIn, type RunEvent } from "./run-events.js";
-
-/** An operation of unknown outcome that no client requested, or not a second time. */
-export type ImpliedOperation = Implied & { readonly namespace: string; readonly key: string };
+import type { History } from "../history/history.js";
+import type { ImpliedOperation } from "../history/history-file.js";
+import { coldStartsIn, type RunEvent } from "../history/run-events.js";
+import { impliedBy } from "./object-models.js";
 
 /** Changes that may have happened to the keys of linearizable namespaces. */
 export function impliedIn(
