@@ -55,7 +55,7 @@ const longFiles = {
     "test/cli/{load,output}.test.ts",
     "test/drill/{command,faults}.test.ts",
     "test/console/{keys,page}.test.ts",
-    "test/docs/{examples,guides}.test.ts",
+    "test/docs/{examples,guides,production}.test.ts",
     "test/workers/origin/{write-behind,check,connections,follow,regions,restart,edge-cases,tables}.test.ts",
     "test/workers/origin/{read-write-through,sources/combined-loads}.test.ts",
     "test/workers/origin/{source-tables,unevictable,rewritten-rows,sources/fence,sources/row-batch}.test.ts",
@@ -128,7 +128,7 @@ const nightlyFiles = {
     "test/integration/{launcher,launchers,procedures,region-runbooks}.test.ts",
     "test/server/local-cluster.test.ts",
     "test/server/config/documented-fields.test.ts",
-    "test/docs/{examples,guides}.test.ts",
+    "test/docs/{examples,guides,production}.test.ts",
     "test/deployment/releases.test.ts",
     // Application builds, and the other versions of frameworks.
     "test/adapters/{peers,next/differential}.test.ts",

@@ -101,20 +101,16 @@ it("a node accepts the example configuration", () => {
 });
 
 const hasSystemd = spawnSync("systemd-analyze", ["--version"]).status === 0;
+const units = ["holdfast.service", "holdfast-link.service"];
 
-it.skipIf(!hasSystemd)("systemd accepts the unit", () => {
-  const run = spawnSync(
-    "systemd-analyze",
-    ["verify", "--man=no", file("systemd/holdfast.service")],
-    {
-      encoding: "utf8",
-    },
-  );
-  expect(run.stderr.split("\n").filter((line) => line.includes("holdfast.service"))).toEqual([]);
+it.skipIf(!hasSystemd).each(units)("systemd accepts %s", (unit) => {
+  const path = file(`systemd/${unit}`);
+  const run = spawnSync("systemd-analyze", ["verify", "--man=no", path], { encoding: "utf8" });
+  expect(run.stderr.split("\n").filter((line) => line.includes(unit))).toEqual([]);
   const exposure = execFileSync(
     "systemd-analyze",
-    ["security", "--offline=true", "--threshold=30", file("systemd/holdfast.service")],
+    ["security", "--offline=true", "--threshold=30", path],
     { encoding: "utf8" },
   );
-  expect(exposure).toMatch(/exposure level for holdfast\.service: [012]\./);
+  expect(exposure).toMatch(/exposure level for \S+\.service: [012]\./);
 });
