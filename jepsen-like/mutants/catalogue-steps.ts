@@ -87,6 +87,14 @@ export const stepMutants: readonly Mutant[] = [
     test: "test/core/cache/value-patches.test.ts",
   },
   {
+    name: "forwarded-patch-without-outcome",
+    rule: "§16 a patch that may be retried is a step, whose record has its result",
+    at: "forwarded-patch-is-a-step",
+    change: dropped,
+    scenarios: ["batched-patch-unanswered"],
+    seedsMax: 3,
+  },
+  {
     name: "patch-before-upgrade",
     rule: "§16 no patch is logged before cluster version 11",
     at: "patch-needs-version",

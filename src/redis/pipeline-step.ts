@@ -96,6 +96,8 @@ function runWrites(
   // A client blocked on a list or sorted set is served before the next command sees its first
   // element.
   const readyKeys = new Set<string>();
+  // Commands that are short alone must not add up to a long operation.
+  const sliceLeftMin = items.work.sliceLeft / 2;
   let bytes = 0;
   for (const args of commands) {
     const command = itemCommand(args[0]);
@@ -113,7 +115,7 @@ function runWrites(
       break;
     }
     replies.push({ kind: "encoded", bytes: reply });
-    if (bytes > replyBytesMax) break;
+    if (bytes > replyBytesMax || items.work.sliceLeft < sliceLeftMin) break;
     for (const [at, oldKind] of before.entries()) {
       const [name = "", kind] = [names[at], items.kind(keys[at] ?? emptyBytes)];
       if (oldKind === "none" || kind === "none") sealedKeys.add(name);

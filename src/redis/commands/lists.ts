@@ -98,6 +98,9 @@ function move(items: Items, { from, to, ends: [fromEnd, toEnd] }: Move): Reply {
 /** The elements that a search reads at a time. It starts small, as most searches stop early. */
 const searchBatch = { min: 32, max: 1024 };
 
+/** Comparing an element in its page costs far less than reading or changing it. */
+const comparisonWeight = 1 / 16;
+
 type Search = {
   readonly value: Uint8Array;
   readonly from: ListEnd;
@@ -121,7 +124,7 @@ function search(items: Items, list: List, requested: Search): number[] {
     const last = indexes[matchesMax - 1];
     const reached =
       last === undefined ? scanned + count : from === "LEFT" ? last + 1 : list.size - last;
-    items.work.spend(reached - scanned, splitHint);
+    items.work.spend(reached - scanned, splitHint, comparisonWeight);
     scanned += count;
   }
   return indexes.slice(0, matchesMax);

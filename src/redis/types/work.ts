@@ -51,13 +51,14 @@ export class WorkMeter {
   /**
    * Counts elements before they are read or changed.
    * @param hint advice on splitting the work into several steps
+   * @param weight the part of an element's usual time that each takes
    * @throws {CacheError} when there are too many elements. The whole step then has no effect: a
    * transaction must not delete a list that it could not read.
    */
-  spend(elements: number, hint = "iterate over it with a cursor"): void {
+  spend(elements: number, hint = "iterate over it with a cursor", weight = 1): void {
     this.#commandWork += elements;
     if (this.#commandWork <= freeElements || this.#spent + this.#commandWork <= this.max) {
-      this.charge(elements);
+      this.charge(elements * weight);
       return;
     }
     const text = `ERR the operation exceeds ${this.max} elements, and has had no effect`;

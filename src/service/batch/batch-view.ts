@@ -14,6 +14,7 @@ import type { RequestIdentity, TtlChoice } from "../../model/data-request.js";
 import { noClient } from "../../model/fast-path-item.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import type { ValueEdit } from "../../model/value-edits.js";
 import type { FastPath, FastPathRoute } from "../fast-path.js";
 
 const keyBytesMax = 512;
@@ -51,7 +52,7 @@ export class BatchView implements StepItems, StepItem {
    * then unusable.
    */
   primary: ShardFastPath | undefined = undefined;
-  change: BatchChange | undefined = undefined;
+  change: BatchChange | "patch" | undefined = undefined;
   readonly #batch: FastPath;
   /** The key, followed by the new value. The ID of the last client is at the end. */
   readonly #scratch = new Uint8Array(clientAt + 3 * limits.clientIdMax);
@@ -60,6 +61,7 @@ export class BatchView implements StepItems, StepItem {
   readonly #scratchView = viewOf(this.#scratch);
   /** Undefined until a stored value is read whole. */
   #value: Uint8Array | undefined = undefined;
+  #edits: readonly ValueEdit[] = [];
   #route!: FastPathRoute;
   #scope: KeyScope = "key";
   #isRead = false;
@@ -111,7 +113,11 @@ export class BatchView implements StepItems, StepItem {
     item.valueAt = item.keyEnd;
     item.valueEnd = item.keyEnd + (isSet ? this.length : 0);
     if (isSet) copyBytes(this.#scratch, item.valueAt, this.value);
-    return this.shard.change(this.change, item, this.#expiry, now);
+    if (this.change !== "patch") return this.shard.change(this.change, item, this.#expiry, now);
+    // Its record could not store the reply for a retry.
+    // ⚑ forwarded-patch-is-a-step
+    if (identity !== undefined) return false;
+    return this.shard.patch(item, this.#edits, now);
   }
 
   #setIdentity(identity: RequestIdentity): void {
@@ -160,6 +166,8 @@ export class BatchView implements StepItems, StepItem {
   }
 
   get(key: Uint8Array): StepItem | undefined {
+    // The edits are not applied to what this view reads.
+    if (this.change === "patch") decline();
     if (key !== this.key) this.#switchToKey(key);
     if (this.#areUses && !this.#isUsed && this.change === undefined) this.#exists = undefined;
     this.#exists ??= this.#lookUp();
@@ -188,6 +196,14 @@ export class BatchView implements StepItems, StepItem {
     this.version = 0 as Sequence;
     this.#exists = true;
     this.change = "set";
+  }
+
+  patch(key: Uint8Array, edits: readonly ValueEdit[]): boolean {
+    if (this.get(key) === undefined || this.length <= valueBytesMax) return false;
+    if (this.#isRead || this.change !== undefined) decline();
+    this.#edits = edits;
+    this.change = "patch";
+    return true;
   }
 
   expire(key: Uint8Array, ttl: TtlChoice): boolean {

@@ -115,4 +115,22 @@ const late: Directed = {
   },
 };
 
-export const batchedCommandScenarios: readonly Directed[] = [unanswered, late];
+const patchUnanswered: Directed = {
+  name: "batched-patch-unanswered",
+  rule: "§16 a batched APPEND to a large string takes effect once, although its response is lost",
+  script(stage) {
+    const { shard, primary } = pickRoles(stage);
+    const [key] = pairIn(stage, shard);
+    const [proxy = primary] = stage.others(primary);
+    run(stage, primary, `SETRANGE ${key} 19999 x`);
+    awaitOldLeases(stage);
+    serveRuns(stage, primary);
+    const lost = stage.drop({ from: primary, to: proxy, kind: "answer" });
+    const identity = forwardWithoutResponse(stage, proxy, `APPEND ${key} y`);
+    lost.discard();
+    const length = run(stage, primary, `APPEND ${key} y`, identity);
+    stage.demand(length === "20001", "I16", `one byte was appended, and there are ${length}`);
+  },
+};
+
+export const batchedCommandScenarios: readonly Directed[] = [unanswered, patchUnanswered, late];

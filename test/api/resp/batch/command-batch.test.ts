@@ -58,6 +58,23 @@ it("serves a blocked client before the next command of a batch", async () => {
   expect(await popped).toEqual(["jobs", "a"]);
 });
 
+it("edits a large string in a batch, and keeps its TTL and tags", async () => {
+  using client = open();
+  await client.call("HOLDFAST.SET", "log", "x".repeat(20_000), "EX", 900, "TAGS", "logs");
+  const commit = vi.spyOn(BatchView.prototype, "commit");
+  expect(await client.call("APPEND", "log", "ab")).toBe(20_002);
+  expect(commit).toHaveReturnedWith(true);
+  const [append, tail] = [
+    ["APPEND", "log", "c"],
+    ["GETRANGE", "log", -4, -1],
+  ];
+  const replies = await client.pipeline([["MULTI"], append, tail, ["EXEC"], append, tail]);
+  expect(replies.slice(3)).toEqual([[20_003, "xabc"], 20_004, "abcc"]);
+  expect(await client.call("TTL", "log")).toBeGreaterThan(0);
+  await client.call("HOLDFAST.INVALIDATE", "TAG", "logs");
+  expect(await client.call("EXISTS", "log")).toBe(0);
+});
+
 it("rejects keys of several slots on the cluster port", async () => {
   using client = open(node.cluster);
   expect(await client.call("MGET", "{a}1", "{a}2")).toEqual([null, null]);
