@@ -6,7 +6,8 @@ import type { Background, Job, Priority } from "../background.js";
 
 /** While there is nothing to free, this many replicas are sampled in this many ticks. */
 const sampling = { replicas: 5, ticks: 2 };
-const itemsPerSample = 64;
+/** After any tag invalidation, a sample visits this many items, most of them not in a CPU cache. */
+const itemsPerSample = { probing: 16, sweeping: 64 };
 /** With memory to spare, a sweep continues only if this fraction of a sample was dead. */
 const backlogRatio = 1 / 8;
 /** The fraction of dead items below which a sweep gains too little for the normal priority. */
@@ -45,6 +46,8 @@ export class Reclaimer {
   #isSweeping = false;
   /** Stays true until the sweep ends, since the first freed items already relieve the pressure. */
   #isUnderPressure = false;
+  /** At the last tick. */
+  #wasUnderPressure = false;
   #deadRatio = 0;
   #needsMaintenance = false;
   #ticks = 0;
@@ -63,12 +66,13 @@ export class Reclaimer {
    * @param ticks the number of ticks that this call covers, which exceeds one when idle
    */
   tick(ticks = 1): void {
-    const { background, shards } = this.#options;
+    const { background, shards, isUnderPressure } = this.#options;
     this.#ticks += ticks;
     const samples = Math.floor(this.#ticks / sampling.ticks) * sampling.replicas;
     this.#ticks %= sampling.ticks;
     if (samples > 0) {
       this.#shards = [...shards()];
+      this.#wasUnderPressure = isUnderPressure?.() === true;
       this.#remaining = Math.max(this.#remaining, samples);
       background.run(this.#sweep);
     }
@@ -81,11 +85,13 @@ export class Reclaimer {
   }
 
   #sample(): boolean {
-    const { reclaim, isRequired, isUnderPressure } = this.#options;
+    const { reclaim, isRequired } = this.#options;
     const { length } = this.#shards;
     const shard = this.#shards[this.#nextIndex];
-    const ratio = shard === undefined ? 0 : reclaim(shard, itemsPerSample) / itemsPerSample;
-    if (ratio > 0) this.#isUnderPressure ||= isUnderPressure?.() === true;
+    const items =
+      this.#isSweeping || this.#wasUnderPressure ? itemsPerSample.sweeping : itemsPerSample.probing;
+    const ratio = shard === undefined ? 0 : reclaim(shard, items) / items;
+    if (ratio > 0) this.#isUnderPressure ||= this.#wasUnderPressure;
     const mustSweep = shard !== undefined && isRequired?.(shard) === true;
     const hasBacklog = this.#isUnderPressure ? ratio > 0 : ratio >= backlogRatio;
     if (!hasBacklog) this.#nextIndex = this.#nextIndex + 1 < length ? this.#nextIndex + 1 : 0;

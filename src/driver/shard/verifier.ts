@@ -18,15 +18,18 @@ export type VerificationPace = {
   /** The time from a catch-up, a new epoch or an incomplete pass to the next pass. */
   readonly delayMs: Duration;
   readonly intervalMs: Duration;
-  /** The time between two ranges of an automatic pass. */
+  /** The time between two bursts of an automatic pass. */
   readonly rangeMs: Duration;
+  /** Default: 1. Each burst wakes the replicas' nodes, which costs more than a range does. */
+  readonly rangesPerBurst?: number;
   readonly itemsPerRange: number;
 };
 
 export const defaultPace: VerificationPace = {
   delayMs: 60_000,
   intervalMs: 24 * 3_600_000,
-  rangeMs: 100,
+  rangeMs: 500,
+  rangesPerBurst: 5,
   itemsPerRange: 256,
 };
 
@@ -74,7 +77,7 @@ export class Verifier implements Job {
   readonly #running = new Map<ShardDriver, RunningPass>();
   #timer: Timer | undefined;
   #surveyedAt: Instant = distantPast;
-  #isAutomaticRangeDue = false;
+  #automaticRangesDue = 0;
   #passes = 0;
 
   constructor(deps: VerifierDeps) {
@@ -148,8 +151,8 @@ export class Verifier implements Job {
     for (const [driver, current] of this.#running) {
       if (!this.#review(driver, current, now)) continue;
       if (current.requestedAt === undefined) {
-        if (!this.#isAutomaticRangeDue) continue;
-        this.#isAutomaticRangeDue = false;
+        if (this.#automaticRangesDue === 0) continue;
+        this.#automaticRangesDue--;
       }
       if (!shards.sendAfterRecords(driver, () => current.pass.step(now))) continue;
       this.#running.delete(driver);
@@ -215,7 +218,7 @@ export class Verifier implements Job {
     if (this.#running.size === 0) return;
     this.#timer ??= this.#deps.timers.after(this.#deps.pace.rangeMs, () => {
       this.#timer = undefined;
-      this.#isAutomaticRangeDue = true;
+      this.#automaticRangesDue = this.#deps.pace.rangesPerBurst ?? 1;
       this.#deps.background.run(this);
       this.#beginDue(this.#deps.clock.now());
       this.#armTimer();

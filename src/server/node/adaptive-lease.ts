@@ -10,7 +10,7 @@ import type { AdminService } from "../../service/admin/admin-service.js";
 
 /**
  * The ticks of an idle node are too far apart to measure delays. Once one is `suspectMs` late, a
- * timer fires every `pollMs`, until nothing has been that late for `watchMs`.
+ * timer on the leader fires every `pollMs`, until nothing has been that late for `watchMs`.
  */
 const suspectMs = 25;
 const pollMs = 50;
@@ -36,7 +36,8 @@ export function adaptLeases(
   };
   const scheduleCheck = (now: Instant): void => {
     dueAt = after(now, pollMs);
-    timer = now < watchUntil ? setTimeout(check, pollMs).unref() : undefined;
+    const isWatching = now < watchUntil && node.leader === node.self;
+    timer = isWatching ? setTimeout(check, pollMs).unref() : undefined;
   };
   const check = (): void => {
     const now = clock.now();
