@@ -51,6 +51,8 @@ export class LongMget {
   readonly #args: Args;
   readonly #groups: readonly SlotKeys[];
   #next = 0;
+  /** The bytes that the current round has copied, also for slots that it then declined. */
+  #copiedBytes = 0;
 
   constructor(deps: LongMgetDeps, args: Args, groups: readonly SlotKeys[]) {
     this.#deps = deps;
@@ -93,8 +95,9 @@ export class LongMget {
     const run = new PendingRun(client, executor.batch.mapVersion);
     const [local, remote, before]: [SlotKeys[], SlotKeys[], number] = [[], [], this.bytes];
     let weight = 0;
+    this.#copiedBytes = 0;
     requests.truncate(0);
-    while (this.#next < groups.length && weight < weightMax && this.bytes - before < bytesMax) {
+    while (this.#next < groups.length && weight < weightMax && this.#copiedBytes < bytesMax) {
       const group = groups[this.#next++] as SlotKeys;
       const { length } = group.indexes;
       // ⚑ long-mget-follows-earlier-commands
@@ -126,6 +129,7 @@ export class LongMget {
       // The general path limits the reply of one slot.
       const isRead = bytes < bytesMax && shard.read(item, result, now, false);
       const value = isRead && result.isHit ? result.copy() : null;
+      this.#copiedBytes += value?.length ?? 0;
       if (!isRead || (value !== null && kindOf(value) !== "string")) {
         if (isRead) shard.store.uncount(route.id, true);
         for (const read of indexes.slice(0, i))
