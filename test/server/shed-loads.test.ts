@@ -8,6 +8,7 @@ import { CacheError } from "../../src/model/cache-error.js";
 import { connect as connectByFetch } from "../../src/sdk/fetch.js";
 import { connect, text } from "../../src/sdk/index.js";
 import { CacheService } from "../../src/service/cache-service.js";
+import { FastPath } from "../../src/service/fast-path.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "./one-node.js";
 
@@ -44,6 +45,7 @@ const causes = {
       vi.spyOn(RateLimiters.prototype, method).mockReturnValue(limiter);
   },
   "a full shard": () => {
+    vi.spyOn(FastPath.prototype, "begin").mockReturnValue(false);
     vi.spyOn(CacheService.prototype, "execute").mockImplementation((_request, _options, respond) =>
       respond({ ok: false, error }),
     );
