@@ -15,7 +15,6 @@ import {
 } from "../model/data-request.js";
 import { isKeyWrite, type KeyWrite } from "../model/fast-path-item.js";
 import type { NodeId } from "../model/ids.js";
-import type { ClientCache } from "./client-cache.js";
 import type { FastPath, FastPathRoute } from "./fast-path.js";
 import { type ExecuteOptions, isCancelled } from "./request-context.js";
 
@@ -27,7 +26,7 @@ export type RequestBatchDeps = {
   readonly fastPath: FastPath;
   readonly self: NodeId;
   /** The general path. */
-  readonly cache: ClientCache;
+  readonly cache: Pick<RequestBatch, "execute">;
   /** Handles the failure of a write that has been logged, as the general path would. */
   readonly recover: (call: Call, error: CacheError) => void;
   /**
@@ -46,7 +45,7 @@ export type Call = {
 type Served = Call & { readonly route: FastPathRoute; readonly reply: DataReply };
 
 /** Call {@link end} before yielding to the event loop, and before anything else uses the node. */
-export class RequestBatch implements ClientCache {
+export class RequestBatch {
   readonly #deps: RequestBatchDeps;
   /** The requests since the batch began; 0 means that none is open. */
   #count = 0;

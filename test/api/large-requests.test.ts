@@ -191,7 +191,7 @@ it("lets no later call overtake the items of a batch", async () => {
   const isSpent = vi.spyOn(TurnBudget.prototype, "isSpent", "get");
   onTestFinished(() => isSpent.mockRestore());
   let checks = 0;
-  isSpent.mockImplementation(() => ++checks % 2 === 0);
+  isSpent.mockImplementation(() => ++checks % 3 === 0);
   const batch = own.call("CacheService.Batch", { items });
   await vi.waitUntil(() => checks > 0, { interval: 1, timeout: 30_000 });
   expect(await own.call("CacheService.Increment", increment)).toMatchObject({ value: 2002 });
