@@ -5,8 +5,18 @@
 
 import { scanEnd } from "../../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
+import type { HashIndex } from "./index/hash-index.js";
+import type { ItemLayout } from "./item/item-layout.js";
 import type { Namespace } from "./namespace.js";
-import type { ShardState } from "./shard-state.js";
+
+/** The part of a shard's state that scans need. */
+type ScannedState = {
+  readonly index: HashIndex;
+  readonly items: ItemLayout;
+  readonly deferred: { finish(): void } | undefined;
+  readonly migration: object | undefined;
+  range(from: number, out: Handle[], max: number): number;
+};
 
 /** A namespace keeps its hashes while it has no more items than this, or a smaller share. */
 const kept = { items: 1024, share: 1 / 16 };
@@ -16,11 +26,11 @@ const collectedShare = 1 / 32;
 const visitsPerCheck = 16;
 
 export class NamespaceScans {
-  readonly #state: ShardState;
+  readonly #state: ScannedState;
   /** The namespaces whose hashes are incomplete. */
   readonly #incomplete = new Set<Namespace>();
 
-  constructor(state: ShardState) {
+  constructor(state: ScannedState) {
     this.#state = state;
   }
 
@@ -49,7 +59,7 @@ export class NamespaceScans {
   }
 
   /**
-   * Like {@link ShardState.range}, for the items of a namespace, without their pages. `out` may
+   * Like `ShardState.range`, for the items of a namespace, without their pages. `out` may
    * also have other items, which the caller skips.
    */
   range(namespace: Namespace, from: number, out: Handle[], max: number): number {
