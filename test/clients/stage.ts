@@ -87,7 +87,10 @@ export class Stage implements AsyncDisposable {
     writeFileSync(this.fileOf(`${user}.token`), `${token}\n`);
     const old = this.#tokenIds.get(user);
     this.#tokenIds.set(user, id);
-    if (old !== undefined) await users.revoke(user, { tokens: [old] });
+    if (old === undefined) return;
+    // Calls in flight may finish, but the Go and Python clients need not have reread the file yet.
+    await delay(700);
+    await users.revoke(user, { tokens: [old] });
   }
 
   fileOf(name: string): string {
