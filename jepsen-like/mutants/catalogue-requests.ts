@@ -224,7 +224,7 @@ export const requestMutants: readonly Mutant[] = [
     rule: "§C4 HOLDFAST.FILL is rejected after a write of its key",
     at: "fill-needs-load-lease",
     change: precededBy(
-      "if (!lease) return decideSet(decision, target, toSetRequest(request, namespace.config));",
+      "if (!lease) return evaluateSet(context, target, toSetRequest(request, namespace.config));",
     ),
     scenarios: ["redis-clients:none"],
     seedsMax: 3,

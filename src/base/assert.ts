@@ -6,7 +6,7 @@ export class AssertionError extends Error {
 }
 
 /** An exception that interrupted a change of replicated state. That state cannot be trusted. */
-export class CommitError extends AssertionError {
+export class ApplyError extends AssertionError {
   constructor(cause: unknown) {
     super(cause instanceof Error ? cause.message : String(cause), { cause });
     if (cause instanceof Error && cause.stack !== undefined) this.stack = cause.stack;

@@ -4,7 +4,7 @@
 // data may differ from its replicas'. Parsing and evaluation change nothing, so an exception there
 // fails only its request. Otherwise a client that retries could stop one node after another.
 
-import { CommitError } from "../base/assert.js";
+import { ApplyError } from "../base/assert.js";
 import { distantPast, type Instant } from "../base/time.js";
 import { CacheError } from "../model/cache-error.js";
 import type { Clock } from "../ports/clock.js";
@@ -38,7 +38,7 @@ export class InternalErrors {
   report(error: unknown, operation: string): CacheError {
     if (error instanceof CacheError) return error;
     const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    if (error instanceof CommitError) {
+    if (error instanceof ApplyError) {
       const isFirst = !this.#hasStopped;
       this.#hasStopped = true;
       if (isFirst) this.#stopNode(reason);

@@ -1,7 +1,7 @@
 // A real node survives some internal errors. In the simulator each one ends the run, with the
 // original exception, which may be a checker's violation.
 
-import { CommitError } from "../../../src/base/assert.js";
+import { ApplyError } from "../../../src/base/assert.js";
 import type { NodeDriver } from "../../../src/driver/node.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 
@@ -9,7 +9,7 @@ export function withStrictErrors(driver: NodeDriver): NodeDriver {
   driver.errors.report = (error) => {
     if (error instanceof CacheError) return error;
     let cause = error;
-    while (cause instanceof CommitError) cause = cause.cause;
+    while (cause instanceof ApplyError) cause = cause.cause;
     // A promise handler would swallow an exception that is thrown here.
     driver.options.ports.timers.soon(() => {
       throw cause;

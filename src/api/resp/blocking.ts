@@ -82,7 +82,7 @@ export class BlockingState {
 
   /** Runs a command until it has a result or times out. A timeout of 0 blocks indefinitely. */
   async run(
-    data: CommandDispatcher,
+    dispatcher: CommandDispatcher,
     client: DispatchClient,
     requested: { readonly command: ItemCommand; readonly args: Args; readonly ms: number },
   ): Promise<Reply> {
@@ -99,7 +99,7 @@ export class BlockingState {
     this.awaited = requested;
     const startedAt = performance.now();
     try {
-      const args = await withLastIds(data, client, requested);
+      const args = await withLastIds(dispatcher, client, requested);
       if ("kind" in args) return args;
       // The first attempt always counts as not having waited, so it rejects keys of the wrong type.
       for (let waitedMs = 0; ; waitedMs = Math.ceil(performance.now() - startedAt)) {
@@ -109,7 +109,7 @@ export class BlockingState {
         const turn = { ...this.#nextAttempt(), waitMs: left, waitedMs, caller };
         const reply = await new Promise<Reply>((resolve, reject) => {
           abort = resolve;
-          Promise.resolve(data.run(client, command, args, { turn })).then(resolve, reject);
+          Promise.resolve(dispatcher.run(client, command, args, { turn })).then(resolve, reject);
         });
         // An element popped at the same moment must still be delivered to the client.
         if (current.reply !== undefined) return hasResult(reply) ? reply : current.reply;
@@ -130,7 +130,7 @@ export class BlockingState {
 
 /** XREAD waits for entries added after it starts, so `$` must be resolved to an id up front. */
 async function withLastIds(
-  data: CommandDispatcher,
+  dispatcher: CommandDispatcher,
   client: DispatchClient,
   { command, args }: { readonly command: ItemCommand; readonly args: Args },
 ): Promise<Args | ErrorReply> {
@@ -141,7 +141,7 @@ async function withLastIds(
   for (const [key, from] of indexes) {
     const requested = [xrevrange.name, args[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
     const request = requested.map((arg) => (typeof arg === "string" ? bytesOf(arg) : arg));
-    const response = await data.run(client, xrevrange, request);
+    const response = await dispatcher.run(client, xrevrange, request);
     // Treating the stream as empty would return all its old entries to the client.
     if (isError(response)) return response;
     const reply = encodedBytes(response);

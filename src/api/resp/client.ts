@@ -57,7 +57,7 @@ export type WatchedKey = Watched & {
 
 /** The services shared by all clients of a node. */
 export type Services = {
-  readonly data: CommandDispatcher;
+  readonly dispatcher: CommandDispatcher;
   readonly fastPath: FastPath;
   readonly completion: Completion;
   readonly databases: Databases;

@@ -217,15 +217,15 @@ export class CommandPipeline {
   }
 
   #meta(): NamespaceMeta {
-    return this.#client.services.data.options.meta.of(this.#client.namespace);
+    return this.#client.services.dispatcher.options.meta.of(this.#client.namespace);
   }
 
   #now(): number {
-    return this.#client.services.data.options.clock.now();
+    return this.#client.services.dispatcher.options.clock.now();
   }
 
   #isLocal(slot: Slot): boolean {
-    return this.#client.services.data.options.leads(slot);
+    return this.#client.services.dispatcher.options.leads(slot);
   }
 
   #mustWait(slot: Slot): boolean {
@@ -264,7 +264,7 @@ export class CommandPipeline {
     let reply: MaybeAsync<Reply> = errorReply(crossSlot);
     try {
       if (kind === "proxy" && command.spread !== undefined) {
-        services.data.checkArguments(namespace, command, args);
+        services.dispatcher.checkArguments(namespace, command, args);
         reply = this.#runSlots(command, args, groups, runPart);
       }
     } catch (error) {
@@ -344,7 +344,7 @@ export class CommandPipeline {
     if (this.#joined?.slot === slot) return this.#isLocal(slot);
     const isShared = key !== undefined && this.#deps.joins.isContended(slot, key, client);
     if (!isShared && !(this.#sameSlotCount > 1 && this.#replies.hasMore())) return false;
-    const { leads, primaryOf } = client.services.data.options;
+    const { leads, primaryOf } = client.services.dispatcher.options;
     // Blocked clients must be served between two commands.
     return leads(slot) && primaryOf(slot)?.hasBlockedClients === false;
   }
@@ -389,7 +389,7 @@ export class CommandPipeline {
     const commands = queue.splice(0, isShared ? batchableCount(queue, client, meta) : 1);
     if (commands.length === 1) return this.#start(first);
     const [key = emptyBytes] = keysOf(first.command, first.args);
-    const response = client.services.data.step(client, key, {
+    const response = client.services.dispatcher.step(client, key, {
       work: { kind: "pipeline", commands: commands.map(({ args }) => args) },
       isRead: first.command.writes !== true,
       isCached: first.isTracked,
@@ -469,18 +469,18 @@ export class CommandPipeline {
     onApplied?: () => void,
   ): MaybeAsync<Reply> {
     const client = this.#client;
-    const { data } = client.services;
+    const { dispatcher } = client.services;
     if (isClientCommand(command)) return command.serve(client, args) ?? null;
     if (retrySeq) {
       const { clientId, ackedUpTo } = this.#deps.forwarder.identities;
-      return data.run(client, command, args, {
+      return dispatcher.run(client, command, args, {
         repeats: { clientId, requestSeq: retrySeq, ackedUpTo },
       });
     }
     const native = isPart ? undefined : runNative(client, command, args, this.#meta(), onApplied);
     return native !== undefined
       ? native
-      : data.run(client, command, args, { isTracked, onApplied });
+      : dispatcher.run(client, command, args, { isTracked, onApplied });
   }
 
   /** Completes the commands that a shared step has run, and requeues the rest. */

@@ -115,7 +115,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     this.localAddress = localAddress;
     this.services = services;
     this.slotsGeneration = kind === "cluster" ? services.cluster.generation() : 0;
-    this.waits = new BlockingState(`${services.data.options.processName}-${id}`);
+    this.waits = new BlockingState(`${services.dispatcher.options.processName}-${id}`);
     this.address = `${socket.remoteAddress}:${socket.remotePort}`;
     this.database = tunnel?.database ?? 0;
     this.namespace = tunnel?.namespace ?? services.databases.namespaceOf(0) ?? "";
@@ -360,7 +360,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     }
     const length = this.#output.length + (this.#pipeline?.forwarded ?? 0);
     if (length < throttledMax.requests && bytes < throttledMax.bytes) return true;
-    return length < limits.sessionOperationsMax && !this.services.data.options.isThrottled();
+    return length < limits.sessionOperationsMax && !this.services.dispatcher.options.isThrottled();
   }
 
   /** Runs the next requests as a batch. Returns false if the first must run alone. */
@@ -533,7 +533,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     const request = { command, args: args.map((arg) => arg.slice()), ms };
     if (this.#call !== undefined) this.#call.isBlocking = true;
     this.#isBlocked = true;
-    this.#awaitReply(this.waits.run(this.services.data, this, request), () => {
+    this.#awaitReply(this.waits.run(this.services.dispatcher, this, request), () => {
       this.#isBlocked = false;
     });
     return true;
@@ -545,7 +545,7 @@ export class Connection extends ClientAccess implements Client, BufferOwner {
     // the primary invalidates them.
     const needsPrimary = this.watched.length > 0 || this.isExecuting || this.tracker !== undefined;
     if (needsPrimary || this.isImporter) return "linearizable";
-    if (this.services.data.options.meta.of(this.namespace).isReadNearby) return undefined;
+    if (this.services.dispatcher.options.meta.of(this.namespace).isReadNearby) return undefined;
     return this.readsReplicas ? "any" : "linearizable";
   }
 

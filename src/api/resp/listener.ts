@@ -209,7 +209,7 @@ export class RedisListener {
   /** For the console and `cachectl`, which inspect items, clients and the slow log. */
   get services(): Pick<
     Services,
-    "clients" | "otherClients" | "data" | "databases" | "pubsub" | "stats"
+    "clients" | "otherClients" | "dispatcher" | "databases" | "pubsub" | "stats"
   > {
     return this.#services;
   }
@@ -346,7 +346,7 @@ export class RedisListener {
     const stats = new CommandStats(this.#rejections);
     const publish = (message: PubSubMessage): void => void pubsub.send([message]);
     const completion = new Completion({ stats, meter: plain.meter, notifications, publish });
-    const data = new CommandDispatcher({
+    const dispatcher = new CommandDispatcher({
       completion,
       ...shared,
       engine: node.options.engine,
@@ -383,7 +383,7 @@ export class RedisListener {
     node.onTick((now) => info.tick(now));
     return {
       ...parts,
-      data,
+      dispatcher,
       fastPath: plain,
       completion,
       keyspace,

@@ -41,21 +41,21 @@ export function runNative(
   }
   const request = nativeRequest(command.name, args, client);
   if (request === undefined) return undefined;
-  const { data, fastPath, completion } = client.services;
+  const { dispatcher, fastPath, completion } = client.services;
   const key = args[1] ?? emptyBytes;
   const isForReplicas = request.kind === "get" && request.readMode !== "linearizable";
-  const moved = data.checkRedirect(client, key, isForReplicas);
+  const moved = dispatcher.checkRedirect(client, key, isForReplicas);
   if (moved !== undefined) return moved;
   const routing = { readYourWrites, onApplied, sender: client };
   // ⚑ redis-delete-is-a-step
   const isLocalOnly = request.kind === "delete" && !isNativeDelete(command, meta);
   const executed = isLocalOnly
     ? deleteLocally(fastPath, request, onApplied)
-    : data.execute(request, routing);
+    : dispatcher.execute(request, routing);
   if (executed === undefined) return undefined;
   return andThen(executed, (response) => {
     const reply = nativeReply(response);
-    if (reply === undefined) return data.run(client, command, args, { onApplied });
+    if (reply === undefined) return dispatcher.run(client, command, args, { onApplied });
     // After a SET whose condition fails, WAIT covers the value that it found.
     if (!isWrite || !("fence" in response)) return reply;
     const slot = meta.slotOf(key);

@@ -38,7 +38,7 @@ export function mayQueue(client: Client, command: Command, args: Args): boolean 
     return hasKnownSteps(client, queued) && !needsHolds(client, queued);
   }
   if (!isScript(command) || !usesQueues(client)) return false;
-  const { tag, slotOf } = services.data.options.meta.of(namespace);
+  const { tag, slotOf } = services.dispatcher.options.meta.of(namespace);
   if (tag !== undefined) return true;
   // The slot of a script without keys is known only after a first attempt.
   const keys = keysOf(command, args);
@@ -48,21 +48,21 @@ export function mayQueue(client: Client, command: Command, args: Args): boolean 
 
 /** Whether all steps of a transaction without watched keys can enter a queue at once. */
 export function hasKnownSteps(client: Client, queued: readonly QueuedCommand[]): boolean {
-  const isOneSlot = client.services.data.options.meta.of(client.namespace).tag !== undefined;
+  const isOneSlot = client.services.dispatcher.options.meta.of(client.namespace).tag !== undefined;
   const isBulk = !isOneSlot && queued.length >= bulkCommandsMin;
   return usesQueues(client) && !isBulk && queued.every(isOneSlotCommand);
 }
 
 /** @param queued commands of one slot each, in the client's database */
 function needsHolds({ services, namespace }: Client, queued: readonly QueuedCommand[]): boolean {
-  const { holds, meta } = services.data.options;
+  const { holds, meta } = services.dispatcher.options;
   const { slotOf } = meta.of(namespace);
   const slots = queued.map(({ command, args }) => slotOf(keysOf(command, args)[0] ?? emptyBytes));
   return holds.isEnabled && slots.some((slot) => slot !== slots[0]);
 }
 
 function usesQueues({ namespace, tracker, services }: Client): boolean {
-  const { isImported, isUnused } = services.data.options.meta.of(namespace);
+  const { isImported, isUnused } = services.dispatcher.options.meta.of(namespace);
   return tracker === undefined && !isImported && !isUnused;
 }
 

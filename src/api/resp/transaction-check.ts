@@ -51,7 +51,7 @@ function admitToTransaction(
     else transaction.selected = client.services.databases.parseIndex(args[1], client.kind);
     // Cluster clients expect a redirection at queue time, and treat an EXEC error as final.
     const [key] = client.kind === "cluster" ? keysOf(command, args) : [];
-    const moved = key && client.services.data.checkRedirect(client, key);
+    const moved = key && client.services.dispatcher.checkRedirect(client, key);
     transaction.failed ||= moved !== undefined;
     return moved;
   } catch (error) {
@@ -64,8 +64,8 @@ function admitToTransaction(
 
 /** @throws {CacheError} when the command would be rejected, whatever the data */
 function check(client: Client, namespace: string, command: Command, args: Args): void {
-  const { data } = client.services;
-  const slotOf = data.options.slots.slotsOf(namespace);
+  const { dispatcher } = client.services;
+  const slotOf = dispatcher.options.slots.slotsOf(namespace);
   const keys = keysOf(command, args);
   try {
     command.precheck?.(args, slotOf);
@@ -74,7 +74,7 @@ function check(client: Client, namespace: string, command: Command, args: Args):
     if (!(error instanceof CommandError)) throw error;
   }
   // A script need not use the keys that it declares.
-  if (!isScript(command)) data.checkArguments(namespace, command, args);
+  if (!isScript(command)) dispatcher.checkArguments(namespace, command, args);
   const maySpread = isClientCommand(command)
     ? isScript(command) && mayUseSeveralSlots(client, args, slotOf)
     : command.spread !== undefined && client.kind === "proxy";

@@ -39,7 +39,7 @@ export function keysToHold(
   queued: readonly QueuedCommand[],
   watched: readonly WatchedKey[],
 ): HeldKey[] | undefined {
-  const { holds, meta, slots } = services.data.options;
+  const { holds, meta, slots } = services.dispatcher.options;
   // Only an import's connections are unordered.
   if (!holds.isEnabled || !isOrdered) return undefined;
   const byName = new Map<string, HeldKey>();
@@ -99,7 +99,7 @@ class TransactionHolds {
   constructor(client: Client, keys: readonly HeldKey[]) {
     this.#client = client;
     this.#keys = keys;
-    this.#owner = client.services.data.newHoldOwner();
+    this.#owner = client.services.dispatcher.newHoldOwner();
   }
 
   acquire(): MaybeAsync<ErrorReply | undefined> {
@@ -109,7 +109,7 @@ class TransactionHolds {
   }
 
   run<T>(work: () => MaybeAsync<T>): MaybeAsync<HeldRun<T>> {
-    const { holds } = this.#client.services.data.options;
+    const { holds } = this.#client.services.dispatcher.options;
     const [owner, keys] = [this.#owner, this.#keys];
     this.#client.hold = { owner, action: "transact" };
     const running = work();
@@ -133,8 +133,8 @@ class TransactionHolds {
    * script has not declared, or after losing a hold; it then proceeds when that expires.
    */
   async #acquireInOrder(first: TakeResult): Promise<ErrorReply | undefined> {
-    const { data } = this.#client.services;
-    const { clock } = data.options;
+    const { dispatcher } = this.#client.services;
+    const { clock } = dispatcher.options;
     const deadline = after(clock.now(), limits.longDeadlineMs);
     let { taken, isFinal } = first;
     for (let waits = 0; taken < this.#keys.length; waits++) {
@@ -143,7 +143,7 @@ class TransactionHolds {
       // ⚑ waiter-drops-later-keys
       this.#drop(isFinal ? taken : 0);
       // A delayed request must not restore a hold that is lost while the transaction runs.
-      if (!isFinal) this.#owner = data.newHoldOwner();
+      if (!isFinal) this.#owner = dispatcher.newHoldOwner();
       const error = await this.#waitFor(this.#keys[taken] as HeldKey);
       if (error !== undefined) return error;
       ({ taken, isFinal } = await this.#take());
@@ -154,20 +154,24 @@ class TransactionHolds {
   /** Joins the key's queue. Like any step, this also waits for a failover or a handover. */
   async #waitFor({ namespace, key }: HeldKey): Promise<ErrorReply | undefined> {
     const { kind, version, services } = this.#client;
-    const { data } = services;
-    const response = await data.step(
+    const { dispatcher } = services;
+    const response = await dispatcher.step(
       { kind, version, tracker: undefined, namespace },
-      data.options.slots.clientKey(namespace, key),
+      dispatcher.options.slots.clientKey(namespace, key),
       { work: commandsOf([]), isRead: true, hold: { owner: this.#owner, action: "acquire" } },
     );
     return "kind" in response ? response : undefined;
   }
 
   #take(): MaybeAsync<TakeResult> {
-    return this.#client.services.data.options.holds.take(this.#owner, this.#keys);
+    return this.#client.services.dispatcher.options.holds.take(this.#owner, this.#keys);
   }
 
   #drop(from: number): void {
-    this.#client.services.data.options.holds.notify("drop", this.#owner, this.#keys.slice(from));
+    this.#client.services.dispatcher.options.holds.notify(
+      "drop",
+      this.#owner,
+      this.#keys.slice(from),
+    );
   }
 }

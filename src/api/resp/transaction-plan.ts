@@ -116,7 +116,7 @@ class Planner {
     this.#watched = watched;
     this.#isBulk = isBulk;
     this.#client = client;
-    this.#slots = client.services.data.options.slots;
+    this.#slots = client.services.dispatcher.options.slots;
   }
 
   /** Returns a getter for the command's reply. */

@@ -96,7 +96,7 @@ export function runTransaction(
 
 /** The first key of a transaction of data commands on one slot, which needs no plan. */
 function keyOfOnlyStep(client: Client, queued: readonly QueuedCommand[]): Uint8Array | undefined {
-  const { slotOf } = client.services.data.options.meta.of(client.namespace);
+  const { slotOf } = client.services.dispatcher.options.meta.of(client.namespace);
   let first: Uint8Array | undefined;
   let slot: Slot | undefined;
   for (const { command, args, namespace } of queued) {
@@ -118,7 +118,7 @@ function runOnlyStep(
   key: Uint8Array,
   queued: readonly QueuedCommand[],
 ): MaybeAsync<Reply> {
-  const { data } = client.services;
+  const { dispatcher } = client.services;
   const work = commandsOf(queued.map(({ args }) => args));
   const isRead = queued.every(({ command }) => command.writes !== true);
   const options = {
@@ -127,9 +127,9 @@ function runOnlyStep(
     isCached: cachesReads(client),
     isForReplicas: false,
     turn: undefined,
-    hold: isRead ? data.options.holds.awaitsOthers : undefined,
+    hold: isRead ? dispatcher.options.holds.awaitsOthers : undefined,
   };
-  return andThen(data.step(client, key, options), repliesOrError);
+  return andThen(dispatcher.step(client, key, options), repliesOrError);
 }
 
 function repliesOrError(response: StepResponse): Reply {
@@ -217,7 +217,7 @@ function slotRejection(
   stages: readonly Stage[],
   watched: readonly WatchedKey[],
 ): ErrorReply | undefined {
-  const { data } = client.services;
+  const { dispatcher } = client.services;
   for (const step of stepsOf(stages)) {
     for (const pieces of unitsOf(step.pieces)) {
       let bytes = 0;
@@ -228,7 +228,7 @@ function slotRejection(
   }
   if (client.kind === "proxy" && watched.length === 0) return undefined;
   const slotsOf = (namespace: string, keys: readonly Uint8Array[]): Set<string> =>
-    new Set(keys.map((key) => `${namespace} ${data.options.slots.slotsOf(namespace)(key)}`));
+    new Set(keys.map((key) => `${namespace} ${dispatcher.options.slots.slotsOf(namespace)(key)}`));
   const dataSlots = queued
     .filter(({ command }) => !isClientCommand(command))
     .map(({ namespace, command, args }) => slotsOf(namespace, keysOf(command, args)))
@@ -239,7 +239,9 @@ function slotRejection(
   if (dataSlots.length > 0 && others.some((slot) => slot !== first))
     return errorReply(watchCrossSlot);
   const keys = queued.flatMap(({ command, args }) => keysOf(command, args));
-  const moved = keys.map((key) => data.checkRedirect(client, key)).find((one) => one !== undefined);
+  const moved = keys
+    .map((key) => dispatcher.checkRedirect(client, key))
+    .find((one) => one !== undefined);
   if (moved === undefined) return undefined;
   return slotsOf(client.namespace, keys).size > 1 ? errorReply(crossSlot) : moved;
 }
@@ -327,7 +329,7 @@ class TransactionRun {
       if (at >= watchedAtOnce && slicer.shouldYield) await slicer.pause();
       const { key, namespace } = one;
       const options = { work: commandsOf([]), isRead: true, watched: [one] };
-      const response = await services.data.step(
+      const response = await services.dispatcher.step(
         { kind, version, tracker, namespace },
         key,
         options,
@@ -356,8 +358,8 @@ class TransactionRun {
    * effect, because it ends with a second script that belongs to the watched slot.
    */
   #dryRun(step: SlotStep, piece: Piece, key: Uint8Array): MaybeAsync<StepResponse> {
-    const { data } = this.#client.services;
-    if (data.checkRedirect(this.#client, key) !== undefined) return errorReply(crossSlot);
+    const { dispatcher } = this.#client.services;
+    if (dispatcher.checkRedirect(this.#client, key) !== undefined) return errorReply(crossSlot);
     const source = bytesOf("redis.call('EXISTS', ARGV[1])");
     const sha = createHash("sha1").update(source).digest("hex");
     const script = { source, sha, keys: [], args: [step.key], isRead: false };
@@ -368,7 +370,7 @@ class TransactionRun {
   /** Moves a script to the slot of a key, where it cannot write a watched key. */
   #displace(step: SlotStep, at: number, key: Uint8Array): void {
     const { namespace } = step;
-    const slot = this.#client.services.data.options.slots.slotsOf(namespace)(key);
+    const slot = this.#client.services.dispatcher.options.slots.slotsOf(namespace)(key);
     const own = this.#stages.findIndex((stage) => "steps" in stage && stage.steps.includes(step));
     const pending = this.#stages.slice(this.#guard.isFirst ? 0 : own + 1);
     const barrier = pending.findIndex(isBarrier);
@@ -424,7 +426,7 @@ class TransactionRun {
   }
 
   #mayJoin(namespace: string, pieces: readonly Piece[]): boolean {
-    const { imports } = this.#client.services.data.options;
+    const { imports } = this.#client.services.dispatcher.options;
     const scripts = pieces.filter(({ script }) => script !== undefined).length;
     if (scripts === 0) return true;
     return scripts <= scriptsPerStepMax && !imports.relays(namespace);
@@ -432,7 +434,7 @@ class TransactionRun {
 
   /** Whether the units of a rejected step may succeed one by one. */
   #mayDivide({ namespace, pieces }: SlotStep, { code, text }: Failure): boolean {
-    const { imports } = this.#client.services.data.options;
+    const { imports } = this.#client.services.dispatcher.options;
     if (imports.relays(namespace)) {
       return code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
     }
@@ -452,10 +454,10 @@ class TransactionRun {
     const defer: StepOptions["defer"] = (at, publish) => {
       this.#messages.push({ position: pieces[at]?.position ?? 0, publish });
     };
-    const { data } = this.#client.services;
+    const { dispatcher } = this.#client.services;
     const options = {
       queue: this.#queue,
-      hold: isRead ? (this.#client.hold ?? data.options.holds.awaitsOthers) : undefined,
+      hold: isRead ? (this.#client.hold ?? dispatcher.options.holds.awaitsOthers) : undefined,
       work: workOf(pieces, step.key, mayDisplace),
       isRead,
       isCached: this.#isCached,
@@ -463,7 +465,7 @@ class TransactionRun {
       defer,
     };
     select(this.#client, step);
-    return data.step(this.#client, step.key, options);
+    return dispatcher.step(this.#client, step.key, options);
   }
 
   #storeReplies(
@@ -489,7 +491,7 @@ class TransactionRun {
     const { command, args, namespace } = single;
     select(this.#client, single);
     if (isIndependent(command)) return serve(this.#client, single);
-    const slotOf = this.#client.services.data.options.slots.slotsOf(namespace);
+    const slotOf = this.#client.services.dispatcher.options.slots.slotsOf(namespace);
     const slots = keysOf(command, args).map(slotOf);
     const earlier = command.writes === true ? this.#rejectionOf(namespace, slots) : undefined;
     this.#hasWritten ||= command.writes === true;
@@ -555,7 +557,8 @@ function workOf(
 
 async function serve(client: Client, { command, args }: QueuedCommand): Promise<Reply> {
   try {
-    if (!isClientCommand(command)) return await client.services.data.run(client, command, args);
+    if (!isClientCommand(command))
+      return await client.services.dispatcher.run(client, command, args);
     if (command.pushes === undefined) return (await command.serve(client, args)) ?? null;
     const parts: Confirmations[] = [];
     await runPushes(command.pushes(client, args), (part) => parts.push(part));

@@ -36,7 +36,7 @@ export function watchedSlots({ services }: Client, watched: readonly WatchedKey[
   let last: { readonly namespace: string; readonly slotOf: SlotOf; slot?: Slot } | undefined;
   for (const { namespace, key } of watched) {
     if (last?.namespace !== namespace)
-      last = { namespace, slotOf: services.data.options.slots.slotsOf(namespace) };
+      last = { namespace, slotOf: services.dispatcher.options.slots.slotsOf(namespace) };
     const slot = last.slotOf(key);
     if (slot !== last.slot) names.add(`${namespace} ${slot}`);
     last.slot = slot;
@@ -65,14 +65,14 @@ export function failedWatchError(
   queued: readonly QueuedCommand[],
   watched: readonly WatchedKey[],
 ): ErrorReply | undefined {
-  const { data } = client.services;
+  const { dispatcher } = client.services;
   for (const { key, namespace, failure } of watched) {
     if (failure === undefined) continue;
     if (!failure.startsWith("MOVED ")) {
       return errorReply(`EXECABORT Transaction discarded because WATCH failed: ${failure}`);
     }
     // A redirected client returns this connection to its pool without UNWATCH.
-    const slotOf = data.options.slots.slotsOf(namespace);
+    const slotOf = dispatcher.options.slots.slotsOf(namespace);
     const slots = queued.flatMap(({ command, args }) => keysOf(command, args).map(slotOf));
     if (slots.includes(slotOf(key))) return errorReply(failure);
   }
@@ -163,7 +163,7 @@ export class WatchGuard {
   }
 
   #slotName(namespace: string, key: Uint8Array): string {
-    return `${namespace} ${this.#client.services.data.options.slots.slotsOf(namespace)(key)}`;
+    return `${namespace} ${this.#client.services.dispatcher.options.slots.slotsOf(namespace)(key)}`;
   }
 }
 

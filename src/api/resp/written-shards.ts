@@ -45,7 +45,7 @@ export class WrittenShards {
    * have confirmed them.
    */
   async countReplicas(
-    data: CommandDispatcher,
+    dispatcher: CommandDispatcher,
     wait: { readonly wanted: number; readonly signal: AbortSignal },
   ): Promise<number> {
     const { wanted, signal } = wait;
@@ -54,12 +54,14 @@ export class WrittenShards {
     });
     let replicas = unconfirmed;
     do {
-      const counts = Promise.all(data.options.map().shards.map((one) => this.#count(data, one)));
+      const counts = Promise.all(
+        dispatcher.options.map().shards.map((one) => this.#count(dispatcher, one)),
+      );
       const round = await Promise.race([counts, aborted]);
       if (round === undefined) return replicas;
       // Shards without writes from this client count only if it wrote to none.
       const written = round.filter((count) => count !== undefined);
-      const { shards } = data.options.map();
+      const { shards } = dispatcher.options.map();
       // A merge has given the last shard another id.
       const isRenumbered =
         this.#last.length > shards.length && lastRenumbering(shards) > this.#firstMapVersion;
@@ -78,12 +80,12 @@ export class WrittenShards {
   }
 
   /** Counts a shard's replicas that have the client's writes; undefined if there were none. */
-  async #count(data: CommandDispatcher, shard: Shard): Promise<number | undefined> {
+  async #count(dispatcher: CommandDispatcher, shard: Shard): Promise<number | undefined> {
     const last = (this.#last[shard.id] ?? noSequence) as Sequence;
     if (last === noSequence) return undefined;
     // The slots of writes before a merge are no longer known.
     if (isShardIdReused(this.#firstMapVersion, shard)) return lost;
-    const target = this.#findKeyIn(data, shard);
+    const target = this.#findKeyIn(dispatcher, shard);
     const seen = [...(this.#earlier?.get(shard.id) ?? []), last];
     if (target === undefined || seen.length > epochsMax + 1) return lost;
     const work = { kind: "copies" } as const;
@@ -94,14 +96,19 @@ export class WrittenShards {
       writeConcern: undefined,
       identity: undefined,
     } as const;
-    const response = await data.execute({ kind: "step", call, ...target, ...options });
+    const response = await dispatcher.execute({ kind: "step", call, ...target, ...options });
     if (response instanceof CacheError || response.kind !== "step") return unconfirmed;
     if (
       seen.some(
         (sequence) => ordinalOf(sequence) !== ordinalOf(response.fence.sequence as Sequence),
       )
     ) {
-      const check = await data.execute({ kind: "get", ...target, readMode: "linearizable", seen });
+      const check = await dispatcher.execute({
+        kind: "get",
+        ...target,
+        readMode: "linearizable",
+        seen,
+      });
       if (check instanceof CacheError) return check.code === "WRITE_LOST" ? lost : unconfirmed;
     }
     return response.achieved - 1;
@@ -109,12 +116,12 @@ export class WrittenShards {
 
   /** Finds any key in the shard, since requests are routed by key. */
   #findKeyIn(
-    data: CommandDispatcher,
+    dispatcher: CommandDispatcher,
     { slots }: Shard,
   ): { namespace: string; key: Uint8Array } | undefined {
     for (const namespace of this.#namespaces) {
-      const slotOf = data.options.slots.slotsOf(namespace);
-      const tries = data.options.slots.homeOf(namespace) === undefined ? 16 * slotCount : 1;
+      const slotOf = dispatcher.options.slots.slotsOf(namespace);
+      const tries = dispatcher.options.slots.homeOf(namespace) === undefined ? 16 * slotCount : 1;
       for (let number = 0; number < tries; number++) {
         const key = utf8(`\0wait:${number}`);
         if (slotOf(key) >= slots.lo && slotOf(key) <= slots.hi) return { namespace, key };

@@ -2,7 +2,7 @@
 // (PROTOCOL §16). The write has taken effect, and its items' memory is reserved. They are stored in
 // slices, or when their key is looked up, so readers cannot notice the delay.
 
-import { CommitError } from "../../base/assert.js";
+import { ApplyError } from "../../base/assert.js";
 import type { NamespaceId } from "../../model/ids.js";
 import type { ItemAllocator } from "./item/item-allocator.js";
 import type { Reservations } from "./item/reservations.js";
@@ -58,7 +58,7 @@ export class DeferredWrites {
     try {
       return write(index);
     } catch (error) {
-      throw new CommitError(error);
+      throw new ApplyError(error);
     } finally {
       allocator.exchange(others);
     }

@@ -9,7 +9,7 @@ import { type Ack, type Append, type FrameAck, lastSequenceOf } from "./message.
 
 /** The fields per entry: frame, shard, epoch, round and sequence. */
 const entryLength = 5;
-/** The maximum appends in a ledger. Heartbeats recover the acks of discarded entries. */
+/** The maximum unacknowledged appends. Heartbeats recover the acks of discarded entries. */
 const entriesMax = 32_768;
 const noExceptions: readonly number[] = [];
 

@@ -1,7 +1,7 @@
 // Connects the Raft core to disk, network and state machine, in the order that its Ready requires:
 // persist, then send messages that promise durability, then apply.
 
-import { allHandled, CommitError } from "../../base/assert.js";
+import { ApplyError, allHandled } from "../../base/assert.js";
 import { distantPast, type Instant } from "../../base/time.js";
 import { versionNeeded } from "../../core/control/codec.js";
 import { decodeMessage, encodeMessage } from "../../core/raft/codec.js";
@@ -155,7 +155,7 @@ export class RaftDriver {
     try {
       result = this.#options.raft.propose(commands, now);
     } catch (error) {
-      throw new CommitError(error);
+      throw new ApplyError(error);
     }
     if (!result.ok) return result;
     for (const [i, command] of commands.entries()) {

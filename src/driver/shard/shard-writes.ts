@@ -2,7 +2,7 @@
 // logs its records, and responds once replication and the lease allow it.
 // Hot path: `npm run bench -- mix`.
 
-import { assert, CommitError } from "../../base/assert.js";
+import { ApplyError, assert } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
 import type { Replica } from "../../core/replication/replica.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -233,7 +233,7 @@ export class ShardWrites {
       driver.replica.logPlain(change, now);
       if (driver.fastPath.mayHaveWaiters || !driver.isListed) this.#deps.onLogged([change], now);
     } catch (error) {
-      throw new CommitError(error);
+      throw new ApplyError(error);
     }
     return change.sequence;
   }

@@ -199,7 +199,7 @@ async function compose(
   const common = { guard, limiters, logger };
   const redis = redisListener(config, services, { ...common, node, startUp, tls, steps });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
-  const inspector = new ItemInspector({ ...services, data: redis.services.data });
+  const inspector = new ItemInspector({ ...services, data: redis.services.dispatcher });
   const local = { inspector, exports: new ShardExports(node), reload: () => reload.run() };
   const connections = () => visibleClients(redis.services, undefined);
   const tokenUses = new TokenUses({ node, guard, connections });

@@ -103,7 +103,7 @@ export class BatchView implements StepItems, StepItem {
    * declined.
    * @param replyCode the reply to a retry with the same identity
    */
-  commit(identity?: RequestIdentity, replyCode = 0): boolean {
+  logWrite(identity?: RequestIdentity, replyCode = 0): boolean {
     if (this.change === undefined && identity === undefined) return true;
     const { item, now } = this.#batch;
     item.clientId = noClient;

@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { namespaceId, sequence, shardTime } from "../../../src/model/ids.js";
-import { decideOnFastPath } from "./fast-path-forms.js";
+import { evaluateOnFastPath } from "./fast-path-forms.js";
 import { setRequest } from "./requests.js";
 import { SingleShard } from "./single-shard.js";
 
@@ -16,7 +16,7 @@ it.each([
   shard.store.setDiskFull(isDiskFull);
   const request = setRequest("key", "value");
   const context = { now: shardTime(shard.now), last: sequence(shard.last) };
-  expect(decideOnFastPath(shard.store, request, context) !== undefined).toBe(isAccepted);
+  expect(evaluateOnFastPath(shard.store, request, context) !== undefined).toBe(isAccepted);
   const expected = isAccepted ? { kind: "apply" } : { kind: "refuse", isDiskFull };
   expect(shard.evaluate(request)).toMatchObject(expected);
 });

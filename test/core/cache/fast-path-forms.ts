@@ -23,7 +23,7 @@ export function asReceived(sequence: Sequence, time: ShardTime, record: DataReco
 }
 
 /** The records that the fast path produces for a request, or undefined if it declines. */
-export function decideOnFastPath(
+export function evaluateOnFastPath(
   store: ShardStore,
   request: MutationRequest,
   { now, last }: EvaluationContext,

@@ -12,7 +12,7 @@ import { epoch, namespaceId, sequence, shardId, shardTime } from "../../../src/m
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../../src/model/shard-store.js";
 import { NaiveOrder } from "./eviction/naive-order.js";
-import { asReceived, decideOnFastPath, readOnFastPath } from "./fast-path-forms.js";
+import { asReceived, evaluateOnFastPath, readOnFastPath } from "./fast-path-forms.js";
 import { expectedOf } from "./naive-evaluate.js";
 import { type Expected, type NaiveItem, NaiveShard, naiveFootprint } from "./naive-shard.js";
 import { configRecord, emptyResult, firstEpoch } from "./requests.js";
@@ -206,7 +206,7 @@ export class ShardWorld {
   /** The fast path must produce the same record for a plain set as the general path. */
   #comparePlain(request: MutationRequest, actual: Evaluation): void {
     const context = { now: shardTime(this.now), last: sequence(this.last) };
-    const plain = decideOnFastPath(this.primary, request, context);
+    const plain = evaluateOnFastPath(this.primary, request, context);
     if (plain === undefined) return;
     const records = actual.kind === "apply" ? actual.records : [];
     expect(plain.map(bytesOfRecord)).toEqual(records.map(bytesOfRecord));

@@ -12,7 +12,7 @@ import {
 } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { MutationRequest } from "../../../src/model/shard-store.js";
-import { decideOnFastPath, readOnFastPath } from "../../core/cache/fast-path-forms.js";
+import { evaluateOnFastPath, readOnFastPath } from "../../core/cache/fast-path-forms.js";
 import { expectedOf } from "../../core/cache/naive-evaluate.js";
 import { configRecord, emptyResult } from "../../core/cache/requests.js";
 import { BudgetChecker, checkEvaluation, decodeLatin1, itemOf } from "./budget-checker.js";
@@ -146,7 +146,7 @@ export class FuzzShard {
     const { replicas, model } = this;
     this.lastRequest = request;
     const moment = { now: replicas.now as ShardTime, last: replicas.last as Sequence };
-    const fastRecords = decideOnFastPath(replicas.primary, request, moment);
+    const fastRecords = evaluateOnFastPath(replicas.primary, request, moment);
     const evaluation = replicas.primary.evaluate(request, moment);
     // A dead item rejects an older stamped set only until it is freed, so both results are right.
     const isRejected = "outcome" in evaluation && evaluation.outcome.status === "CONDITION_NOT_MET";

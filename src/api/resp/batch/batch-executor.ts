@@ -3,7 +3,7 @@
 // batch offers is declined without effect, and repeated on the general path.
 // Hot path: `npm run bench -- mix`.
 
-import { CommitError } from "../../../base/assert.js";
+import { ApplyError } from "../../../base/assert.js";
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Random } from "../../../base/random.js";
 import type { ErrorReporter } from "../../../driver/internal-errors.js";
@@ -110,10 +110,10 @@ export class BatchExecutor implements FrameExecutor {
       return isRepeated ? undefined : this.execute(replies, undefined, command);
     } catch (error) {
       const isLogged = last !== undefined && last !== this.shard?.replica.last();
-      const failure = isLogged ? new CommitError(error) : error;
+      const failure = isLogged ? new ApplyError(error) : error;
       this.#errors.report(failure, "forwarded command");
       // A declined write is repeated, so one that may have been logged gets no response.
-      if (failure instanceof CommitError) throw failure;
+      if (failure instanceof ApplyError) throw failure;
       replies.truncate(before);
       return undefined;
     }
@@ -167,7 +167,7 @@ export class BatchExecutor implements FrameExecutor {
     return item.sequence;
   }
 
-  /** Writes the replies before the commit, which may overwrite the values that they refer to. */
+  /** Writes the replies before logging, which may overwrite the values that they refer to. */
   #run(replies: ReplyWriter, client?: Client, from?: ReceivedCommand): Sequence | undefined {
     const { calls, candidate } = this.operation;
     const view = this.#view;
@@ -184,7 +184,7 @@ export class BatchExecutor implements FrameExecutor {
       replies.reply(reply);
     }
     const code = reply === undefined ? undefined : from === undefined ? 0 : codeOfReply(reply);
-    if (code !== undefined && view.commit(from, code)) {
+    if (code !== undefined && view.logWrite(from, code)) {
       if (view.hasReadPages)
         view.primary?.uses.recordPagedReply(this.batch.item, replies.length - before);
       return view.change === undefined && from === undefined
@@ -212,7 +212,7 @@ export class BatchExecutor implements FrameExecutor {
         : invoke(this.#items, command, args);
       return reply === undefined || isError(reply) ? undefined : reply;
     } catch (error) {
-      if (error instanceof CommitError) throw error;
+      if (error instanceof ApplyError) throw error;
       if (!(error instanceof CommandError)) this.#errors.report(error, command.name);
       // The request that repeats the operation returns the error to the client.
       return undefined;

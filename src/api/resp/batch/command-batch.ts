@@ -179,7 +179,7 @@ export class CommandBatch {
   #select(client: Client): boolean {
     // Only a step reports what client-side caches and the importer need, and carries NO-TOUCH.
     if (client.tracker !== undefined || client.isImporter || client.isNoTouch) return false;
-    this.#meta = client.services.data.options.meta.of(client.namespace);
+    this.#meta = client.services.dispatcher.options.meta.of(client.namespace);
     return !client.copiesKeys || !this.#meta.marksCopies;
   }
 

@@ -119,7 +119,7 @@ function start(bucket: Bucket): void {
   bucket.key = undefined;
   bucket.count = 0;
   bucket.bytes = 0;
-  const { data } = first.client.services;
+  const { dispatcher } = first.client.services;
   const all: Args[] = [];
   for (const { commands } of members) for (const { args } of commands) all.push(args);
   const key = keysOf(command.command, command.args)[0] ?? emptyBytes;
@@ -129,7 +129,7 @@ function start(bucket: Bucket): void {
   };
   let response: MaybeAsync<StepResponse>;
   try {
-    response = data.step(clientOf(first, members), key, {
+    response = dispatcher.step(clientOf(first, members), key, {
       work: commandsOf(all),
       isRead: false,
       onApplied,

@@ -17,7 +17,7 @@ function cluster(client: Client, args: Args): Reply | Promise<Reply> {
       "ERR This instance has cluster support disabled; cluster clients use the Redis Cluster port",
     );
   }
-  const home = client.services.data.options.slots.homeOf(client.namespace)?.slot;
+  const home = client.services.dispatcher.options.slots.homeOf(client.namespace)?.slot;
   if (["SLOTS", "SHARDS", "NODES"].includes(name)) client.slotsGeneration = view.generation();
   switch (name) {
     case "SLOTS":

@@ -32,9 +32,9 @@ async function execute(
   const { namespace, services, readYourWrites, hold } = client;
   try {
     const request = coordinationStep({ namespace, key: key ?? new Uint8Array(0) }, query());
-    const moved = services.data.checkRedirect(client, request.key);
+    const moved = services.dispatcher.checkRedirect(client, request.key);
     if (moved !== undefined) return moved;
-    const reply = await services.data.execute({ ...request, hold }, { readYourWrites });
+    const reply = await services.dispatcher.execute({ ...request, hold }, { readYourWrites });
     if (reply instanceof CacheError) return errorOf(reply);
     if (reply.kind !== "step") throw new CommandError("ERR unexpected response from the shard");
     const response = decodeResponse(reply.result);

@@ -30,11 +30,11 @@ const unexpected = errorReply("ERR unexpected response from the shard");
 
 function load(client: Client, args: Args): MaybeAsync<Reply> {
   const { namespace, services, readYourWrites } = client;
-  const { data } = services;
+  const { dispatcher } = services;
   const parsed = parseLoad(namespace, args);
-  const moved = data.checkRedirect(client, parsed.key, parsed.bounded !== undefined);
+  const moved = dispatcher.checkRedirect(client, parsed.key, parsed.bounded !== undefined);
   if (moved !== undefined) return moved;
-  const { isUnused } = data.options.meta.of(namespace);
+  const { isUnused } = dispatcher.options.meta.of(namespace);
   // ⚑ redis-lease-needs-write
   const mayFill = client.may("write", namespace);
   // The request would create the database.
@@ -48,7 +48,7 @@ function load(client: Client, args: Args): MaybeAsync<Reply> {
     return loadReply(client, request, response);
   };
   // Most requests are hits, which must not count as blocked.
-  return andThen(data.execute({ ...request, waitMs: 0 }, { readYourWrites }), (response) => {
+  return andThen(dispatcher.execute({ ...request, waitMs: 0 }, { readYourWrites }), (response) => {
     const reply = replyTo(response);
     if (reply !== loading || request.waitMs === 0 || !order.mayWait(position)) return reply;
     order.waiting.add(position);
@@ -70,12 +70,15 @@ async function awaitLoad(
     signal.addEventListener("abort", () => isAnswered || resolve(loading));
   });
   try {
-    const replied = andThen(services.data.execute(request, { readYourWrites }), (response) => {
-      isAnswered = true;
-      if (!signal.aborted) return replyTo(response);
-      release(client, request, response);
-      return loading;
-    });
+    const replied = andThen(
+      services.dispatcher.execute(request, { readYourWrites }),
+      (response) => {
+        isAnswered = true;
+        if (!signal.aborted) return replyTo(response);
+        release(client, request, response);
+        return loading;
+      },
+    );
     return await Promise.race([replied, unblocked]);
   } finally {
     done();
@@ -102,48 +105,51 @@ function loadReply(client: Client, request: LoadRequest, response: Response): Re
 }
 
 function mayHoldLease(client: Client, namespace: string, isRefresh: boolean): boolean {
-  const { data, clients } = client.services;
+  const { dispatcher, clients } = client.services;
   // A live unevictable item may exist nowhere else, so a loaded value must not replace it.
   // ⚑ redis-refresh-spares-data
-  if (isRefresh && data.options.meta.of(namespace).config.eviction === "none") return false;
+  if (isRefresh && dispatcher.options.meta.of(namespace).config.eviction === "none") return false;
   return clients.has(client.id) && client.may("write", namespace);
 }
 
 /** Releases the response's lease, if any, so that other callers need not wait for it to expire. */
 function release({ services }: Client, request: LoadRequest, response: Response): void {
   const lease = "lease" in response ? response.lease?.stamp : undefined;
-  const { cache, clock } = services.data.options;
+  const { cache, clock } = services.dispatcher.options;
   if (lease !== undefined) releaseLease(cache, clock, { ...request, lease });
 }
 
 function fill(client: Client, args: Args): MaybeAsync<Reply> {
   const { namespace, services, readYourWrites } = client;
-  const { data } = services;
+  const { dispatcher } = services;
   const held = parseLease(namespace, args);
-  const moved = data.checkRedirect(client, held.key);
+  const moved = dispatcher.checkRedirect(client, held.key);
   if (moved !== undefined) return moved;
   let request: FillRequest;
   try {
     request = parseFill(held, args);
   } catch (error) {
     // The client will not correct its fill, so other callers must not wait for one.
-    releaseLease(data.options.cache, data.options.clock, held);
+    releaseLease(dispatcher.options.cache, dispatcher.options.clock, held);
     throw error;
   }
   if (request.lease === noLease) return 0;
-  return andThen(data.execute(request, { readYourWrites, sender: client }), (response): Reply => {
-    if (response instanceof CacheError) return errorOf(response);
-    if (response.kind !== "fill") return unexpected;
-    if (response.status === "STORED") applyEffects(client, request, response.fence);
-    return response.status === "SUPERSEDED" ? 0 : 1;
-  });
+  return andThen(
+    dispatcher.execute(request, { readYourWrites, sender: client }),
+    (response): Reply => {
+      if (response instanceof CacheError) return errorOf(response);
+      if (response.kind !== "fill") return unexpected;
+      if (response.status === "STORED") applyEffects(client, request, response.fence);
+      return response.status === "SUPERSEDED" ? 0 : 1;
+    },
+  );
 }
 
 /** Lets WAIT, client-side caches and keyspace events treat a stored value like a SET. */
 function applyEffects(client: Client, request: FillRequest, fence: ReplyFence): void {
   const { namespace, key, loaded, ttl } = request;
   const { services, tracker } = client;
-  const meta = services.data.options.meta.of(namespace);
+  const meta = services.dispatcher.options.meta.of(namespace);
   const hasEvents = loaded.kind === "value" && meta.emitsEvents();
   const events = hasEvents ? stringWriteEvents(ttl === "default" ? "set" : "setex", [], key) : [];
   const slot = meta.slotOf(key);

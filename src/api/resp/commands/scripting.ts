@@ -84,9 +84,9 @@ export function mayUseSeveralSlots(client: Client, args: Args, slotOf: SlotOf): 
 function run(client: Client, argv: Args): MaybeAsync<Reply> {
   const call = parseScriptCall(client, argv);
   if (call === undefined) return errorReply(noScript);
-  const { data } = client.services;
+  const { dispatcher } = client.services;
   const [key = none] = call.keys;
-  const others = crossSlotKeys(call.keys, data.options.slots.slotsOf(client.namespace));
+  const others = crossSlotKeys(call.keys, dispatcher.options.slots.slotsOf(client.namespace));
   const { source, sha, keys, args, isRead } = call;
   return andThen(others.length === 0 ? [] : prefetch(client, source, others), (prefetched) => {
     if (prefetched === undefined) throw unsupported(crossSlot);
@@ -102,7 +102,7 @@ function run(client: Client, argv: Args): MaybeAsync<Reply> {
       borrowed: prefetched,
     } as const;
     const options = { work, isRead, isCached: cachesReads(client) };
-    return andThen(data.step(client, key, options), onlyReply);
+    return andThen(dispatcher.step(client, key, options), onlyReply);
   });
 }
 
@@ -117,11 +117,11 @@ async function prefetch(
   keys: Args,
 ): Promise<{ key: Uint8Array; value: Uint8Array | undefined }[] | ErrorReply | undefined> {
   if (!mayPrefetch(client, source, keys)) return undefined;
-  const { data } = client.services;
+  const { dispatcher } = client.services;
   const prefetched: { key: Uint8Array; value: Uint8Array | undefined }[] = [];
   for (const key of keys) {
     const work = { kind: "commands", commands: [[get, key]] } as const;
-    const response = await data.step(client, key, { work, isRead: true });
+    const response = await dispatcher.step(client, key, { work, isRead: true });
     if ("kind" in response) return response;
     const { bytes } = response.replies[0] as { readonly bytes: Uint8Array };
     if (bytes[0] === minus) return undefined;

@@ -69,13 +69,16 @@ async function mark(
   keys: Args,
   marked: WatchedKey[],
 ): Promise<ErrorReply | undefined> {
-  const { data } = client.services;
-  const slotOf = data.options.slots.slotsOf(namespace);
+  const { dispatcher } = client.services;
+  const slotOf = dispatcher.options.slots.slotsOf(namespace);
   const groups = new Map<Slot, Uint8Array[]>();
   for (const key of keys) appendTo(groups, slotOf(key), key.slice());
   for (const slotKeys of groups.values()) {
     const work = { kind: "marks", keys: slotKeys } as const;
-    const response = await data.step(client, slotKeys[0] ?? emptyBytes, { work, isRead: true });
+    const response = await dispatcher.step(client, slotKeys[0] ?? emptyBytes, {
+      work,
+      isRead: true,
+    });
     if ("kind" in response) return response;
     for (const [at, key] of slotKeys.entries()) {
       marked.push({ key, namespace, mark: encodedText(response.replies[at] ?? null) });

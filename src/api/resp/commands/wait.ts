@@ -15,7 +15,7 @@ async function wait(client: Client, [, count, timeout]: Args): Promise<Reply> {
 /** Only with `journal=synced` does an acknowledgement mean that a write is on disk. */
 async function waitAof(client: Client, [, local, count, timeout]: Args): Promise<Reply> {
   const [isLocal, required] = [integerOf(local) > 0, integerOf(count)];
-  if (client.services.data.options.meta.of(client.namespace).isSynced) {
+  if (client.services.dispatcher.options.meta.of(client.namespace).isSynced) {
     const acked = await awaitReplicas(client, required, timeout);
     return acked < 0 ? [0, 0] : [1, acked];
   }
@@ -34,12 +34,12 @@ async function awaitReplicas(
   const ms = Number(bigintOf(timeout, "ERR timeout is not an integer or out of range"));
   if (ms < 0) throw new CommandError("ERR timeout is negative");
   if (ms >= 2 ** 63 - Date.now()) throw new CommandError("ERR timeout is out of range");
-  const { data } = client.services;
+  const { dispatcher } = client.services;
   // A transaction waits for the current in-sync replicas, but not for additional ones.
   const mayWait = !client.isExecuting;
   const waiter = client.waits.begin(mayWait ? Math.min(ms, timerMsMax) : limits.defaultDeadlineMs);
   try {
-    return await client.written.countReplicas(data, {
+    return await client.written.countReplicas(dispatcher, {
       wanted: mayWait ? required : 0,
       signal: waiter.signal,
     });

@@ -27,10 +27,10 @@ export async function moveAcrossSlots(
   args: Args,
 ): Promise<Reply> {
   const move = new Move(client, name, args);
-  const { data } = client.services;
+  const { dispatcher } = client.services;
   try {
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const reply = await attemptWithHolds(move, data.newHoldOwner());
+      const reply = await attemptWithHolds(move, dispatcher.newHoldOwner());
       if (reply !== undefined) return reply;
     }
     throw new CommandError(

@@ -91,7 +91,7 @@ export class Move {
     conditions: Conditions,
   ): Promise<ParsedReply[] | undefined> {
     const options = { work, isRead: work.kind !== "move-end", ...conditions };
-    const response = await this.#client.services.data.step(this.#client, key, options);
+    const response = await this.#client.services.dispatcher.step(this.#client, key, options);
     if ("kind" in response) {
       const { code, text } = response;
       throw code === undefined ? new CommandError(text) : new CacheError(code, text);

@@ -34,18 +34,18 @@ const oomEvictionFactor = 4;
 
 /**
  * Returns the evictions in a write's own shard that make space for it, or a rejection. Evictions in
- * other shards are recorded in the decision.
+ * other shards are recorded in the context.
  * @param pages the pages that the write rewrites
  * @param deleted the items that it removes; `none` for a key without one
  */
 export function planEvictions(
-  decision: WriteContext,
+  context: WriteContext,
   items: readonly ItemWrite[],
   pages: readonly NewItem[] = [],
   deleted: readonly Handle[] = noItems,
 ): readonly EvictRecord[] | Refusal {
   if (items.length === 0) return [];
-  const { state, namespace, last, now, mayExceedLimit } = decision;
+  const { state, namespace, last, now, mayExceedLimit } = context;
   const growth = { bytes: 0, items: 0 };
   const replaced: Handle[] = [];
   let stored = 0;
@@ -88,7 +88,7 @@ export function planEvictions(
   const refusal = overLimit ?? checkShard(state, namespace, growth.bytes, mayExceedLimit);
   if (refusal !== undefined) return refusal;
   const victims = evictionsFor(state, namespace, demand);
-  if (typeof victims === "string") return refusalFor(victims, decision, growth);
+  if (typeof victims === "string") return refusalFor(victims, context, growth);
   const evictions: EvictRecord[] = [];
   const elsewhere: Eviction[] = [];
   for (const one of victims) {
@@ -99,11 +99,11 @@ export function planEvictions(
   const version = (last + evictions.length + 1) as Sequence;
   const isInPlace = isOverwrite(state, items[0] as ItemWrite, version);
   const all = pages.length === 0 ? items : [...items, ...pages];
-  if (!isInPlace && !state.memory.reserveAll(all, version)) return outOfMemory(decision, written);
+  if (!isInPlace && !state.memory.reserveAll(all, version)) return outOfMemory(context, written);
   const { wanted } = namespace.budget;
   if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
     namespace.budget.wanted = zeroAmount;
-  decision.elsewhere = elsewhere;
+  context.elsewhere = elsewhere;
   return evictions;
 }
 

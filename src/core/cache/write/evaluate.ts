@@ -10,30 +10,29 @@ import type { Evaluation, EvaluationContext, MutationRequest } from "../../../mo
 import { isOtherWrite, reusedIdentityText } from "../../../model/write-fingerprint.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
-import { decideFill } from "./fill.js";
+import { evaluateFill } from "./fill.js";
 import {
-  decideDelete,
-  decideInvalidation,
+  evaluateDelete,
+  evaluateInvalidation,
   isDeduplicated,
   replayReloadableDelete,
 } from "./invalidate.js";
 import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
-import { decideIncrement, decideSet, decideTouch, rejectLateSet } from "./set.js";
-import { decideStep } from "./step.js";
-import { decideWriteBehind } from "./write-behind.js";
+import { evaluateIncrement, evaluateSet, evaluateTouch, rejectLateSet } from "./set.js";
+import { evaluateStep } from "./step.js";
+import { evaluateWriteBehind } from "./write-behind.js";
 import { dirtyMessage, WriteContext, type WriterOptions } from "./write-context.js";
 
 /** See {@link ShardStore.evaluate}. */
 export function evaluate(
   state: ShardState,
   request: MutationRequest,
-  context: EvaluationContext,
+  at: EvaluationContext,
   program: StepProgram | undefined,
 ): Evaluation {
   const writer: WriterOptions = request.kind === "invalidate" ? {} : request;
   // This must come first: a retry of a successful mutation must never be rejected.
-  const repeated =
-    writer.identity && replayResponse(state, request, writer, writer.identity, context);
+  const repeated = writer.identity && replayResponse(state, request, writer, writer.identity, at);
   if (repeated !== undefined) return repeated;
   const namespace = state.findByName(request.namespace);
   if (namespace === undefined) {
@@ -42,48 +41,48 @@ export function evaluate(
       `namespace ${JSON.stringify(request.namespace)} does not exist`,
     );
   }
-  const decision = new WriteContext(state, namespace, writer, context);
-  const evaluation = decide(decision, request, program);
+  const context = new WriteContext(state, namespace, writer, at);
+  const evaluation = evaluateByKind(context, request, program);
   if (evaluation.kind !== "apply") return evaluation;
-  const { elsewhere } = decision;
+  const { elsewhere } = context;
   return (
     checkRecords(evaluation.records) ??
     (elsewhere.length > 0 ? { elsewhere, ...evaluation } : evaluation)
   );
 }
 
-function decide(
-  decision: WriteContext,
+function evaluateByKind(
+  context: WriteContext,
   request: MutationRequest,
   program: StepProgram | undefined,
 ): Evaluation {
-  const { state, namespace } = decision;
-  if (request.kind === "step") return decideStep(decision, request, request.program ?? program);
-  if (request.kind === "invalidate") return decideInvalidation(decision, request);
+  const { state, namespace } = context;
+  if (request.kind === "step") return evaluateStep(context, request, request.program ?? program);
+  if (request.kind === "invalidate") return evaluateInvalidation(context, request);
   const keyProblem = checkKey(request.key);
   if (keyProblem !== undefined) return keyProblem;
-  const target = decision.target(request.key);
+  const target = context.target(request.key);
   const isWrite = request.kind === "set" || request.kind === "increment";
   // ⚑ dirty-is-not-replaced
   if (isWrite && target.present !== none && state.isDirty(namespace, target.present)) {
     const isLoaded = request.kind === "set" && request.loadStamp !== undefined;
-    return isLoaded ? decision.conditionFailed(target, true) : refuse("ORIGIN_BUSY", dirtyMessage);
+    return isLoaded ? context.conditionFailed(target, true) : refuse("ORIGIN_BUSY", dirtyMessage);
   }
   switch (request.kind) {
     case "set":
-      return decision.withOutcomeRecord(
-        rejectLateSet(decision, target, request) ?? decideSet(decision, target, request),
+      return context.withOutcomeRecord(
+        rejectLateSet(context, target, request) ?? evaluateSet(context, target, request),
       );
     case "fill":
-      return decideFill(decision, target, request);
+      return evaluateFill(context, target, request);
     case "increment":
-      return decideIncrement(decision, target, request);
+      return evaluateIncrement(context, target, request);
     case "touch":
-      return decision.withOutcomeRecord(decideTouch(decision, target, request));
+      return context.withOutcomeRecord(evaluateTouch(context, target, request));
     case "delete":
-      return replayReloadableDelete(decision, request) ?? decideDelete(decision, target, request);
+      return replayReloadableDelete(context, request) ?? evaluateDelete(context, target, request);
     case "behind":
-      return decideWriteBehind(decision, target, request);
+      return evaluateWriteBehind(context, target, request);
     default:
       return unreachable(request);
   }

@@ -9,7 +9,7 @@ import { limits } from "../../../model/limits.js";
 import { loadedJitterPct } from "../../../model/loaded-ttl.js";
 import type { StoredConfig } from "../../../model/namespace-config.js";
 import type { Evaluation } from "../../../model/shard-store.js";
-import { decideSet, outdatedBy } from "./set.js";
+import { evaluateSet, outdatedBy } from "./set.js";
 import { storedOutcome, type Target, type WriteContext } from "./write-context.js";
 
 const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_MET" };
@@ -19,38 +19,38 @@ const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_M
  * case, the lease ends, so that no caller waits for its expiry. Late fills need no deduplication,
  * since a lease is never reinstated.
  */
-export function decideFill(
-  decision: WriteContext,
+export function evaluateFill(
+  context: WriteContext,
   target: Target,
   request: FillRequest,
 ): Evaluation {
-  const filled = redeemLease(decision, target, request);
+  const filled = redeemLease(context, target, request);
   // ⚑ write-through-outdates-stamps
   if (!request.isWrite || filled.kind !== "apply") return filled;
   // A reader that missed while the origin was being written may have loaded the old row. The
   // delete outdates its load stamp.
-  const outdate = { kind: "delete", namespace: decision.namespace.id, key: request.key } as const;
+  const outdate = { kind: "delete", namespace: context.namespace.id, key: request.key } as const;
   return { ...filled, records: [outdate, ...filled.records], insync: true };
 }
 
-function redeemLease(decision: WriteContext, target: Target, request: FillRequest): Evaluation {
-  const { state, namespace } = decision;
+function redeemLease(context: WriteContext, target: Target, request: FillRequest): Evaluation {
+  const { state, namespace } = context;
   const { hash } = target;
   const lease = state.leases.at(hash);
   // ⚑ fill-needs-load-lease
-  if (lease?.stamp !== request.lease) return decision.conditionFailed(target, false);
+  if (lease?.stamp !== request.lease) return context.conditionFailed(target, false);
   const records = [{ kind: "lease-end", hash } as const];
   // ⚑ derived-fill-follows-round
   const overlapsRound = request.cutoff !== undefined && lease.from <= request.cutoff;
   if (overlapsRound || storesNothing(request, namespace.config)) {
     // A caller that arrived after a change must not see the earlier state.
-    const isStale = overlapsRound || outdatedBy(decision, target, request.lease, request.tags) > 0;
+    const isStale = overlapsRound || outdatedBy(context, target, request.lease, request.tags) > 0;
     const outcome = isStale ? superseded : storedOutcome;
     return { kind: "apply", records, insync: false, outcome, existed: false };
   }
   const isNegative = request.loaded.kind === "not-found";
-  const stored = decideSet(decision, target, toSetRequest(request, namespace.config), isNegative);
-  if (stored.kind === "apply") namespace.recordLoad(decision.now - lease.from);
+  const stored = evaluateSet(context, target, toSetRequest(request, namespace.config), isNegative);
+  if (stored.kind === "apply") namespace.recordLoad(context.now - lease.from);
   // End the lease unless a retry may succeed, since it would never be used.
   if (stored.kind === "refuse") return isRetryable(stored.code) ? stored : { ...stored, records };
   if (stored.kind !== "answer") return stored;

@@ -13,12 +13,12 @@ import { checkTags, refuse } from "./request-check.js";
 import { dirtyMessage, storedOutcome, type Target, type WriteContext } from "./write-context.js";
 
 /** Logs a record even for an absent key: fills whose load began earlier must be refused. */
-export function decideDelete(
-  decision: WriteContext,
+export function evaluateDelete(
+  context: WriteContext,
   target: Target,
   request: DeleteRequest,
 ): Evaluation {
-  const { state, namespace } = decision;
+  const { state, namespace } = context;
   const { live, present } = target;
   const { key, soft, copyOnly, ifFlushed, claim } = request;
   // ⚑ write-through-awaits-flush
@@ -32,13 +32,13 @@ export function decideDelete(
   }
   // ⚑ link-repeat-spares-writes
   if (request.local === "write-repeat" && isWritten(state, namespace, live)) {
-    return decision.conditionFailed(target, true);
+    return context.conditionFailed(target, true);
   }
   const version = claim?.ifVersion;
   // An invalidation here would make the conditions of competing writers fail too.
   // ⚑ mismatch-invalidates-nothing
-  if (version !== undefined && !decision.meetsCondition({ kind: "if-version", version }, target)) {
-    return decision.withOutcomeRecord(decision.conditionFailed(target, true));
+  if (version !== undefined && !context.meetsCondition({ kind: "if-version", version }, target)) {
+    return context.withOutcomeRecord(context.conditionFailed(target, true));
   }
   const hasOutcome = isDeduplicated(namespace, request);
   const outcome = hasOutcome ? deleteOutcome(live !== none, claim) : storedOutcome;
@@ -46,7 +46,7 @@ export function decideDelete(
     ? undefined
     : reloadableDeleteOf(namespace, request, live !== none);
   // ⚑ delete-is-remembered
-  const dedupe = hasOutcome ? decision.dedupe(outcome) : ofReloadable;
+  const dedupe = hasOutcome ? context.dedupe(outcome) : ofReloadable;
   const record: DataRecord =
     dedupe === undefined
       ? { kind: soft ? "soften-key" : "delete", namespace: namespace.id, key }
@@ -111,20 +111,20 @@ function deleteWithOutcome({ id }: Namespace, key: Uint8Array, dedupe: Dedupe): 
   return { kind: "group", namespace: id, changes, insync: true, dedupe, result: undefined };
 }
 
-export function decideInvalidation(
-  decision: WriteContext,
+export function evaluateInvalidation(
+  context: WriteContext,
   request: InvalidateShardRequest,
 ): Evaluation {
   const malformed = checkTags(request.tags);
   if (malformed !== undefined) return malformed;
-  if (request.local === "gap" && decision.namespace.config.eviction === "none") {
+  if (request.local === "gap" && context.namespace.config.eviction === "none") {
     return refuse(
       "INVALID_ARGUMENT",
       `a link cannot flush ${request.namespace}: it has eviction=none`,
     );
   }
   // ⚑ late-tag-spares-only-copies
-  if (request.copyOnly && mayHaveIrreplaceableItems(decision.state, decision.namespace)) {
+  if (request.copyOnly && mayHaveIrreplaceableItems(context.state, context.namespace)) {
     return refuse(
       "INVALID_ARGUMENT",
       "the items were kept, since some are unevictable or unflushed",
@@ -133,24 +133,24 @@ export function decideInvalidation(
   const tags = [...new Set(request.tags)];
   return {
     kind: "apply",
-    records: recordsOf(decision, request, tags),
+    records: recordsOf(context, request, tags),
     insync: true,
     outcome: storedOutcome,
     // ⚑ invalidation-in-sync
-    existed: decision.namespace.heldItems() > 0,
+    existed: context.namespace.heldItems() > 0,
   };
 }
 
 function recordsOf(
-  decision: WriteContext,
+  context: WriteContext,
   { soft, local }: InvalidateShardRequest,
   tags: readonly string[],
 ): DataRecord[] {
-  const { id: namespace, isVolatile } = decision.namespace;
+  const { id: namespace, isVolatile } = context.namespace;
   // ⚑ gap-spares-unevictable
   if (local === "gap")
     return [{ kind: "link-gap", namespace, isVolatile, isSoft: !!soft && !isVolatile }];
-  return soft ? softRecords(decision, tags) : hardRecords(decision, tags);
+  return soft ? softRecords(context, tags) : hardRecords(context, tags);
 }
 
 /** Invalidates these tags of the namespace, or all of it if there are none. */

@@ -52,7 +52,7 @@ export class Draft implements StepItem {
   isUsed = false;
   /** The bytes that the current value takes in the record. */
   writtenBytes = 0;
-  readonly #decision: WriteContext;
+  readonly #context: WriteContext;
   /** How far the step's clock is behind the shard's. */
   readonly #behindMs: number;
   readonly #isRead: boolean;
@@ -65,13 +65,13 @@ export class Draft implements StepItem {
    */
   #newTags: readonly string[] | undefined = undefined;
 
-  constructor(decision: WriteContext, key: Uint8Array, behindMs: number, isRead: boolean) {
+  constructor(context: WriteContext, key: Uint8Array, behindMs: number, isRead: boolean) {
     this.key = key;
-    this.target = decision.target(key);
+    this.target = context.target(key);
     const { live } = this.target;
     this.exists = live !== none;
-    this.expiry = live === none ? (0 as ShardTime) : decision.state.items.expiresAt(live);
-    this.#decision = decision;
+    this.expiry = live === none ? (0 as ShardTime) : context.state.items.expiresAt(live);
+    this.#context = context;
     this.#behindMs = behindMs;
     this.#isRead = isRead;
   }
@@ -79,7 +79,7 @@ export class Draft implements StepItem {
   /** Writes get a copy, since the value may become part of a record and eviction moves items. */
   get value(): Uint8Array {
     if (this.#value !== undefined) return this.#value;
-    const { state, namespace } = this.#decision;
+    const { state, namespace } = this.#context;
     if (this.isPartialRow) throw new CacheError("ORIGIN_BUSY", partialRowMessage);
     if (!state.dirty.isEmpty) this.#value = unflushedRow(state, namespace, this.target.live)?.value;
     if (this.#value !== undefined) return this.#value;
@@ -96,12 +96,12 @@ export class Draft implements StepItem {
 
   get length(): number {
     if (this.#readsWhole()) return this.value.length;
-    return this.#patch?.length ?? valueLengthOf(this.#decision.state.items, this.target.live);
+    return this.#patch?.length ?? valueLengthOf(this.#context.state.items, this.target.live);
   }
 
   range(start: number, end: number): Uint8Array {
     if (this.#readsWhole()) return this.value.subarray(start, end);
-    const stored = valueRangeOf(this.#decision.state.items, this.target.live, start, end);
+    const stored = valueRangeOf(this.#context.state.items, this.target.live, start, end);
     if (this.#patch === undefined) return stored;
     const length = Math.max(0, Math.min(end, this.#patch.length) - start);
     const part = length > stored.length ? padded(stored, length) : stored;
@@ -112,13 +112,13 @@ export class Draft implements StepItem {
   /** Whether the value is at hand, or is a write-behind row that may differ from the stored one. */
   #readsWhole(): boolean {
     if (this.#value !== undefined) return true;
-    const { state, namespace } = this.#decision;
+    const { state, namespace } = this.#context;
     return !state.dirty.isEmpty && state.dirty.get(namespace.id, this.key)?.pending !== undefined;
   }
 
   /** A step cannot wait for the origin's other columns. */
   get isPartialRow(): boolean {
-    const { state, namespace } = this.#decision;
+    const { state, namespace } = this.#context;
     const pending = state.dirty.isEmpty
       ? undefined
       : state.dirty.get(namespace.id, this.key)?.pending;
@@ -129,7 +129,7 @@ export class Draft implements StepItem {
 
   get version(): Sequence {
     if (this.change === "set") return 0 as Sequence;
-    return this.#decision.state.items.version(this.target.live);
+    return this.#context.state.items.version(this.target.live);
   }
 
   get expiresAt(): ShardTime {
@@ -141,12 +141,12 @@ export class Draft implements StepItem {
   }
 
   get bytes(): number {
-    return this.change === "set" ? 0 : this.#decision.state.items.bytes(this.target.live);
+    return this.change === "set" ? 0 : this.#context.state.items.bytes(this.target.live);
   }
 
   get frequency(): number {
     const { live } = this.target;
-    return live === none || this.hasDeleted ? 0 : this.#decision.namespace.order.frequency(live);
+    return live === none || this.hasDeleted ? 0 : this.#context.namespace.order.frequency(live);
   }
 
   get isReplaced(): boolean {
@@ -173,7 +173,7 @@ export class Draft implements StepItem {
   /** Whether the value is still that of a large stored item, and may get this many more edits. */
   mayPatch(count: number): boolean {
     if (!this.exists || (this.change === "set" && this.#patch === undefined)) return false;
-    const isLarge = this.#decision.state.items.isLarge(this.target.live);
+    const isLarge = this.#context.state.items.isLarge(this.target.live);
     const earlier = this.#patch?.edits.length ?? 0;
     return isLarge && earlier + count <= editsMax && this.storedPages === undefined;
   }
@@ -203,14 +203,14 @@ export class Draft implements StepItem {
     if (kind === undefined) return undefined;
     if (kind === "delete") return { kind, key };
     if (kind === "touch") return { kind, key, expiresAt };
-    const { namespace, last } = this.#decision;
+    const { namespace, last } = this.#context;
     const isNew = this.#newTags !== undefined;
     const { tags, optionalFields } = isNew ? noExtras : this.#storedExtras();
     const set = {
       kind,
       key,
       value: this.#patch === undefined ? this.value : emptyBytes,
-      stamp: isNew ? last : renewedStamp(this.#decision, this.target.live),
+      stamp: isNew ? last : renewedStamp(this.#context, this.target.live),
       expiresAt,
       tags: this.#newTags ?? tags,
       graceMs: isNew ? namespace.config.ttlGraceMs : optionalFields.graceMs,
@@ -222,12 +222,12 @@ export class Draft implements StepItem {
       // A new rare field fails to compile until it is named here.
     } satisfies Record<keyof typeof rareFields.usual | "kind" | "key" | "value" | "stamp", unknown>;
     if (this.#patch === undefined) return set;
-    const base = this.#decision.state.items.version(this.target.live);
+    const base = this.#context.state.items.version(this.target.live);
     return { base, edits: this.#patch.edits, ...set, kind: "patch" };
   }
 
   #storedExtras(): Extras {
-    this.#extras ??= this.#decision.state.items.extras(this.target.live);
+    this.#extras ??= this.#context.state.items.extras(this.target.live);
     return this.#extras;
   }
 }

@@ -62,7 +62,7 @@ export class StepView implements StepItems {
    * its keys, and does not return to a key that it has written, so drafts need no index.
    */
   readonly isReplay: boolean;
-  readonly #decision: WriteContext;
+  readonly #context: WriteContext;
   readonly #request: StepRequest;
   readonly #slot: Slot;
   /**
@@ -82,9 +82,9 @@ export class StepView implements StepItems {
   #isCounting = true;
   #areUses = true;
 
-  constructor(decision: WriteContext, request: StepRequest) {
-    const { namespace, now, last } = decision;
-    this.#decision = decision;
+  constructor(context: WriteContext, request: StepRequest) {
+    const { namespace, now, last } = context;
+    this.#context = context;
     this.#request = request;
     this.#slot = slotOf(request.key);
     this.namespace = { name: request.namespace, config: namespace.config };
@@ -93,7 +93,7 @@ export class StepView implements StepItems {
     this.isReplay = request.isReplay === true;
     this.hasWaited = (request.waitedMs ?? 0) > 0;
     // ⚑ steps-keep-their-clock
-    this.#behindMs = decision.state.mergeHistory.behindMs(this.#slot);
+    this.#behindMs = context.state.mergeHistory.behindMs(this.#slot);
     this.now = (now - this.#behindMs) as ShardTime;
   }
 
@@ -104,12 +104,12 @@ export class StepView implements StepItems {
   get(key: Uint8Array): StepItem | undefined {
     const draft = this.#draftOf(key);
     if (this.#isCounting && draft.countedIn !== this.#command) {
-      this.#decision.namespace.counts[draft.exists ? "hits" : "misses"]++;
+      this.#context.namespace.counts[draft.exists ? "hits" : "misses"]++;
       this.#recordCounted(draft);
     }
     if (this.#areUses && !draft.isUsed && !this.isReplay) {
       draft.isUsed = true;
-      this.#decision.namespace.recordRead(draft.target.live, draft.target.hash);
+      this.#context.namespace.recordRead(draft.target.live, draft.target.hash);
     }
     return draft.exists ? draft : undefined;
   }
@@ -121,7 +121,7 @@ export class StepView implements StepItems {
   }
 
   uncountCommand(): void {
-    const { counts } = this.#decision.namespace;
+    const { counts } = this.#context.namespace;
     for (const { countedIn, exists } of this.#drafts) {
       if (countedIn === this.#command) counts[exists ? "hits" : "misses"]--;
     }
@@ -158,7 +158,7 @@ export class StepView implements StepItems {
 
   patch(key: Uint8Array, edits: readonly ValueEdit[]): boolean {
     // ⚑ patch-needs-version
-    if (this.#decision.state.rules.clusterVersion < patchesSince) return false;
+    if (this.#context.state.rules.clusterVersion < patchesSince) return false;
     if (!this.#draftOf(key).mayPatch(edits.length)) return false;
     const draft = this.#draftForWrite(key);
     const length = lengthAfter(draft.length, edits);
@@ -186,20 +186,20 @@ export class StepView implements StepItems {
     const { live } = draft.target;
     if (draft.change !== "set") {
       draft.change = "touch";
-      draft.expiry = renewedExpiry(this.#decision, live, draft.expiry);
-      if (wasSpared(this.#decision, live) && !this.patch(key, [])) {
+      draft.expiry = renewedExpiry(this.#context, live, draft.expiry);
+      if (wasSpared(this.#context, live) && !this.patch(key, [])) {
         this.set(key, draft.value, { ttl: "keep", tags: [], pages: this.pages(key) });
       }
     }
     // ⚑ shorter-ttl-awaits-replicas
-    if (live !== none && isSooner(draft.expiry, this.#decision.state.items.expiresAt(live))) {
+    if (live !== none && isSooner(draft.expiry, this.#context.state.items.expiresAt(live))) {
       this.awaitReplicas();
     }
     return true;
   }
 
   keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
-    const { state, namespace, now } = this.#decision;
+    const { state, namespace, now } = this.#context;
     const query = { prefix: emptyBytes, pattern, looks, headBytes: 0 };
     const { entries, to, dependsOn } = scanKeys(state, namespace, cursor % scanEnd, query, now);
     this.#dependOn(dependsOn);
@@ -218,7 +218,7 @@ export class StepView implements StepItems {
   }
 
   allowOverLimit(): void {
-    this.#decision.mayExceedLimit = true;
+    this.#context.mayExceedLimit = true;
   }
 
   wait(wait: StepWait): void {
@@ -229,7 +229,7 @@ export class StepView implements StepItems {
   }
 
   forwardsWrites(): boolean {
-    return this.#decision.state.rules.forwardsWrites?.(this.namespace.name) ?? false;
+    return this.#context.state.rules.forwardsWrites?.(this.namespace.name) ?? false;
   }
 
   awaitReplicas(): void {
@@ -242,7 +242,7 @@ export class StepView implements StepItems {
     return this.#drafts.some(({ change, target, hasDeleted }) => {
       if (change === undefined) return false;
       const replaces = change === "set" && target.live !== none;
-      return change === "delete" || hasDeleted || this.#decision.isInsync(replaces);
+      return change === "delete" || hasDeleted || this.#context.isInsync(replaces);
     });
   }
 
@@ -266,7 +266,7 @@ export class StepView implements StepItems {
       if (item?.kind === "set") items.push({ key, item, replaced: target.present });
       else if (item?.kind === "delete") deleted.push(target.present);
       else if (item?.kind === "patch") {
-        const content = patchedContent(this.#decision.state.items, target.live, item);
+        const content = patchedContent(this.#context.state.items, target.live, item);
         items.push({ key, item: content, replaced: target.live });
       }
     }
@@ -315,7 +315,7 @@ export class StepView implements StepItems {
   pagesToAllocate(): NewItem[] {
     const items: NewItem[] = [];
     for (const { change, pages } of this.#drafts) {
-      if (change === "set") pages?.addNewItems(this.#decision.state, this.last, items);
+      if (change === "set") pages?.addNewItems(this.#context.state, this.last, items);
     }
     return items;
   }
@@ -343,14 +343,14 @@ export class StepView implements StepItems {
   }
 
   #pagesOf(pages: PageRef): DraftPages {
-    const { state, namespace } = this.#decision;
+    const { state, namespace } = this.#context;
     return storedPages(state, namespace, pages);
   }
 
   #draftForWrite(key: Uint8Array): Draft {
     if (this.#request.isRead) throw readOnlyError();
     const draft = this.#draftOf(key);
-    if (this.#decision.state.dirty.has(this.#decision.namespace.id, draft.key)) {
+    if (this.#context.state.dirty.has(this.#context.namespace.id, draft.key)) {
       throw new CacheError("ORIGIN_BUSY", dirtyMessage);
     }
     if (draft.change === undefined) this.#count(key.length);
@@ -379,10 +379,10 @@ export class StepView implements StepItems {
     if (key !== this.key && slotOf(key) !== this.#slot) {
       throw invalid("all keys of an atomic operation must be in one slot");
     }
-    const draft = new Draft(this.#decision, key, this.#behindMs, this.#request.isRead);
+    const draft = new Draft(this.#context, key, this.#behindMs, this.#request.isRead);
     this.#recordRead(draft.target);
     if (this.#isCounting) this.#recordCounted(draft);
-    else this.#decision.namespace.uncount(draft.exists);
+    else this.#context.namespace.uncount(draft.exists);
     this.#byKey?.set(byteText(key), draft);
     if (this.#drafts.push(draft) > unindexedMax && !this.isReplay) {
       this.#byKey ??= new Map(this.#drafts.map((one) => [byteText(one.key), one]));
@@ -391,11 +391,11 @@ export class StepView implements StepItems {
   }
 
   #recordRead(target: Target): void {
-    const { state, namespace, now } = this.#decision;
+    const { state, namespace, now } = this.#context;
     const { live, hash } = target;
     if (!this.isReplay) namespace.countLookup(live, hash, now, false);
     if (live === none) {
-      this.#dependOn(this.#decision.missDependency(target));
+      this.#dependOn(this.#context.missDependency(target));
       this.hasMissed = true;
       return;
     }
@@ -412,7 +412,7 @@ export class StepView implements StepItems {
   #expiryOf({ target }: Draft, ttl: TtlChoice): ShardTime {
     assertValid(checkTtl(ttl));
     // An explicit TTL gets no jitter.
-    return this.#decision.expiry(target, ttl, ttl === "default" ? undefined : 0);
+    return this.#context.expiry(target, ttl, ttl === "default" ? undefined : 0);
   }
 }
 

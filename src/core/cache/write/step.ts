@@ -14,19 +14,19 @@ import { refuse } from "./request-check.js";
 import { StepView } from "./step-view.js";
 import { storedOutcome, type WriteContext } from "./write-context.js";
 
-export function decideStep(
-  decision: WriteContext,
+export function evaluateStep(
+  context: WriteContext,
   request: StepRequest,
   program: StepProgram | undefined,
 ): Evaluation {
   if (program === undefined)
     return refuse("UNIMPLEMENTED", "this node has no engine for atomic operations");
   reusePageBuffers();
-  const view = new StepView(decision, request);
+  const view = new StepView(context, request);
   // Both records together might exceed a limit that only counts stored items.
-  if (view.isReplay && decision.namespace.mayRefuse) while (decision.state.memory.writeDeferred());
+  if (view.isReplay && context.namespace.mayRefuse) while (context.state.memory.writeDeferred());
   try {
-    return commit(decision, request, view, program(request.call, view));
+    return commit(context, request, view, program(request.call, view));
   } catch (error) {
     // Nothing has been changed yet.
     if (error instanceof CacheError) return refuse(error.code, error.message);
@@ -36,14 +36,14 @@ export function decideStep(
 
 /** Turns the drafts of a finished step into its record. @throws {CacheError} if it is too large */
 function commit(
-  decision: WriteContext,
+  context: WriteContext,
   { call }: StepRequest,
   view: StepView,
   result: Uint8Array,
 ): Evaluation {
   const needsReplicas = view.needsReplicas();
   const changes = view.changes(needsReplicas);
-  const dedupe = decision.dedupe(storedOutcome);
+  const dedupe = context.dedupe(storedOutcome);
   const { dependsOn, awaits, used } = view;
   // A no-op result is recorded too if the request may be retried. A denied rate limit is not,
   // since a flood would then become replicated writes.
@@ -69,15 +69,15 @@ function commit(
   }
   // If a failover lost a no-op result, a delayed duplicate could still take effect.
   // ⚑ empty-step-follows-write-concern
-  const isRequired = changes.length === 0 ? decision.isInsync(false) : needsReplicas;
+  const isRequired = changes.length === 0 ? context.isInsync(false) : needsReplicas;
   const insync = isRequired || view.awaitsReplicas;
   const pages = view.pageChanges();
   view.checkSizeWithTags(changes);
   const { items, deleted } = view.displaced(changes);
-  const evictions = planEvictions(decision, items, view.pagesToAllocate(), deleted);
+  const evictions = planEvictions(context, items, view.pagesToAllocate(), deleted);
   if ("kind" in evictions) return evictions;
-  const { id } = decision.namespace;
-  const retained = dedupe && result.length <= resultBytesMax(decision) ? result : undefined;
+  const { id } = context.namespace;
+  const retained = dedupe && result.length <= resultBytesMax(context) ? result : undefined;
   const group: GroupRecord =
     pages.length === 0
       ? { kind: "group", namespace: id, changes, insync, dedupe, result: retained }

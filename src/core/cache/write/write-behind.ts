@@ -48,8 +48,8 @@ const needsOriginRead: Evaluation = {
   insync: false,
 };
 
-export function decideWriteBehind(
-  decision: WriteContext,
+export function evaluateWriteBehind(
+  context: WriteContext,
   target: Target,
   { key, ttl, change, mapping }: WriteBehindRequest,
 ): Evaluation {
@@ -59,16 +59,16 @@ export function decideWriteBehind(
   const isGone = change.kind === "delete";
   const isPlain = isGone || (change.kind === "set" && change.condition.kind === "none");
   // ⚑ base-is-known
-  if (!isPlain && !hasBaseValue(decision, target)) return needsOriginRead;
-  if (change.kind === "set" && !decision.meetsCondition(change.condition, target)) {
-    return decision.withOutcomeRecord(decision.conditionFailed(target, true));
+  if (!isPlain && !hasBaseValue(context, target)) return needsOriginRead;
+  if (change.kind === "set" && !context.meetsCondition(change.condition, target)) {
+    return context.withOutcomeRecord(context.conditionFailed(target, true));
   }
   const sum =
     change.kind === "increment"
-      ? incrementedValue(decision, target, change, parseColumnInteger)
+      ? incrementedValue(context, target, change, parseColumnInteger)
       : undefined;
   if (typeof sum === "object") return sum;
-  const expiresAt = isKept ? decision.currentExpiry(target) : decision.expiry(target, ttl);
+  const expiresAt = isKept ? context.currentExpiry(target) : context.expiry(target, ttl);
   const status = sum === undefined ? "STORED" : "INCREMENTED";
   const existed = target.live !== none;
   const outcome: MutationOutcome = isGone
@@ -77,59 +77,59 @@ export function decideWriteBehind(
   const value = change.kind === "set" ? change.value : isGone ? emptyBytes : utf8(String(sum));
   const record: DirtyRecord = {
     kind: "dirty",
-    namespace: decision.namespace.id,
+    namespace: context.namespace.id,
     key,
     value,
     isGone,
     expiresAt,
-    dedupe: decision.dedupe(outcome),
+    dedupe: context.dedupe(outcome),
   };
   const records = isGone
-    ? planRecords(decision, target, record)
-    : planCombined(decision, target, record, mapping);
+    ? planRecords(context, target, record)
+    : planCombined(context, target, record, mapping);
   if ("kind" in records) return records;
   return { kind: "apply", records, insync: true, outcome, existed };
 }
 
 type Plan = readonly DataRecord[] | Extract<Evaluation, { kind: "refuse" }>;
 
-function planRecords(decision: WriteContext, { present }: Target, record: DirtyRecord): Plan {
+function planRecords(context: WriteContext, { present }: Target, record: DirtyRecord): Plan {
   const { key, value, pending } = record;
   if (value.length + pendingBytes(pending) > limits.valueBytesMax) {
     return refuse("ITEM_TOO_LARGE", `the row exceeds ${limits.valueBytesMax} bytes`);
   }
-  const item = dirtyContent(record, decision.last, decision.now);
+  const item = dirtyContent(record, context.last, context.now);
   const evictions =
-    backlogRefusal(decision, record) ?? planEvictions(decision, [{ key, item, replaced: present }]);
+    backlogRefusal(context, record) ?? planEvictions(context, [{ key, item, replaced: present }]);
   return "kind" in evictions ? evictions : [...evictions, record];
 }
 
 /** Plans a write together with the key's unflushed changes and, if they fit, its other columns. */
 function planCombined(
-  decision: WriteContext,
+  context: WriteContext,
   target: Target,
   record: DirtyRecord,
   mapping: WriteBehindRequest["mapping"],
 ): Plan {
-  const { state, namespace, last } = decision;
+  const { state, namespace, last } = context;
   const { live } = target;
   const dirty = state.dirty.get(namespace.id, record.key);
   const isNeeded = mapping === "row" || (mapping !== "value" && dirty !== undefined);
   const cached = isNeeded && live !== none ? state.items.value(live) : undefined;
   // A worker has cached that the row is absent.
-  const isNew = live === none && dirty === undefined && hasBaseValue(decision, target);
+  const isNew = live === none && dirty === undefined && hasBaseValue(context, target);
   const plan = (isBase: boolean): Plan => {
     const change = { value: record.value, mapping, dirty, cached, isBase, isNew, id: last + 1 };
     const combined = combineChange(change);
     if (combined === "too-wide") {
       return refuse("ITEM_TOO_LARGE", `the row exceeds ${columnsMax} columns`);
     }
-    return planRecords(decision, target, { ...record, ...combined });
+    return planRecords(context, target, { ...record, ...combined });
   };
   // A dirty item outlives invalidations, but the columns that were loaded into it must not.
   const hasBase =
     cached !== undefined &&
-    hasBaseValue(decision, target) &&
+    hasBaseValue(context, target) &&
     dirty?.isKilled !== true &&
     namespace.invalidatedBy(live) === 0 &&
     namespace.softenedBy(live) === undefined;

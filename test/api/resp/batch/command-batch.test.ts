@@ -61,9 +61,9 @@ it("serves a blocked client before the next command of a batch", async () => {
 it("edits a large string in a batch, and keeps its TTL and tags", async () => {
   using client = open();
   await client.call("HOLDFAST.SET", "log", "x".repeat(20_000), "EX", 900, "TAGS", "logs");
-  const commit = vi.spyOn(BatchView.prototype, "commit");
+  const logWrite = vi.spyOn(BatchView.prototype, "logWrite");
   expect(await client.call("APPEND", "log", "ab")).toBe(20_002);
-  expect(commit).toHaveReturnedWith(true);
+  expect(logWrite).toHaveReturnedWith(true);
   const [append, tail] = [
     ["APPEND", "log", "c"],
     ["GETRANGE", "log", -4, -1],
@@ -86,9 +86,9 @@ it("returns to the batch after the general path has modified an item", async () 
   const opened = vi.spyOn(BatchView.prototype, "open").mockReturnValue(false);
   for (let i = 0; i < 50; i++) await client.call("HINCRBY", "modified", "n", 1);
   opened.mockRestore();
-  const commit = vi.spyOn(BatchView.prototype, "commit");
+  const logWrite = vi.spyOn(BatchView.prototype, "logWrite");
   for (let i = 51; i <= 70; i++) expect(await client.call("HINCRBY", "modified", "n", 1)).toBe(i);
-  expect(commit).toHaveReturnedWith(true);
+  expect(logWrite).toHaveReturnedWith(true);
 });
 
 it.each<[...Request]>([
@@ -208,9 +208,9 @@ it.each(policies)("agrees with the general path in a namespace with %j", async (
       return [requests[at], isTime ? Math.round(Number(reply) / hour) : reply];
     });
   };
-  const commit = vi.spyOn(BatchView.prototype, "commit");
+  const logWrite = vi.spyOn(BatchView.prototype, "logWrite");
   const batched = await run();
-  expect(commit.mock.results.filter(({ value }) => value).length).toBeGreaterThan(20);
+  expect(logWrite.mock.results.filter(({ value }) => value).length).toBeGreaterThan(20);
   vi.spyOn(BatchView.prototype, "open").mockReturnValue(false);
   expect(batched).toEqual(await run());
 });
