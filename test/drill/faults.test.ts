@@ -34,7 +34,7 @@ async function startDrill(cluster: LiveCluster, ...flags: string[]) {
 /** As in a power loss, what the node has sent last never arrives. Loopback would deliver it. */
 async function crash(cluster: LiveCluster, node: string): Promise<void> {
   const others = [...cluster.nodes.keys()].filter((id) => id !== node);
-  for (const other of others) cluster.network.delayOneWay(node, other, 200);
+  for (const other of others) cluster.network.setPair(node, other, { kind: "blackhole" });
   await delay(1000);
   const killed = cluster.node(node).kill();
   for (const other of others) cluster.network.setPair(node, other, { kind: "cut" });
@@ -78,7 +78,7 @@ it("reports the stale read of a build that acknowledges deletes early", async ()
     const program = await bundler.build(new MarkedSource().mutated(mutant));
     copyFileSync(program, join(build, "dist/src/server/program.js"));
   });
-  const drill = await startDrill(cluster, "--duration", "15s", "--rate", "2000");
+  const drill = await startDrill(cluster, "--duration", "15s");
   await crash(cluster, "n1");
   const { code, result } = await drill.ended();
   expect([code, result.verdict]).toEqual([1, "failed"]);
