@@ -215,7 +215,7 @@ export class KeyLoader implements Disposable {
       const ms = expiresAt === undefined ? undefined : ttlUntil(expiresAt, now);
       if (text !== undefined && target === keys[0]?.target && (ms ?? 1) > 0 && isPlain(source)) {
         strings.push(source);
-        commands.push(setCommand(key, ["SET", text], { ms, mode: this.#mode, tags }));
+        commands.push(setCommand(key, ["SET", text], { ms, mode: this.#mode(), tags }));
       } else others.push(source);
     }
     if (strings[0] === undefined) return keys;
@@ -229,7 +229,7 @@ export class KeyLoader implements Disposable {
     return others;
   }
 
-  get #mode(): WriteMode {
+  #mode(): WriteMode {
     return this.#deps.existing === "replace" ? "replace" : "if-absent";
   }
 
@@ -257,7 +257,7 @@ export class KeyLoader implements Disposable {
     const isPersistent = overridesDefaultTtl(target, content);
     return checksConflicts
       ? writeUnlessDifferent(target, key, { isPersistent, ...content }, checks)
-      : writeKey(writer, key, { isPersistent, ...content }, this.#mode, checks);
+      : writeKey(writer, key, { isPersistent, ...content }, this.#mode(), checks);
   }
 
   /**

@@ -26,7 +26,7 @@ const full = { coldSeconds: 10, roundPages: 24_000, roundsMax: 20, turns: 10 };
 const quick = { coldSeconds: 1, roundPages: 1000, roundsMax: 1, turns: 1 };
 /** If the main threads' share of CPU time is below this, V8 is still compiling. */
 const warmMainShare = 0.93;
-/** Fractions of a round of warm-up, and their concurrency. Unbatched requests take other branches. */
+/** Fractions of a warm-up round, and their concurrency. Unbatched requests take other branches. */
 const round = [
   [0.03, 2],
   [0.7, 128],

@@ -66,7 +66,11 @@ const profiler = () => `data:text/javascript,
   let runs = false;
   process.on("SIGURG", () => {
     runs = !runs;
-    if (runs) return session.connect(), session.post("Profiler.enable"), session.post("Profiler.start");
+    if (runs) {
+      session.connect();
+      session.post("Profiler.enable");
+      return session.post("Profiler.start");
+    }
     session.post("Profiler.stop", (_, { profile }) => {
       writeFileSync(file + ".part", JSON.stringify(profile));
       renameSync(file + ".part", file);

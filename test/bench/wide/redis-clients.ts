@@ -14,7 +14,8 @@ import {
   type WriteOptions,
 } from "./job.js";
 
-const slidingWindow = `local now, period, max = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
+const slidingWindow = `
+local now, period, max = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
 local window = math.floor(now / period)
 local state = redis.call("HMGET", KEYS[1], "window", "current", "previous")
 local current, previous = tonumber(state[2]) or 0, tonumber(state[3]) or 0

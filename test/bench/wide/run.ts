@@ -138,7 +138,8 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
     if (names.length > 0) rows.push(...(await runStage(stage, names, options)));
   }
   const hasBaseline = options.only?.has("baseline") === true;
-  const heads = ["µs", "REDIS µs", "RATIO", "CLIENT RATIO", ...(hasBaseline ? ["× BASELINE"] : [])];
+  const heads = ["µs", "REDIS µs", "RATIO", "CLIENT RATIO"];
+  if (hasBaseline) heads.push("× BASELINE");
   const columns = heads.map((head) => ({ head, align: "right" }) as const);
   const medianOf = (side: number) => short(median(rows.map((row) => ratioOf(row, side))));
   const text = [
