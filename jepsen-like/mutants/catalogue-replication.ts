@@ -119,7 +119,7 @@ const acknowledgements: readonly Mutant[] = [
     name: "miss-without-its-dependency",
     rule: "§5 dependencies: the invalidation that made it a miss counts too",
     at: "miss-waits-for-replicas",
-    change: valued("0"),
+    change: replaced("state.missDependency(namespace, hash >>> 0, item)", "0"),
     scenarios: ["replication-unacked-delete"],
     seedsMax: 5,
   },
