@@ -32,6 +32,8 @@ function startShell(home: string): Shell {
   const { NODE_COMPILE_CACHE } = process.env;
   const env = { HOME: home, PATH: PATH.join(delimiter), NODE_COMPILE_CACHE };
   const shell = spawn("sh", { cwd: home, env, detached: true });
+  // If the test's process is killed, the shell reads the end of its input.
+  shell.stdin.write("trap 'kill -9 -$$' EXIT\n");
   onTestFinished(() => {
     if (shell.pid !== undefined) process.kill(-shell.pid, "SIGKILL");
     rmSync(home, { recursive: true, force: true, maxRetries: 5 });
