@@ -77,7 +77,7 @@ if (!Object.hasOwn(programs, group)) {
   fail(`${group}: unknown program "${name}"\n${usage()}`, 2);
 } else {
   const program = programs[group][name];
-  const { before, launcher = "build", args = [] } = program;
+  const { before, launcher = "build" } = program;
   if (before !== undefined) await run(process.execPath, [before]);
-  await launchers[launcher](program, [...args, ...userArgs]);
+  await launchers[launcher](program, userArgs);
 }

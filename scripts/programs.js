@@ -1,7 +1,6 @@
 // The programs of `npm run bench`, `npm run acceptance` and `npm run fuzz`. An entry has:
 //
 //   file, summary   the entry point, and its line in the list
-//   args            arguments that precede the user's
 //   before          a script that must succeed first
 //   launcher        a launcher of dispatch.mjs; the default builds dist/ and then runs the file
 //   nodeOptions     options of Node.js, for the launchers "node" and "bundle"

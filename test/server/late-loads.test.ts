@@ -49,8 +49,10 @@ it("a write is not overwritten by an earlier load without the lease", async () =
     gates.push(gate);
     return gate.promise;
   });
+  // Callers with the same codec object would share one request.
   const send = () =>
-    items(client)
+    client
+      .namespace("default", { codec: { ...text } })
       .getOrLoad("k", load)
       .catch(() => undefined);
   const callers = [send()];

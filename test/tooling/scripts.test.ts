@@ -73,7 +73,7 @@ it("lists the programs without a name, and rejects an unknown one", () => {
 });
 
 it.each([
-  ["bench", "resp", "built\n--only|get,set|--x|a b\n"],
+  ["bench", "mix", "built\n--x|a b\n"],
   ["acceptance", "demos", "installed\nbuilt\n--x|a b\n"],
   ["fuzz", "engine", "--x|a b\n"],
 ])("prepares %s %s, and passes on arguments and the exit code", (group, name, output) => {
