@@ -21,6 +21,9 @@ type LastBackup = {
   keepers: readonly Member[];
 };
 
+/** All nodes must make the same choice, so an earlier cluster version keeps its own. */
+const keeperChoiceSince = 11;
+
 export class LastBackups {
   readonly #cluster: ObservedCluster;
   readonly #shards = new Map<ShardId, LastBackup>();
@@ -61,8 +64,8 @@ export class LastBackups {
       .map(({ id, incarnation }) => ({ node: id, incarnation }));
     // Any other backup of the shard has stalled too, so it is a poor keeper.
     const isListed = (one: Member): boolean => hasMember(shard.backups, one);
-    const better =
-      standby && isListed(standby.keeper) ? others.filter((one) => !isListed(one)) : [];
+    const isPoor = standby && isListed(standby.keeper) && state.clusterVersion >= keeperChoiceSince;
+    const better = isPoor ? others.filter((one) => !isListed(one)) : [];
     const keepers = standby === undefined ? others : [standby.keeper, ...better];
     const last = { epoch: shard.epoch, since: this.#cluster.now, primary, backup, keepers };
     if (remains(last, shard, state, state)) this.#shards.set(shard.id, last);
