@@ -55,7 +55,10 @@ async function configOf(name: string) {
 /** Searches on the Keys page, and returns the listed names. */
 async function search(page: Page, query: string): Promise<string[]> {
   await page.getByLabel("Key, prefix or pattern").fill(query);
-  const response = page.waitForResponse((one) => one.url().includes("/console/keys"));
+  // The response to an earlier listing may still be under way.
+  const response = page.waitForResponse(
+    (one) => new URL(one.url()).searchParams.get("prefix") === query,
+  );
   await page.keyboard.press("Enter");
   await response;
   await page.getByText(/^\d+ keys?/).waitFor();
