@@ -59,7 +59,7 @@ var fatal = map[string]bool{
 // Config describes a client. Without any credential file, it uses plaintext.
 type Config struct {
 	Nodes       []string // One DNS name for all nodes, or an address for each.
-	ServerName  string   // A name in every node's certificate. Default: the host of Nodes[0].
+	ServerName  string   // In every node's certificate. Default: a single node's host, or localhost.
 	Namespace   string
 	LoadTimeout time.Duration // How long a load may take. Default: 10 s.
 	Bounded     bool          // Whether replicas may serve hits.
@@ -535,6 +535,9 @@ func dial(config Config, ca, cert, key string, isSecure bool) (*grpc.ClientConn,
 		return nil, errors.New("Config.Nodes is empty")
 	}
 	secure := &tls.Config{ServerName: config.ServerName}
+	if secure.ServerName == "" && len(config.Nodes) > 1 {
+		secure.ServerName = "localhost" // Every certificate of `holdfast cert node` has this name.
+	}
 	if ca != "" {
 		secure.RootCAs = x509.NewCertPool()
 		if !secure.RootCAs.AppendCertsFromPEM([]byte(ca)) {

@@ -273,6 +273,8 @@ class _Nodes:
     def __init__(self, target, server_name, paths):
         self._target, self._paths = target, paths
         self._options = list(CHANNEL_OPTIONS.items())
+        if not server_name and "," in target:
+            server_name = "localhost"  # Every certificate of `holdfast cert node` has this name.
         if server_name:
             self._options.append(("grpc.default_authority", server_name))
         self._lock = threading.Lock()

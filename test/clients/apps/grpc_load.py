@@ -19,7 +19,7 @@ def cache_of(namespace, user, node, load_timeout):
     files = {"token_file": f"{path}.token"}
     if path.with_suffix(".pem").exists():
         files = {"cert_file": f"{path}.pem", "key_file": f"{path}.key"}
-    return Cache(f"ipv4:{node}", namespace, server_name="localhost", ca_file=env["HOLDFAST_CA"],
+    return Cache(f"ipv4:{node}", namespace, ca_file=env["HOLDFAST_CA"],
                  load_timeout=load_timeout / 1000, bounded="BOUNDED" in env, **files)
 
 

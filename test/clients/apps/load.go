@@ -32,7 +32,7 @@ type request struct {
 
 func connect(c client) *grpccache.Cache {
 	config := grpccache.Config{
-		Nodes: strings.Split(c.Node, ","), ServerName: "localhost", Namespace: c.Namespace,
+		Nodes: strings.Split(c.Node, ","), Namespace: c.Namespace,
 		LoadTimeout: c.LoadTimeout * time.Millisecond, Bounded: os.Getenv("BOUNDED") != "",
 		CAFile: os.Getenv("HOLDFAST_CA"),
 	}
