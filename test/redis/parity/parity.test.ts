@@ -164,7 +164,9 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
     const served = allCommands.filter(({ name }) => writes.has(name));
     expect(served.length).toBeGreaterThan(80);
     const others = served.filter((command) => permissionOf(command, [])?.action !== "write");
-    expect(others.map(({ name }) => name)).toEqual([]);
+    // A flush is an invalidation. The role for that is denied where items are unevictable.
+    const actions = others.map((command) => [command.name, permissionOf(command, [])?.action]);
+    expect(actions).toEqual([["flushdb", "invalidate"]]);
   });
 
   it("emits the same keyspace events", async () => {
