@@ -22,8 +22,10 @@ type NamespacePermits = {
 export class PermitGrantor {
   readonly #namespaces = new Map<NamespaceId, NamespacePermits>();
   readonly #members = new Map<string, Member>();
+  readonly #nodesAtElection: ControlState["nodes"];
 
   constructor(state: ControlState, electedAt: Instant) {
+    this.#nodesAtElection = state.nodes;
     for (const { id, config } of state.namespaces.values()) {
       // Loads that began under the leases of earlier leaders.
       const latestStart = after(electedAt, maxLeaseDuration(state.settings));
@@ -41,13 +43,15 @@ export class PermitGrantor {
     let nodes = 0;
     for (const one of state.nodes.values()) if (one.state !== "GONE") nodes++;
     const { settings } = state;
+    const wasDown = !isEligible(this.#nodesAtElection, member);
     for (const { namespace, lost: permits, lostMs, ...report } of origins) {
       const existing = this.#namespaces.get(namespace);
       if (existing === undefined) continue;
       // Cap the time, since each process that relayed it has added a margin.
       const max = maxLeaseDuration(settings) + loadMsMax(existing.longestMs, settings);
       const until = after(now, Math.min(withClockDrift(lostMs, settings), max));
-      existing.ledger.onReport(name, { report, heardSeq, lost: { permits, until } }, nodes);
+      const lost = { permits, until };
+      existing.ledger.onReport(name, { report, heardSeq, lost, wasDown }, nodes);
     }
   }
 

@@ -32,6 +32,8 @@ export type ReceivedReport = {
   readonly heardSeq: number;
   /** The lost permits that an earlier leader reported to it. */
   readonly lost: LostPermits;
+  /** Whether it was presumed dead at the election, so that its permits may have been replaced. */
+  readonly wasDown?: boolean;
 };
 
 /** If permits do not suffice for all nodes that want one, they rotate this often. */
@@ -53,6 +55,8 @@ export class PermitLedger {
   #inherited: LostPermits = { permits: 0, until: distantPast };
   /** The permits that processes had when this leader received their first reports. */
   #initialPermits = 0;
+  /** Those of them that the previous leader still counted as live. */
+  #keptPermits = 0;
   /** The lost permits known to a majority, and so to any later leader. */
   #lostRecorded = 0;
   #sharesComputedAt: Instant = distantPast;
@@ -64,8 +68,9 @@ export class PermitLedger {
   }
 
   /** @param nodes how many nodes the cluster has */
-  onReport(member: string, { report, heardSeq, lost }: ReceivedReport, nodes: number): void {
-    const allocation = this.#allocations.get(member) ?? this.#addMember(member, report, lost);
+  onReport(member: string, received: ReceivedReport, nodes: number): void {
+    const { report, heardSeq } = received;
+    const allocation = this.#allocations.get(member) ?? this.#addMember(member, received);
     allocation.report = report;
     allocation.knownLost =
       allocation.sent.findLast(({ seq }) => seq <= heardSeq)?.lost ?? allocation.knownLost;
@@ -111,13 +116,14 @@ export class PermitLedger {
     return { permits, lost };
   }
 
-  #addMember(member: string, report: Allocation["report"], lost: LostPermits): Allocation {
+  #addMember(member: string, { report, lost, wasDown }: ReceivedReport): Allocation {
     const returned = this.#dead.get(member)?.allocation;
     const allocation = returned ?? { report, sent: [], held: 0, knownLost: 0, rotation: 0 };
     this.#dead.delete(member);
     this.#allocations.set(member, allocation);
     if (returned === undefined) {
       this.#initialPermits += report.held;
+      if (!wasDown) this.#keptPermits += report.held;
       // Every process echoes the same count, as of different times.
       const permits = Math.max(lost.permits, this.#inherited.permits);
       this.#inherited = { permits, until: later(lost.until, this.#inherited.until) };
@@ -135,7 +141,11 @@ export class PermitLedger {
     this.#lostRecorded = Math.min(this.#lostRecorded, lost);
     // ⚑ lost-loads-are-known
     const unreported = lost - this.#lostRecorded;
-    return Math.max(0, Math.min(total - unreported, 2 * total - lost));
+    // Kept permits replace none. If this leader revoked them, its successor would count them as
+    // lost, and two elections could stop all loads until the timeout.
+    let kept = Math.min(total, this.#keptPermits);
+    for (const { allocation } of this.#dead.values()) kept -= allocation.held;
+    return Math.max(0, kept, Math.min(total - unreported, 2 * total - lost));
   }
 
   #lostPermits(now: Instant): LostPermits {

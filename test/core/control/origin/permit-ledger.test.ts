@@ -73,6 +73,70 @@ it("replaces the permits of one terminated process, but not those of a second", 
   expect(settle(6000, "c", "d")).toBe(4);
 });
 
+/** Three processes under successive leaders, all within one load timeout. */
+function electedPool(total: number) {
+  const until = instant(60_000);
+  let ledger = new PermitLedger(total, distantPast);
+  let seq = 0;
+  const start = () => ({ name: `process ${++seq}`, held: 0, heardSeq: 0, lost: noneLost });
+  const live = [start(), start(), start()];
+  let deadPermits = 0;
+  const livePermits = () => live.reduce((sum, { held }) => sum + held, 0);
+  return {
+    livePermits,
+    allPermits: () => livePermits() + deadPermits,
+    elect: () => void (ledger = new PermitLedger(total, until)),
+    beat(at: number, wanted = 0) {
+      const one = live[at] ?? start();
+      const { name, held, heardSeq, lost } = one;
+      ledger.onReport(name, { report: { held, wanted }, heardSeq, lost }, nodes);
+      const grant = ledger.grant(name, ++seq, instant(seq));
+      Object.assign(one, { held: grant?.permits, lost: grant?.lost, heardSeq: seq });
+    },
+    settle() {
+      for (let beats = 0; beats < 4 * nodes; beats++) this.beat(beats % nodes);
+    },
+    /** The lost count is kept only in memory, so the survivors report before the new process. */
+    restart(at: number) {
+      const [{ name, held } = start()] = live.splice(at, 1, start());
+      deadPermits += held;
+      ledger.markDead(name, until);
+      for (let next = 1; next <= nodes; next++) this.beat((at + next) % nodes);
+    },
+  };
+}
+
+it("keeps the permits of live processes through elections in quick succession", () => {
+  const pool = electedPool(9);
+  pool.settle();
+  pool.restart(0);
+  pool.settle();
+  for (let term = 0; term < 5; term++) {
+    pool.elect();
+    for (let at = 0; at < nodes; at++) pool.beat(at);
+  }
+  pool.settle();
+  expect(pool.livePermits()).toBe(9);
+});
+
+it("grants at most twice the limit through random elections and restarts", () => {
+  let peak = 0;
+  for (let seed = 1; seed <= 1000; seed++) {
+    const random = new Random(seed);
+    const total = random.between(1, 10);
+    const pool = electedPool(total);
+    for (let step = 0; step < 200; step++) {
+      const [at, action] = [random.between(0, nodes - 1), random.between(1, 20)];
+      if (action === 1) pool.elect();
+      else if (action === 2) pool.restart(at);
+      else pool.beat(at, random.between(0, total));
+      peak = Math.max(peak, pool.allPermits() / total);
+    }
+    expect(peak, `seed ${seed}`).toBeLessThanOrEqual(2);
+  }
+  expect(peak).toBe(2);
+});
+
 it("ignores a confirmation older than the latest", () => {
   const machine = new Machine().bootstrap();
   const [namespace] = machine.state.namespaces.values();
