@@ -58,8 +58,15 @@ export const plainMutants: readonly Mutant[] = [
   {
     name: "long-mget-overtakes-a-command",
     rule: "§16 a connection's commands on one slot run in order, also in a long MGET",
-    at: "long-mget-follows-earlier-commands",
+    at: "batched-slots-follow-earlier-commands",
     change: alwaysFalse,
+    test: "test/api/many-keys.test.ts",
+  },
+  {
+    name: "batched-part-repeated",
+    rule: "§16 a batched write without a response is retried with its identity, also in an MSET",
+    at: "batched-part-keeps-identity",
+    change: dropped,
     test: "test/api/many-keys.test.ts",
   },
   {

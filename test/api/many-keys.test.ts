@@ -232,6 +232,61 @@ describe.each(["its keys' primary", "another node"])("a long MGET on %s", (where
   });
 });
 
+describe.each(["its keys' primary", "another node"])("a command on many slots on %s", (where) => {
+  const open = () => (where === "another node" ? other : owner).client();
+  const keysOf = (name: string, count: number) => times(count, (at) => `${name} ${where}:${at}`);
+  const pairsOf = (keys: string[], value?: string) => keys.flatMap((key) => [key, value ?? key]);
+
+  it("needs no step if each slot has one key to write", async () => {
+    const steps = vi.spyOn(CommandDispatcher.prototype, "step").mock.calls;
+    const bySlot = new Map(keysOf("spread", 1500).map((key) => [slotOf(Buffer.from(key)), key]));
+    const keys = [...bySlot.values()];
+    const redis = open();
+    expect(await withoutCalls(steps, () => redis.mset(pairsOf(keys)))).toBe("OK");
+    const listed = [...keys, ...keys.slice(0, 12), ...keysOf("missing", 20)];
+    expect(await withoutCalls(steps, () => redis.exists(listed))).toBe(keys.length + 12);
+    expect(await withoutCalls(steps, () => redis.touch(listed))).toBe(keys.length + 12);
+    expect(await redis.mget(keys)).toEqual(keys);
+  });
+
+  it("matches a model in random pipelines", async () => {
+    const random = new Random(1);
+    const pool = [...keysOf("model", 700), ...times(6, (at) => `{${where}}${at}`)];
+    const model = new Map<string, string>();
+    const pipeline = open().pipeline();
+    const expected = times(150, (round) => {
+      const keys = times(random.pick([2, 10, 100, 600]), () => random.pick(pool));
+      const name = random.pick(["mset", "mset", "exists", "touch", "del", "mget"]);
+      const pairs = keys.map((key, at) => [key, at === 7 ? "x".repeat(20_000) : `${round} ${at}`]);
+      pipeline.call(name, name === "mset" ? pairs.flat() : keys);
+      if (name === "mget") return keys.map((key) => model.get(key) ?? null);
+      if (name === "del") return keys.filter((key) => model.delete(key)).length;
+      if (name !== "mset") return keys.filter((key) => model.has(key)).length;
+      for (const [key = "", value = ""] of pairs) model.set(key, value);
+      return "OK";
+    });
+    expect(((await pipeline.exec()) ?? []).map(([, reply]) => reply)).toEqual(expected);
+  });
+});
+
+it("repeats no part of an MSET whose response was lost", async () => {
+  const keys = times(20, (at) => `unanswered:${at}`);
+  const [redis, direct] = [other.client(), owner.client()];
+  const { calls } = other.running.node;
+  const send = calls.call.bind(calls);
+  await eventually(async () => {
+    const spy = vi.spyOn(calls, "call").mockImplementation((request, done) => {
+      if (request.method !== "runs") return send(request, done);
+      spy.mockRestore();
+      const overwrite = () => direct.mset(keys.flatMap((key) => [key, "later"]));
+      return send(request, () => void overwrite().then(() => request.onResend?.()));
+    });
+    expect(await redis.mset(keys.flatMap((key) => [key, "earlier"]))).toBe("OK");
+    spy.mockRestore();
+    expect(await direct.mget(keys)).toEqual(keys.map(() => "later"));
+  });
+});
+
 it.each([
   [60_000, false],
   [2_000_000, true],

@@ -22,6 +22,7 @@ import type { Args } from "../../redis/types/args.js";
 import { crossSlot, upper } from "../../redis/types/args.js";
 import type { RunForwarder } from "../../service/batch/run-forwarder.js";
 import { failureReply } from "./admission.js";
+import { BatchedParts } from "./batch/batched-parts.js";
 import type { CommandBatch } from "./batch/command-batch.js";
 import type { GroupWriter, JoinedStep, JoinedWrites } from "./batch/joined-writes.js";
 import { LongMget } from "./batch/long-mget.js";
@@ -65,6 +66,9 @@ export type PipelineDeps = {
   readonly forwarder: RunForwarder;
   readonly joins: JoinedWrites;
 };
+
+/** @param retrySeq the request sequence of an earlier attempt, which may have been applied */
+type RunPart = (args: Args, slot: Slot, retrySeq?: number) => MaybeAsync<Reply>;
 
 /** A longer command gains little from sharing a step with other clients, and would delay them. */
 const joinedArgsMax = 32;
@@ -254,8 +258,10 @@ export class CommandPipeline {
     const isTracked = tracker?.cachesReads;
     const parts: SlotCommand[] = [];
     let pending: ReplyEntry | undefined;
-    const runPart = (partArgs: Args, slot: Slot): MaybeAsync<Reply> => {
+    const runPart: RunPart = (partArgs, slot, retrySeq) => {
       const part = slotCommand(command, partArgs, slot, isTracked, true);
+      part.retrySeq = retrySeq;
+      if (retrySeq) part.retryDeadline = this.#now() + limits.defaultDeadlineMs;
       part.replyEntry = pending;
       parts.push(part);
       if (pending !== undefined && this.#reserved.delete(slot)) this.#replies.wake();
@@ -293,17 +299,25 @@ export class CommandPipeline {
     command: ItemCommand,
     args: Args,
     groups: readonly SlotKeys[],
-    runPart: (args: Args, slot: Slot) => MaybeAsync<Reply>,
+    runPart: RunPart,
   ): MaybeAsync<Reply> {
-    if (command.spread !== "list" || groups.length <= firstReadsMax)
-      return runPerSlot(command, args, groups, runPart);
     const { batch, forwarder } = this.#deps;
     const deps = { client: this.#client, batch, forwarder, queues: this.#queues };
-    const mget = new LongMget(deps, args, groups);
-    return andThen(
-      mget.read(),
-      () => mget.error ?? runPerSlot(command, args, mget.declined, runPart, mget),
+    if (command.spread === "list") {
+      if (groups.length <= firstReadsMax) return runPerSlot(command, args, groups, runPart);
+      const mget = new LongMget(deps, args, groups);
+      return andThen(
+        mget.start(),
+        () => mget.error ?? runPerSlot(command, args, mget.declined, runPart, mget),
+      );
+    }
+    const parts = new BatchedParts(deps, command, args, groups);
+    const runDeclined: RunPart = (part, slot) => runPart(part, slot, parts.retries.get(slot));
+    const rest = andThen(
+      parts.start(),
+      () => parts.error ?? runPerSlot(command, args, parts.declined, runDeclined),
     );
+    return andThen(rest, (reply) => (typeof reply === "number" ? parts.count + reply : reply));
   }
 
   #move(command: ItemCommand, args: Args, groups: readonly SlotKeys[]): boolean {

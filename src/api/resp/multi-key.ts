@@ -39,9 +39,14 @@ export function groupBySlot(command: CommandInfo, args: Args, slotOf: SlotOf): S
   return [...groups.values()];
 }
 
+/** Each key's arguments, including itself. */
+export function argsPerKey({ keys }: ItemCommand): number {
+  return keys !== undefined && "first" in keys ? keys.step : 1;
+}
+
 /** Builds the arguments of the subcommand for one slot. */
-export function argsForSlot({ keys }: ItemCommand, args: Args, { indexes }: SlotKeys): Args {
-  const step = keys !== undefined && "first" in keys ? keys.step : 1;
+export function argsForSlot(command: ItemCommand, args: Args, { indexes }: SlotKeys): Args {
+  const step = argsPerKey(command);
   const slotArgs = [args[0] ?? emptyBytes];
   for (const at of indexes)
     for (let i = 0; i < step; i++) slotArgs.push(args[at + i] ?? emptyBytes);
@@ -80,6 +85,8 @@ export function runPerSlot(
 const minus = 0x2d;
 const dollar = 0x24;
 const newline = 0x0a;
+const colon = 0x3a;
+const zero = 0x30;
 
 /**
  * Combines the per-slot replies, or returns the first error among them.
@@ -93,10 +100,8 @@ export function mergeReplies(
 ): Reply {
   for (const one of replies) if (isError(one) || encodedBytes(one)[0] === minus) return one;
   if (spread === "ok") return ok;
-  if (spread === "sum") {
-    const counts = replies.map((one) => fromUtf8(encodedBytes(one).subarray(1, -2)));
-    return counts.reduce((sum, count) => sum + Number(count), 0);
-  }
+  if (spread === "sum")
+    return replies.reduce<number>((sum, one) => sum + sumOfIntegers(encodedBytes(one)), 0);
   // Every argument is a key, so a key's position is also the position of its reply.
   const items =
     values ?? new Array<Reply>(groups.reduce((sum, { indexes }) => sum + indexes.length, 0));
@@ -110,6 +115,17 @@ export function mergeReplies(
     }
   });
   return items;
+}
+
+/** Adds up consecutive encoded replies, which are integers and not negative. */
+export function sumOfIntegers(encoded: Uint8Array): number {
+  let [sum, value] = [0, 0];
+  for (const byte of encoded) {
+    if (byte === colon) value = 0;
+    else if (byte === newline) sum += value;
+    else if (byte >= zero) value = 10 * value + byte - zero;
+  }
+  return sum;
 }
 
 /** Returns the end offset of an encoded string or null. */

@@ -136,9 +136,8 @@ export class CommandBatch {
   /** Runs one admitted command on a local primary. Returns undefined if it has had no effect. */
   serveOne(client: Client, args: Args): Reply | undefined {
     const [executor, writer] = [this.#executor, this.#scratch];
-    if (!this.#beginOne(client, args) || executor.locate("slot") === undefined) return undefined;
     writer.version = client.version;
-    if (executor.shard === undefined || !this.#execute(client, writer)) return undefined;
+    if (!this.#beginOne(client, args) || !this.servePart(client, args, writer)) return undefined;
     const bytes = writer.take();
     client.received(bytes.length);
     if (executor.end()) return { kind: "encoded", bytes };
@@ -147,28 +146,45 @@ export class CommandBatch {
 
   /** One admitted command as a run; undefined if it cannot be forwarded in one. */
   createRun(client: Client, args: Args, slot: Slot): PendingRun | undefined {
-    let bytes = 0;
-    for (const arg of args) bytes += arg.length;
-    if (bytes > forwardedBytesMax || !this.#beginOne(client, args)) return undefined;
-    const { operation, batch } = this.#executor;
-    const shard = this.#forwarder.targetOf(slot, bytes);
-    if (shard === undefined || !this.#mayForward(client)) return undefined;
-    const run = new PendingRun(client, batch.mapVersion);
-    this.#scratch.reply(args);
-    run.add(run.request(operation.candidate, 0, this.#scratch.length, 0), shard, slot, 0);
+    if (!this.#beginOne(client, args) || !this.#mayForward(client)) return undefined;
+    const run = new PendingRun(client, this.#executor.batch.mapVersion);
+    if (!this.forwardPart(args, slot, run, this.#scratch)) return undefined;
     run.input = viewOf(this.#scratch.take());
     return run;
   }
 
   /**
-   * Begins a batch in which the caller reads the keys of an admitted MGET through `executor`, and
-   * which it ends. Returns where they may be read; undefined if no batch can read them.
+   * Begins a batch for the keys of an admitted command on several slots, which the caller ends
+   * through `executor`. Returns where they may be served; undefined if no batch can serve them.
+   * @param args the command on its first key alone
    */
   beginKeys(client: Client, args: Args): "node" | "cluster" | undefined {
-    if (!this.#beginOne(client, args.slice(0, 2))) return undefined;
+    if (!this.#beginOne(client, args)) return undefined;
     const { isBatchable, allowsReads } = this.#executor.route;
     if (!isBatchable || !allowsReads) return undefined;
     return this.#mayForward(client) ? "cluster" : "node";
+  }
+
+  /** Runs the batch's command on the keys of one local slot. Returns false if it is declined. */
+  servePart(client: Client, args: Args, replies: ReplyWriter): boolean {
+    const executor = this.#executor;
+    const { operation } = executor;
+    if (!operation.assign(operation.candidate, args)) return false;
+    return executor.locate("slot") !== undefined && this.#execute(client, replies);
+  }
+
+  /** Like {@link servePart}, but adds the command to a run, and its bytes to the run's `input`. */
+  forwardPart(args: Args, slot: Slot, run: PendingRun, input: ReplyWriter): boolean {
+    const { operation } = this.#executor;
+    let bytes = 0;
+    for (const arg of args) bytes += arg.length;
+    if (bytes > forwardedBytesMax || !operation.assign(operation.candidate, args)) return false;
+    const shard = this.#forwarder.targetOf(slot, bytes);
+    if (shard === undefined) return false;
+    const at = input.length;
+    input.reply(args);
+    run.add(run.request(operation.candidate, at, input.length, 0), shard, slot, 0);
+    return true;
   }
 
   get executor(): BatchExecutor {

@@ -133,7 +133,7 @@ export class PendingRun implements Run {
       while (to < commands.length && commands[to]?.request === request) to++;
       this.#writeLocal(written, request.outputAt);
       written = request.outputEnd;
-      if (this.#record(from, to)) {
+      if (this.record(from, to)) {
         completion.tally(request.candidate, false);
         if (isSlow) stats.observe(this.#callOf(request, ms), ms);
         this.#write(from, to);
@@ -150,13 +150,13 @@ export class PendingRun implements Run {
 
   /** The reply of a run of one command; undefined if that has to be repeated. */
   finishOne(): Reply | undefined {
-    if (!this.#record(0, 1)) return timeoutError(this.commands);
+    if (!this.record(0, 1)) return timeoutError(this.commands);
     this.#write(0, 1);
     return takeReply();
   }
 
   /** Records the outcome of a request's commands. Returns whether all have replies. */
-  #record(from: number, to: number): boolean {
+  record(from: number, to: number): boolean {
     const { commands, namespace } = this;
     const { request, slot, shard, sequence } = commands[from] as RunCommand;
     let hasReplies = true;
