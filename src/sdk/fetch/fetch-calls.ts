@@ -329,7 +329,7 @@ function nodeErrorOf(body: string): CacheError | undefined {
 }
 
 function proxyErrorOf(body: string, status: number): CacheError {
-  const text = `the response is not from Holdfast (HTTP ${status}): ${body.slice(0, 200)}`;
+  const text = `unexpected response (HTTP ${status}): ${body.slice(0, 200)}`;
   const isBusy = status >= 500 || status === 429;
   const code =
     status === 401 ? "UNAUTHENTICATED" : status === 403 ? "PERMISSION_DENIED" : "NO_PRIMARY";

@@ -188,7 +188,7 @@ it("fails over from a proxy whose node is down, and rejects unrelated responses"
       .namespace("default")
       .get("absent");
   expect(await get(502)).toBeUndefined();
-  await expect(get(200)).rejects.toThrow("not from Holdfast (HTTP 200)");
+  await expect(get(200)).rejects.toThrow("unexpected response (HTTP 200)");
 });
 
 it("describes an invalid argument", async () => {
