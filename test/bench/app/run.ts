@@ -71,15 +71,19 @@ async function measure({ app, servers }: Side, load: Load): Promise<Turn> {
   return { ...served, appUs, serversUs: serversUs() - serversBefore };
 }
 
+async function runRound(side: Side, plan: typeof full): Promise<void> {
+  for (const [fraction, concurrency] of round) {
+    await measure(side, { count: Math.ceil(fraction * plan.roundPages), concurrency });
+  }
+}
+
 /** Returns whether compilation settled, in the application and the servers, within the limit. */
 async function warmUp(side: Side, plan: typeof full): Promise<boolean> {
   const pids = [side.app.pid, ...side.servers];
   const sum = (cpuOf: (pid: number) => number) => pids.reduce((us, pid) => us + cpuOf(pid), 0);
   for (let rounds = 0; rounds < plan.roundsMax; rounds++) {
     const [all, main] = [sum(processCpuUs), sum(threadCpuUs)];
-    for (const [fraction, concurrency] of round) {
-      await measure(side, { count: Math.ceil(fraction * plan.roundPages), concurrency });
-    }
+    await runRound(side, plan);
     const share = (sum(threadCpuUs) - main) / (sum(processCpuUs) - all);
     if (rounds > 0 && share > warmMainShare) return true;
   }
@@ -128,6 +132,8 @@ async function bench({ basePort, quick: isQuick, only }: BenchOptions): Promise<
     }
   }
   const rows = rowsOf("cold", cold);
+  // A process that has idled for minutes is slower at first, which would favour the last side.
+  for (const side of [...cold.keys(), ...cold.keys()]) await runRound(side, plan);
   for (const [phase, load] of Object.entries(warmPhases)) {
     const bySide = new Map<Side, Turn[]>([...cold.keys()].map((side) => [side, []]));
     for (let left = plan.turns; left > 0; left--) {

@@ -99,6 +99,14 @@ export function setMany(count: number, bytes: number): Job {
   };
 }
 
+export function onKeys(command: "MSET" | "EXISTS", count: number): Job {
+  const value = command === "MSET" ? textOf(100) : undefined;
+  return {
+    ...getMany(count, 100),
+    call: (cache) => cache.onKeys(command, someKeys(count, 100), value),
+  };
+}
+
 export const loadHit = (bytes: number): Job => ({
   ...get(bytes),
   call: (cache) => cache.getOrLoad(anyKey(bytes), missed),

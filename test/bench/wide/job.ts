@@ -64,6 +64,8 @@ export type Cache = {
   swap(key: string, value: string): Promise<unknown>;
   getMany(keys: string[]): Promise<Value[]>;
   setMany(entries: [string, string][], options?: WriteOptions): Promise<unknown>;
+  /** One Redis command per server, on the keys or on their pairs with the value. */
+  onKeys(command: string, keys: string[], value?: string): Promise<unknown>;
   invalidateKeys(keys: string[]): Promise<unknown>;
   invalidateTags(tags: string[]): Promise<unknown>;
   getOrLoad(key: string, load: () => Promise<string>, options?: WriteOptions): Promise<unknown>;

@@ -88,6 +88,12 @@ class RedisCache implements Cache {
     return Promise.all(entries.map(([key, value]) => this.set(key, value, options)));
   }
 
+  onKeys(command: string, keys: string[], value?: string): Promise<unknown> {
+    return this.#byServer(keys, (redis, own) =>
+      redis.call(command, value === undefined ? own : own.flatMap((key) => [key, value])),
+    );
+  }
+
   invalidateKeys(keys: string[]): Promise<unknown> {
     return this.#byServer(keys, (redis, own) => this.#replicated(redis, redis.del(own)));
   }

@@ -2,6 +2,7 @@
 // machine does as much work as an idle one.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { repoRoot } from "../../support/machine.js";
 import { cpuTimeOf, familyOf } from "./cpu.js";
 import { viaSdk } from "./holdfast-clients.js";
 import { type Cache, concurrently, type Job, type Open, type Servers, type Side } from "./job.js";
@@ -114,8 +115,9 @@ export class Subject {
     const { side } = this;
     const settings = [`redis_db=${side.db}`, ...`${this.#job.settings}`.split(" ")];
     await cachectl(side, ["namespace", "create", side.namespace, ...settings, "--wait"]);
-    const deletion = ["namespace", "delete", side.namespace, "--wait", "--force"];
-    side.cleanUps.push(() => cachectl(side, deletion));
+    // The baseline's cachectl may lack `--yes`.
+    const deletion = ["namespace", "delete", side.namespace, "--wait", "--yes"];
+    side.cleanUps.push(() => cachectl({ ...side, build: repoRoot }, deletion));
   }
 
   async #configureRedis(): Promise<void> {
