@@ -279,7 +279,7 @@ it("repeats no part of an MSET whose response was lost", async () => {
       if (request.method !== "runs") return send(request, done);
       spy.mockRestore();
       const overwrite = () => direct.mset(keys.flatMap((key) => [key, "later"]));
-      return send(request, () => void overwrite().then(() => request.onResend?.()));
+      return send(request, () => void overwrite().then(() => request.onResend?.("lost")));
     });
     expect(await redis.mset(keys.flatMap((key) => [key, "earlier"]))).toBe("OK");
     spy.mockRestore();

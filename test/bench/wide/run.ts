@@ -101,7 +101,7 @@ async function runStage(stage: Stage, names: string[], options: BenchOptions): P
         log(`${name}: ${usOf(row).join(", ")} µs`);
         rows.push(row);
       } catch (error) {
-        // The other cases still run, since all of them take a quarter of an hour.
+        // The other cases still run, since all of them take 20 minutes.
         log(`${name} FAILED: ${error}`);
         process.exitCode = 1;
       }

@@ -85,7 +85,9 @@ function electedPool(total: number) {
   return {
     livePermits,
     allPermits: () => livePermits() + deadPermits,
-    elect: () => void (ledger = new PermitLedger(total, until)),
+    elect() {
+      ledger = new PermitLedger(total, until);
+    },
     beat(at: number, wanted = 0) {
       const one = live[at] ?? start();
       const { name, held, heardSeq, lost } = one;
