@@ -79,9 +79,7 @@ export const grpcCases: Record<string, Case> = {
       );
     };
   },
-  async "sdk-values"({ cache }) {
-    const { index } = await cache.admin.setNamespace(namespace, { max_item_bytes: "8mb" });
-    await cache.admin.waitEffective(namespace, index);
+  "sdk-values"({ cache }) {
     const items = cache.namespace(namespace, { codec: bytes });
     const keys = many(12, (at) => `key:${at}`);
     const large = Buffer.alloc(limits.valueBytesMax - 1024);
