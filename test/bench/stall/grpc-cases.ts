@@ -79,7 +79,7 @@ export const grpcCases: Record<string, Case> = {
       );
     };
   },
-  "sdk-values"({ cache }) {
+  async "sdk-values"({ cache }) {
     const items = cache.namespace(namespace, { codec: bytes });
     const keys = many(12, (at) => `key:${at}`);
     const large = Buffer.alloc(limits.valueBytesMax - 1024);
