@@ -101,10 +101,14 @@ export async function cpuPerOperation(
       const runner = new Runner(subject, load, effort);
       sides.push({ runner, isSettled: await runner.warmUp(), samples: [] as number[] });
     }
-    for (let turn = 0; turn < effort.turns; turn++) {
+    // V8 discards compiled code of a process that idles, which would favor the one warmed last.
+    for (let turn = -effort.turns; turn < effort.turns; turn++) {
       // Otherwise each server would always follow the same other one.
       const order = turn % 2 === 0 ? sides : sides.toReversed();
-      for (const { runner, samples } of order) samples.push((await runner.turn()).us);
+      for (const { runner, samples } of order) {
+        const { us } = await runner.turn();
+        if (turn >= 0) samples.push(us);
+      }
     }
     const us = sides.map(({ samples }) => rounded(median(samples)));
     return { us, isSettled: sides.every(({ isSettled }) => isSettled) };
