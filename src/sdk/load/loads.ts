@@ -271,6 +271,7 @@ export class Loads<Value> {
       return this.#resume({ query, claim, startedAt: performance.now() }, loader, flight);
     }
     const load = async (permit: Permit): Promise<Value | undefined> => {
+      // Other clients may still reach the cache and invalidate, so later callers need a new load.
       flight.markValidFor(flight.callers);
       flight.isLoading = true;
       const running = this.runs.newLoader([{ key, claim: unavailableClaim }], settings, permit);
@@ -283,8 +284,7 @@ export class Loads<Value> {
           throw error;
         });
       if (running.inputs.hasStaleValue) flight.provenance = outdated;
-      // No invalidations arrive, so one load serves all callers until this client makes a change.
-      if (end(loaded) && this.calls.isBypassed(key)) flight.markValidFor(flight.callers);
+      end(loaded);
       return loaded.value?.asCacheHit();
     };
     return this.#fallback.permits.run(load, {

@@ -1,6 +1,8 @@
 // Rules of get-or-load that the SDK and `holdfast/fetch` share, and that need one node. The others
 // are in test/clients/cases.ts.
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { connect as connectByFetch } from "../../../src/sdk/fetch.js";
 import { type CacheClient, type Codec, connect, json } from "../../../src/sdk/index.js";
 import { eventually } from "../../eventually.js";
@@ -31,6 +33,36 @@ describe.each(["sdk", "fetch"])("%s", (kind) => {
     const calls = Array.from({ length: 20 }, () => items().getOrLoad(`${kind}-shared`, load));
     for (const result of await Promise.allSettled(calls)) expect(result.status).toBe("rejected");
     expect(load).toHaveBeenCalledOnce();
+  });
+
+  it("gives callers in an outage no load that began before them", async () => {
+    vi.spyOn(console, "warn").mockReturnValue();
+    const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const lazy = kind === "sdk" && (await connect({ endpoints: [address], lazy: true }));
+    onTestFinished(async () => {
+      if (lazy) await lazy.close();
+      server.close();
+    });
+    const cutOff = lazy
+      ? lazy.namespace("default", options)
+      : connectByFetch({ endpoints: [`http://${address}`] }).namespace("default", options);
+    await cutOff.getOrLoad("reveals the outage", () => "");
+
+    let row = "old";
+    const queries: (() => void)[] = [];
+    const load = (read = row) => new Promise((resolve) => queries.push(() => resolve(read)));
+    const early = cutOff.getOrLoad("k", () => load());
+    await eventually(() => expect(queries).toHaveLength(1));
+    // A client that does reach the cache may have invalidated the key by now.
+    row = "new";
+    const late = Array.from({ length: 20 }, () => cutOff.getOrLoad("k", () => load()));
+    queries[0]?.();
+    expect(await early).toBe("old");
+    await eventually(() => expect(queries).toHaveLength(2));
+    queries[1]?.();
+    expect(await Promise.all(late)).toEqual(Array(20).fill("new"));
   });
 
   it("returns a value that it cannot encode, and drops the stale one", async () => {
