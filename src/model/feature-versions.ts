@@ -70,7 +70,7 @@ export const introducedIn = {
   /** An importing namespace records the slots in which it has lost data. */
   importLosses: 10,
 
-  // The next release
+  // Release 1.0.0-rc.4
   /** Loss records have a time. */
   lossTimes: 11,
   /** A `trusted_outage` of one minute, the former default, becomes `auto`. */
