@@ -83,11 +83,22 @@ export function settingsRisk(subject: Subject, next: NamespaceConfig): Risk | un
       sparesServed: true,
     });
   }
+  const endsTrust = survivesOutages(config) && !survivesOutages(next);
+  if (items === "none" && endsTrust && next.writePolicy === "cache") {
+    return riskOf(subject, {
+      effect: `a duration for trusted_outage would let a longer stop of namespace ${name} discard`,
+      alternative: "trusted_outage=auto keeps them",
+    });
+  }
   return riskOf(subject, {
     effect: `eviction=${next.eviction} would let namespace ${name} evict`,
     alternative: "to make room instead, raise max_bytes",
     items,
   });
+}
+
+function survivesOutages({ trustedOutageAuto, trustedOutageMs }: NamespaceConfig): boolean {
+  return trustedOutageAuto || trustedOutageMs === 0;
 }
 
 function newlyEvictable(before: NamespaceConfig, next: NamespaceConfig): ItemScope {

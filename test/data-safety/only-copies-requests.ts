@@ -188,7 +188,7 @@ export type SettingCase = {
   readonly needs?: Settings;
   /** The values that need `accept_loss`, and for which kinds. */
   readonly loses?: Readonly<Record<string, readonly Kind[]>>;
-  /** Values that let a long stop discard items, with a loss record. */
+  /** Values that let a long stop discard items, with a loss record. They need `accept_loss`. */
   readonly distrusts?: readonly string[];
 };
 

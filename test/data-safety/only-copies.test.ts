@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { stop } from "../../jepsen-like/scenarios/directed/persistence/planned-stops.js";
 import { adminServiceDefinition } from "../../src/gen/services.js";
 import { type NamespaceSetting, settingRows } from "../../src/model/namespace-config.js";
-import { dayMs, type Holder, OnlyCopies, type Rpc } from "./only-copies.js";
+import { dayMs, type Holder, OnlyCopies, type Rpc, unevictableKinds } from "./only-copies.js";
 import { isQuery, type RpcCase, rpcCases, settingCases } from "./only-copies-requests.js";
 
 const refused = "LOSS_NOT_ACCEPTED";
@@ -75,10 +75,13 @@ describe("a namespace setting, followed by memory pressure and a long stop", () 
       for (const holder of await site.fill(`${value.replace("$", "")}-`)) {
         const request = { name: holder.name, config: { ...needs, [field]: value } };
         const outcome = await site.outcomeOf("setNamespace", request);
-        const isLossy = loses?.[value]?.includes(holder.kind) === true;
+        const isDistrusted = distrusts.includes(value) && holder.kind !== "unflushed";
+        const isLossy =
+          (isDistrusted ? unevictableKinds : loses?.[value])?.includes(holder.kind) === true;
         expect(outcome === refused, `${holder.name}: ${outcome}`).toBe(isLossy);
         outcomes.add(outcome);
-        (distrusts.includes(value) && holder.kind !== "unflushed" ? distrusted : kept).push(holder);
+        if (isDistrusted) await site.call("setNamespace", { ...request, acceptLoss: true });
+        (isDistrusted ? distrusted : kept).push(holder);
       }
     }
     expect(outcomes).toContain("ok");
