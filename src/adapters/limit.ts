@@ -105,21 +105,31 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   };
 }
 
-/** By client, the default names in use, each with its namespace. */
-const defaultNames = new WeakMap<object, Set<string>>();
+/** By client, the default names in use, each with its namespace, and the code that took it. */
+const defaultNames = new WeakMap<object, Map<string, string | undefined>>();
 
-/** Two limiters with equal settings would count each other's requests, which is rarely meant. */
+/**
+ * Two limiters with equal settings would count each other's requests, which is rarely meant. Code
+ * that runs again, as after a hot reload or in each request, creates the same limiter.
+ */
 function claimDefaultName(limits: Limits, name: string): string {
   const { owner = limits, name: namespace } = limits as Identified;
-  const used = defaultNames.get(owner) ?? new Set();
-  if (used.has(`${namespace} ${name}`)) {
+  const used = defaultNames.get(owner) ?? new Map<string, string | undefined>();
+  const [claim, caller] = [`${namespace} ${name}`, callerOfRateLimit()];
+  if (used.has(claim) && used.get(claim) !== caller) {
     const text =
       `another limiter without a name has the same max and per (${name}); ` +
       "give each its own name, or both the same name to share their counts";
     throw new CacheError("INVALID_ARGUMENT", text);
   }
-  defaultNames.set(owner, used.add(`${namespace} ${name}`));
+  defaultNames.set(owner, used.set(claim, caller));
   return name;
+}
+
+function callerOfRateLimit(): string | undefined {
+  const trace: { stack?: string } = {};
+  Error.captureStackTrace(trace, rateLimit);
+  return trace.stack?.split("\n")[1];
 }
 
 /**

@@ -178,3 +178,10 @@ it("lets only one limiter of a client and namespace go without a name for its se
   rateLimit(otherProcess.namespace("limits"), options);
   expect(() => rateLimit(cache.namespace("limits"), { max: 5, per: "60" })).toThrow("needs a unit");
 });
+
+it("takes a limiter that the same code creates again for the same limiter", () => {
+  const cache = new FakeCache();
+  const buildApp = () => rateLimit(cache.namespace("limits"), { max: 5, per: "1m" });
+  buildApp();
+  expect(buildApp).not.toThrow();
+});
