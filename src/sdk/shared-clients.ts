@@ -2,6 +2,7 @@
 // and frameworks evaluate modules repeatedly, which would otherwise leak a client each time.
 
 import type { ConnectOptions } from "./options.js";
+import { userAgent } from "./user-agent.js";
 
 type Closable = { close(): Promise<void> };
 type Entry<Client> = { readonly client: Promise<Client>; users: number };
@@ -14,8 +15,8 @@ const variables = [
   "HOLDFAST_TOKEN",
 ];
 
-/** A global symbol, so that reloaded copies of this module share the registry. */
-const registryKey = Symbol.for("holdfast.clients");
+/** A global symbol, so that reloaded copies of this module share it, but other releases do not. */
+const registryKey = Symbol.for(`${userAgent} clients`);
 const globals = globalThis as { [registryKey]?: Map<string, Entry<Closable>> };
 
 /** The key under which a client is shared; undefined if it must not be shared. */

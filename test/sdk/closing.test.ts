@@ -8,6 +8,7 @@ import { createInterface } from "node:readline";
 import { expect, it, vi } from "vitest";
 import { ShardLoads } from "../../src/driver/shard/shard-loads.js";
 import { connect as connectClient, text } from "../../src/sdk/index.js";
+import { userAgent } from "../../src/sdk/user-agent.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { startRedisNode } from "../redis/redis-node.js";
@@ -152,6 +153,15 @@ it("shares one client among modules that are loaded again, until all have closed
   await using unshared = await connectClient({ ...options, shared: false });
   expect(unshared.map.clusterId).toBe(next.map.clusterId);
   await eventually(() => expect(cluster.node("n1").watchers).toBe(2));
+});
+
+it("shares no client with another release of the SDK", async () => {
+  await using cluster = await FakeCluster.start({ nodes: 1 });
+  await using _client = await connectClient({ endpoints: cluster.endpoints, shared: true });
+  const names = Object.getOwnPropertySymbols(globalThis).map(({ description }) => description);
+  expect(names.filter((name) => name?.match(/^holdfast.*clients$/))).toEqual([
+    `${userAgent} clients`,
+  ]);
 });
 
 /** Prints how many more descriptors are open after 50 refused connections. */
