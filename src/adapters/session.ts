@@ -1,8 +1,15 @@
 // `holdfast/session`: a session store for express-session.
 
 import type { EventEmitter } from "node:events";
+import { lenientJson } from "../sdk/codec.js";
 import { notLoaded } from "../sdk/failover/cluster-marks.js";
-import { CacheError, json, type Lookup, type NamespaceClient, type Ttl } from "../sdk/index.js";
+import {
+  CacheError,
+  type Codec,
+  type Lookup,
+  type NamespaceClient,
+  type Ttl,
+} from "../sdk/index.js";
 import { ttlOf } from "../sdk/item-fields.js";
 import type { OriginRules } from "../sdk/map/namespace-rules.js";
 import { nextTick } from "../sdk/next-tick.js";
@@ -52,6 +59,12 @@ const renewalStep = { ms: 1000, fraction: 0.01 };
 const endedSession = { cookie: { expires: new Date(0), originalMaxAge: -1 } };
 const latest = { readMode: "linearizable" } as const;
 
+/**
+ * The headers of a response are sent before its session is saved. Refusing a session for one part,
+ * such as an Error, would lose all of it behind a status of 200.
+ */
+const codec = lenientJson as Codec<StoredSession>;
+
 const noop = (): void => undefined;
 
 /** The sessions in the cluster. */
@@ -68,7 +81,7 @@ class Sessions {
     // Otherwise only the first visitor's request would report an invalid one.
     ttlOf(ttl);
     const settings = "eviction=none write_concern=insync";
-    this.#source = new ItemSource(cache, { namespace, codec: json<StoredSession>(), settings });
+    this.#source = new ItemSource(cache, { namespace, codec, settings });
     this.#prefix = prefix;
     this.#ttl = ttl;
   }

@@ -80,7 +80,7 @@ export function codecOf<Value>(
 
 /** Whether the codec creates new bytes for every value, so that no caller can change them later. */
 export function makesNewBytes<Value>({ encode }: Codec<Value>): boolean {
-  return encode === text.encode || encode === anyJson.encode;
+  return encode === text.encode || encode === anyJson.encode || encode === lenientJson.encode;
 }
 
 const anyJson: Codec<unknown> = {
@@ -95,5 +95,14 @@ const exactJson: Codec<unknown> = {
   decodeRange: (frame, from, to): unknown => JSON.parse(quoteRounded(textIn(frame, from, to))),
 };
 
+/** Like `json()`, but it stores `{}` for the parts that JSON does not see. */
+export const lenientJson: Codec<unknown> = {
+  ...anyJson,
+  encode: (value) => utf8(JSON.stringify(value)),
+};
+
 /** For each codec that can round numbers, one that does not. Both have `decodeRange`. */
-export const exactVariants: WeakMap<object, Codec<unknown>> = new WeakMap([[anyJson, exactJson]]);
+export const exactVariants: WeakMap<object, Codec<unknown>> = new WeakMap([
+  [anyJson, exactJson],
+  [lenientJson, { ...exactJson, encode: lenientJson.encode }],
+]);

@@ -33,7 +33,7 @@ function emptiedType(given: unknown, key: string | number): string | undefined {
     if (type) return type;
     hasParts ||= part !== undefined && typeof part !== "function";
   }
-  if (hasParts || "length" in value) return undefined;
+  if (hasParts || "length" in value || (value as { size?: unknown }).size === 0) return undefined;
   // Unlike `instanceof`, this works across realms and knows every built-in class.
   const type = Object.prototype.toString.call(value).slice(8, -1);
   return /^(Object|Number|Boolean)$/.test(type) ? undefined : type;

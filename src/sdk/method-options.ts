@@ -7,15 +7,19 @@ import type { LoadOptions } from "./load/load-options.js";
 import {
   callOptionNames,
   commonSetOptionNames,
+  contextNames,
+  ignoring,
   invalidateOptionNames,
   loadOptionNames,
   type OptionNames,
+  storageNames,
 } from "./option-names.js";
 import type { GetOptions } from "./read-options.js";
 import type { SetOptions, WriteOptions } from "./set-fields.js";
 import { checkOptions, rejectedOptions } from "./unknown-options.js";
 
-const read: OptionNames<GetOptions> = { ...callOptionNames, readMode: true, maxStalenessMs: true };
+const readModeNames = { readMode: true, maxStalenessMs: true } as const;
+const read: OptionNames<GetOptions> = { ...callOptionNames, ...readModeNames };
 const write: OptionNames<WriteOptions> = { ...callOptionNames, writeConcern: true, ttl: true };
 const set: OptionNames<SetOptions> = { ...commonSetOptionNames, orDelete: true, keep: true };
 const load: OptionNames<LoadOptions<unknown>> = loadOptionNames;
@@ -27,21 +31,27 @@ const keys: OptionNames<KeysOptions> = {
   pageSize: true,
 };
 
+const reading = ignoring(storageNames, read);
+const loading = ignoring(contextNames, load);
+const setting = ignoring(readModeNames, set);
+// Invalidations always wait for the replicas. They reject `tags`, which may be meant as a scope.
+const invalidating = ignoring({ ...readModeNames, writeConcern: true }, invalidate);
+
 const namesByMethod = {
-  get: read,
-  lookup: read,
-  getMany: read,
-  getOrLoad: load,
-  getOrLoadMany: load,
-  set,
-  setMany: set,
-  delete: callOptionNames,
-  touch: write,
-  increment: { ...write, initial: true },
+  get: reading,
+  lookup: reading,
+  getMany: reading,
+  getOrLoad: loading,
+  getOrLoadMany: loading,
+  set: setting,
+  setMany: setting,
+  delete: ignoring({ ...readModeNames, ...storageNames }, callOptionNames),
+  touch: ignoring(readModeNames, write),
+  increment: ignoring(readModeNames, { ...write, initial: true }),
   keys,
-  invalidateKeys: invalidate,
-  invalidateTags: invalidate,
-  invalidateAll: invalidate,
+  invalidateKeys: invalidating,
+  invalidateTags: invalidating,
+  invalidateAll: invalidating,
 } as const;
 
 export type Method = keyof typeof namesByMethod;

@@ -49,6 +49,27 @@ export const invalidateOptionNames = {
   local: true,
 } as const;
 
+/** Besides its signal, the context of a loader, which may pass it to the calls that it makes. */
+export const contextNames = { stale: true, setTags: true, notFound: true } as const;
+
+/** These describe a value to store, so they cannot change what a read or a delete does. */
+export const storageNames = {
+  ...contextNames,
+  ttl: true,
+  tags: true,
+  grace: true,
+  ttlJitterPct: true,
+  writeConcern: true,
+} as const;
+
+/**
+ * Also accepts the `ignored` names, so that one object can serve several methods. They are
+ * inherited, so errors do not suggest them.
+ */
+export function ignoring(ignored: object, names: object): object {
+  return Object.assign(Object.create(ignored), names);
+}
+
 /**
  * Why `options` is not an object with only these names; undefined if it is. An option that is
  * undefined asks for nothing, so it may have any name. This is a hot path.

@@ -15,7 +15,7 @@ class Empty {}
 const emptied: [string, unknown][] = [
   ["Set", new Set(["eve"])],
   ["Set", runInNewContext("new Set([1])")],
-  ["Map", new Map()],
+  ["Map", new Map([["eve", 1]])],
   ["Error", new RangeError("no such row")],
   ["Error", Object.assign(new Error("no such row"), { code: undefined, retry() {} })],
   ["Promise", Promise.resolve(1)],
@@ -49,6 +49,7 @@ describe.each([
       expect(Buffer.from(json().encode(value)).toString()).toBe(JSON.stringify(value));
     };
     for (const part of [converted, new Date(0), Buffer.alloc(0), ...others]) check(part);
+    for (const part of [new Set(), new Map()]) check(part);
     check([{ toJSON: (key: string) => key.toUpperCase() }]);
     // Database drivers attach metadata to their arrays of rows, which JSON omits.
     const rows = [{}];
@@ -86,6 +87,14 @@ it.each([1n, new Set(["eve"])])("returns a loaded %o without storing it", async 
   expect(await items.getOrLoad("k", () => ({ part }))).toEqual({ part });
   expect(await items.get("k")).toBeUndefined();
   expect(troubles).toEqual(["not-stored"]);
+});
+
+it("keeps a session that has such a part, as express-session's own store does", async () => {
+  const store = sessionStore(session, new FakeCache());
+  const data = { cookie: { originalMaxAge: null }, user: "ada", flash: [new Error("no")] };
+  await new Promise((resolve) => store.set("id", data, resolve));
+  const stored = await new Promise((resolve) => store.get("id", (_, one) => resolve(one)));
+  expect(stored).toMatchObject({ user: "ada", flash: [{}] });
 });
 
 it("rejects an entry of setMany with options of its own, instead of dropping its TTL", async () => {

@@ -59,6 +59,19 @@ it("accepts an unknown option that is undefined", async () => {
   expect(resolveOptions({ tls: { password: undefined } as object }).security).toBeDefined();
 });
 
+it("accepts the options of other methods only where they cannot have an effect", async () => {
+  const items = cache.namespace("default");
+  const shared: object = { ttl: "10m", tags: ["t"], grace: "1m", writeConcern: "insync" };
+  await items.set("shared", value, { ...shared, readMode: "linearizable" } as object);
+  expect(await items.getMany(["shared"], shared)).toEqual([value]);
+  expect(await items.getOrLoad("outer", (context) => items.get("shared", context))).toEqual(value);
+  await items.invalidateKeys(["outer"], { writeConcern: "insync" } as object);
+  await expect(items.invalidateAll({ tags: ["t"] } as object)).rejects.toThrow("no option tags");
+  await expect(items.touch("shared", shared)).rejects.toThrow("no option tags");
+  await expect(items.delete("shared", { ifVersion: 1 } as object)).rejects.toThrow("ifVersion");
+  expect(await items.delete("shared", shared)).toBe(true);
+});
+
 it("refuses an unknown option of notFound", async () => {
   const loading = cache
     .namespace("default")

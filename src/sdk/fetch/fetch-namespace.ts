@@ -7,7 +7,14 @@ import type { Codec, TextFor } from "../codec.js";
 import type { InvalidateOptions } from "../invalidator.js";
 import type { Key } from "../item-fields.js";
 import type { Loader, LoadOptions } from "../load/load-options.js";
-import { callOptionNames, commonSetOptionNames, loadOptionNames } from "../option-names.js";
+import {
+  callOptionNames,
+  commonSetOptionNames,
+  contextNames,
+  ignoring,
+  loadOptionNames,
+  storageNames,
+} from "../option-names.js";
 import type { Receipt } from "../receipt.js";
 import type { SetOptions as SdkSetOptions } from "../set-fields.js";
 import type { FetchCalls } from "./fetch-calls.js";
@@ -26,6 +33,8 @@ import {
 import { FetchInvalidation } from "./fetch-invalidation.js";
 import { FetchLoad } from "./fetch-load.js";
 import { encodeMessage, type ProtoField, type ProtoMessage } from "./proto-bytes.js";
+
+const keyOptionNames = ignoring(storageNames, callOptionNames);
 
 /** Options of `set`, with at most one condition. */
 export type SetOptions = Omit<SdkSetOptions, "orDelete" | "keep">;
@@ -54,7 +63,7 @@ export class FetchNamespace<Value> {
 
   /** Returns the value of a key, or undefined on a miss. */
   async get(key: Key, options: CallOptions = {}): Promise<Value | undefined> {
-    checkOptions("get", options, callOptionNames);
+    checkKeyOptions("get", options);
     const item = checkKey(key);
     const reply = await this.#calls.writes.read(item, [], (fields) =>
       this.#calls.call(
@@ -79,7 +88,7 @@ export class FetchNamespace<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value> = {},
   ): Promise<Value | undefined> {
-    checkOptions("getOrLoad", options, loadOptionNames);
+    checkOptions("getOrLoad", options, ignoring(contextNames, loadOptionNames));
     return new FetchLoad(
       { name: this.name, codec: this.#codec, calls: this.#calls },
       key,
@@ -122,7 +131,7 @@ export class FetchNamespace<Value> {
 
   /** Removes an item and invalidates running loads of its key. Returns whether it existed. */
   async delete(key: Key, options: CallOptions = {}): Promise<boolean> {
-    checkOptions("delete", options, callOptionNames);
+    checkKeyOptions("delete", options);
     const item = checkKey(key);
     const fields: ProtoField[] = [
       [pb.DeleteRequest_namespace, this.name],
@@ -159,4 +168,9 @@ export class FetchNamespace<Value> {
       identity.running.delete(number);
     }
   }
+}
+
+function checkKeyOptions(method: string, options: unknown): void {
+  // `keys.map(get)` passes an index.
+  if (typeof options !== "number") checkOptions(method, options, keyOptionNames);
 }

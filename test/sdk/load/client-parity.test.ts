@@ -65,6 +65,17 @@ describe.each(["sdk", "fetch"])("%s", (kind) => {
     expect(await Promise.all(late)).toEqual(Array(20).fill("new"));
   });
 
+  it("takes one options object for a load, a read and a delete", async () => {
+    const [key, shared] = [`${kind}-options`, { ttl: "1m", tags: ["t"], timeoutMs: undefined }];
+    await items().getOrLoad(
+      key,
+      (context) => items().getOrLoad(`${key}-part`, () => 1, context),
+      shared,
+    );
+    expect(await items().get(key, shared)).toBe(1);
+    expect(await items().delete(key, shared)).toBe(true);
+  });
+
   it("returns a value that it cannot encode, and drops the stale one", async () => {
     vi.spyOn(console, "warn").mockReturnValue();
     const key = `${kind}-unencodable`;
