@@ -31,8 +31,8 @@ async function crash({ source }: MigrationStage): Promise<void> {
 async function untilStopped(stage: MigrationStage, reason: RegExp): Promise<void> {
   const store = new ImportStateStore(stage.cache);
   await eventually(async () => {
-    expect((await store.gateRecord("default"))?.stop?.reason).toMatch(reason);
-    expect((await stage.status())?.trouble).toMatch(reason);
+    expect((await store.gateRecord("default"))?.stop?.reason ?? "").toMatch(reason);
+    expect((await stage.status())?.trouble ?? "").toMatch(reason);
   });
   expect((await stage.run("import status")).code).toBe(1);
 }
