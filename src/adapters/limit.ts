@@ -90,6 +90,8 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
     });
   };
   return (request, response, next) => {
+    // Concurrent requests may each create the limiter before any microtask of theirs has run.
+    defaultNames.delete(ownerOf(limits));
     const respond = (result: LimitResult | undefined): void => {
       // Something else, such as a timeout, has responded in the meantime.
       if (result && ((isReply(response) ? response.raw : response) as ExpressResponse).headersSent)
@@ -105,31 +107,29 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   };
 }
 
-/** By client, the default names in use, each with its namespace, and the code that took it. */
-const defaultNames = new WeakMap<object, Map<string, string | undefined>>();
+/** By client, the default names that the running code has taken, each with its namespace. */
+const defaultNames = new WeakMap<object, Set<string>>();
 
 /**
- * Two limiters with equal settings would count each other's requests, which is rarely meant. Code
- * that runs again, as after a hot reload or in each request, creates the same limiter.
+ * Two limiters with equal settings would count each other's requests, which is rarely meant. One
+ * that is created later, as after a hot reload or in each request, is taken for the same limiter.
  */
 function claimDefaultName(limits: Limits, name: string): string {
-  const { owner = limits, name: namespace } = limits as Identified;
-  const used = defaultNames.get(owner) ?? new Map<string, string | undefined>();
-  const [claim, caller] = [`${namespace} ${name}`, callerOfRateLimit()];
-  if (used.has(claim) && used.get(claim) !== caller) {
+  const [owner, namespace] = [ownerOf(limits), (limits as Identified).name];
+  const used = defaultNames.get(owner) ?? new Set();
+  if (used.has(`${namespace} ${name}`)) {
     const text =
       `another limiter without a name has the same max and per (${name}); ` +
       "give each its own name, or both the same name to share their counts";
     throw new CacheError("INVALID_ARGUMENT", text);
   }
-  defaultNames.set(owner, used.set(claim, caller));
+  defaultNames.set(owner, used.add(`${namespace} ${name}`));
+  queueMicrotask(() => defaultNames.delete(owner));
   return name;
 }
 
-function callerOfRateLimit(): string | undefined {
-  const trace: { stack?: string } = {};
-  Error.captureStackTrace(trace, rateLimit);
-  return trace.stack?.split("\n")[1];
+function ownerOf(limits: Limits): object {
+  return (limits as Identified).owner ?? limits;
 }
 
 /**

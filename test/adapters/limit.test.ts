@@ -1,5 +1,6 @@
 // The rate limit middleware in real Express and Fastify servers.
 import type { Server } from "node:http";
+import { setTimeout as delay } from "node:timers/promises";
 import express from "express";
 import fastify from "fastify";
 import { afterEach, describe, expect, it } from "vitest";
@@ -179,9 +180,13 @@ it("lets only one limiter of a client and namespace go without a name for its se
   expect(() => rateLimit(cache.namespace("limits"), { max: 5, per: "60" })).toThrow("needs a unit");
 });
 
-it("takes a limiter that the same code creates again for the same limiter", () => {
+it("takes a limiter that is created again later for the same limiter", async () => {
   const cache = new FakeCache();
   const buildApp = () => rateLimit(cache.namespace("limits"), { max: 5, per: "1m" });
   buildApp();
-  expect(buildApp).not.toThrow();
+  await delay(0);
+  const inEachRequest = [1, 2, 3].map(
+    () => new Promise((next) => buildApp()({ ip: "10.0.0.1" }, { setHeader() {} }, next)),
+  );
+  expect(await Promise.all(inEachRequest)).toEqual([undefined, undefined, undefined]);
 });
