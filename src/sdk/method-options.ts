@@ -33,9 +33,10 @@ const keys: OptionNames<KeysOptions> = {
 
 const reading = ignoring(storageNames, read);
 const loading = ignoring(contextNames, load);
-const setting = ignoring(readModeNames, set);
+const writeIgnores = { ...readModeNames, ...contextNames };
+const setting = ignoring(writeIgnores, set);
 // Invalidations always wait for the replicas. They reject `tags`, which may be meant as a scope.
-const invalidating = ignoring({ ...readModeNames, writeConcern: true }, invalidate);
+const invalidating = ignoring({ ...writeIgnores, ttl: true, writeConcern: true }, invalidate);
 
 const namesByMethod = {
   get: reading,
@@ -46,8 +47,8 @@ const namesByMethod = {
   set: setting,
   setMany: setting,
   delete: ignoring({ ...readModeNames, ...storageNames }, callOptionNames),
-  touch: ignoring(readModeNames, write),
-  increment: ignoring(readModeNames, { ...write, initial: true }),
+  touch: ignoring(writeIgnores, write),
+  increment: ignoring(writeIgnores, { ...write, initial: true }),
   keys,
   invalidateKeys: invalidating,
   invalidateTags: invalidating,

@@ -52,15 +52,8 @@ export const invalidateOptionNames = {
 /** Besides its signal, the context of a loader, which may pass it to the calls that it makes. */
 export const contextNames = { stale: true, setTags: true, notFound: true } as const;
 
-/** These describe a value to store, so they cannot change what a read or a delete does. */
-export const storageNames = {
-  ...contextNames,
-  ttl: true,
-  tags: true,
-  grace: true,
-  ttlJitterPct: true,
-  writeConcern: true,
-} as const;
+/** These concern loading and storing a value, which a read or a delete does not do. */
+export const storageNames = { ...contextNames, ...loadOptionNames } as const;
 
 /**
  * Also accepts the `ignored` names, so that one object can serve several methods. They are

@@ -102,7 +102,7 @@ export class FetchNamespace<Value> {
   /** Writes an item. Retries never apply the write twice. */
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   async set(key: Key, value: Value, options: SetOptions = {}): Promise<SetResult> {
-    checkOptions("set", options, commonSetOptionNames);
+    checkOptions("set", options, ignoring(contextNames, commonSetOptionNames));
     const { tags = [], ttlJitterPct, loadStamp } = options;
     const item = checkKey(key);
     const condition = conditionOf(options);

@@ -19,8 +19,8 @@ type LoadedValue = {
 /** A change of the key removes its entry, so that loads which began earlier store nothing. */
 type Entry = { loads: number; loaded?: LoadedValue & { readonly startedAt: number } };
 
-/** Ends a load and keeps its result, if it is given and the key has not changed meanwhile. */
-export type EndLoad = (loaded?: LoadedValue) => void;
+/** Ends a load and keeps its result, if given. Returns false if the key changed meanwhile. */
+export type EndLoad = (loaded?: LoadedValue) => boolean;
 
 export class FallbackValues {
   readonly #namespaces = new Map<string, Map<string, Entry>>();
@@ -52,10 +52,11 @@ export class FallbackValues {
     if (entries.size > keysMax) entries.delete(entries.keys().next().value as string);
     return (loaded) => {
       entry.loads--;
-      if (this.#namespaces.get(namespace)?.get(name) !== entry) return;
+      if (this.#namespaces.get(namespace)?.get(name) !== entry) return false;
       const isNewest = startedAt >= (entry.loaded?.startedAt ?? startedAt);
       if (loaded !== undefined && isNewest) entry.loaded = { startedAt, ...loaded };
       if (entry.loads === 0 && !entry.loaded) this.remove(namespace, { keys: [key], tags: [] });
+      return true;
     };
   }
 

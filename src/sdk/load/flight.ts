@@ -14,6 +14,11 @@ export class Flight<Result> {
   copy: (() => Result) | undefined;
   /** Whether the result now depends on a running loader. */
   isLoading = false;
+  /**
+   * Whether loaders that joined too late take the result as stale. Without the cache, every load
+   * has late callers, so waiting for the next would double the time at each level of nesting.
+   */
+  servesLateInputs = false;
   /** How many loaders enclose the call that has started it. */
   depth = 0;
   /** Where the result, or the error, came from. */

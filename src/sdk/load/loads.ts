@@ -169,10 +169,12 @@ export class Loads<Value> {
     if (flight.isLoading && outer) checkNoDeadlock(this.calls.idOf(request.key), outer);
     const ticket = flight.join();
     const onResult = (value: Value | undefined) => {
-      if (!flight.isValidFor(ticket) && !signal?.aborted)
+      const isLateInput = outer !== undefined && flight.servesLateInputs;
+      if (!flight.isValidFor(ticket) && !isLateInput && !signal?.aborted)
         return this.#coalesce(request, loader, signal);
+      const late = isLateInput ? outdated : unverified;
       // ⚑ staleness-reaches-joiners
-      this.#deliver(request, flight.isValidFor(ticket) ? flight.provenance : unverified);
+      this.#deliver(request, flight.isValidFor(ticket) ? flight.provenance : late);
       return flight.copy ? flight.copy() : value;
     };
     if (outer === undefined) return flight.result.then(onResult);
@@ -284,7 +286,7 @@ export class Loads<Value> {
           throw error;
         });
       if (running.inputs.hasStaleValue) flight.provenance = outdated;
-      end(loaded);
+      flight.servesLateInputs = end(loaded) && this.calls.isBypassed(key);
       return loaded.value?.asCacheHit();
     };
     return this.#fallback.permits.run(load, {

@@ -63,6 +63,18 @@ describe.each(["sdk", "fetch"])("%s", (kind) => {
     await eventually(() => expect(queries).toHaveLength(2));
     queries[1]?.();
     expect(await Promise.all(late)).toEqual(Array(20).fill("new"));
+    if (kind !== "sdk") return;
+
+    // Waiting for the next load would double the time at each level.
+    const part = cutOff.getOrLoad("k", () => load());
+    await eventually(() => expect(queries).toHaveLength(3));
+    const onStatus = vi.fn();
+    const render = () => {
+      setTimeout(() => queries[2]?.());
+      return cutOff.getOrLoad("k", () => "a second load");
+    };
+    expect(await cutOff.getOrLoad("page", render, { onStatus })).toBe(await part);
+    expect(onStatus).toHaveBeenCalledWith("STALE", "page");
   });
 
   it("takes one options object for a load, a read and a delete", async () => {
