@@ -83,10 +83,10 @@ export function settingsRisk(subject: Subject, next: NamespaceConfig): Risk | un
       sparesServed: true,
     });
   }
-  const endsTrust = survivesOutages(config) && !survivesOutages(next);
-  if (items === "none" && endsTrust && next.writePolicy === "cache") {
+  const isShorter = survivedOutageMs(next) < survivedOutageMs(config);
+  if (items === "none" && isShorter && next.writePolicy === "cache") {
     return riskOf(subject, {
-      effect: `a duration for trusted_outage would let a longer stop of namespace ${name} discard`,
+      effect: `a shorter trusted_outage would let a stop of namespace ${name} discard`,
       alternative: "trusted_outage=auto keeps them",
     });
   }
@@ -97,8 +97,9 @@ export function settingsRisk(subject: Subject, next: NamespaceConfig): Risk | un
   });
 }
 
-function survivesOutages({ trustedOutageAuto, trustedOutageMs }: NamespaceConfig): boolean {
-  return trustedOutageAuto || trustedOutageMs === 0;
+/** The longest stop after which unevictable items remain. */
+function survivedOutageMs({ trustedOutageAuto, trustedOutageMs }: NamespaceConfig): number {
+  return trustedOutageAuto || trustedOutageMs === 0 ? Number.POSITIVE_INFINITY : trustedOutageMs;
 }
 
 function newlyEvictable(before: NamespaceConfig, next: NamespaceConfig): ItemScope {

@@ -96,6 +96,19 @@ describe("a namespace setting, followed by memory pressure and a long stop", () 
   });
 });
 
+it.each([
+  ["1h", refused],
+  ["2d", "ok"],
+])("a change of trusted_outage from 1d to %s is %s", async (value, outcome) => {
+  const site = new OnlyCopies();
+  const holders = await site.fill("shortened-");
+  for (const { name } of holders.filter(({ kind }) => unevictableKinds.includes(kind))) {
+    await site.call("setNamespace", { name, config: { trusted_outage: "1d" }, acceptLoss: true });
+    const request = { name, config: { trusted_outage: value } };
+    expect(await site.outcomeOf("setNamespace", request)).toBe(outcome);
+  }
+});
+
 const stops: Readonly<Record<string, (site: OnlyCopies) => void>> = {
   "a short graceful stop of all nodes": (site) => site.restart(5000),
   "a graceful stop of all nodes for a week": (site) => site.restart(7 * dayMs),
