@@ -102,7 +102,7 @@ it.each([
 ])("a change of trusted_outage from 1d to %s is %s", async (value, outcome) => {
   const site = new OnlyCopies();
   const holders = await site.fill("shortened-");
-  for (const { name } of holders.filter(({ kind }) => unevictableKinds.includes(kind))) {
+  for (const { name } of holders.filter(({ kind }) => kind !== "unflushed")) {
     await site.call("setNamespace", { name, config: { trusted_outage: "1d" }, acceptLoss: true });
     const request = { name, config: { trusted_outage: value } };
     expect(await site.outcomeOf("setNamespace", request)).toBe(outcome);
