@@ -40,7 +40,7 @@ const internalProperties = `outage writes loads until callers calls options fiel
   isSilent isDown reporter wasRecovering record recordAll recordResponse recordFailure recordReport
   recordAttempt findValue beginLoad removeValue clearValues undisputed confirm probe hasFallback
   onUnused waitMs inNamespace everywhere number messages texts clientId running permits enqueue
-  mayBegin ttlMs`.split(/\s+/);
+  mayBegin ttlMs requiredFor`.split(/\s+/);
 
 /** Bundles a standalone entry point, which depends on neither the others nor Node.js. */
 async function bundleAlone({ name, code }) {

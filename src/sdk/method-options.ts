@@ -10,9 +10,9 @@ import {
   contextNames,
   ignoring,
   invalidateOptionNames,
+  loadNames,
   loadOptionNames,
   type OptionNames,
-  storageNames,
 } from "./option-names.js";
 import type { GetOptions } from "./read-options.js";
 import type { SetOptions, WriteOptions } from "./set-fields.js";
@@ -31,7 +31,7 @@ const keys: OptionNames<KeysOptions> = {
   pageSize: true,
 };
 
-const reading = ignoring(storageNames, read);
+const reading = ignoring(loadNames, read);
 const loading = ignoring(contextNames, load);
 const writeIgnores = { ...readModeNames, ...contextNames };
 const setting = ignoring(writeIgnores, set);
@@ -46,7 +46,7 @@ const namesByMethod = {
   getOrLoadMany: loading,
   set: setting,
   setMany: setting,
-  delete: ignoring({ ...readModeNames, ...storageNames }, callOptionNames),
+  delete: ignoring(reading, callOptionNames),
   touch: ignoring(writeIgnores, write),
   increment: ignoring(writeIgnores, { ...write, initial: true }),
   keys,

@@ -10,32 +10,33 @@ export const callOptionNames = {
   onRetry: true,
 } as const;
 
+/** How a set or a load stores its value. */
+const valueOptionNames = {
+  ttl: true,
+  tags: true,
+  grace: true,
+  ttlJitterPct: true,
+  writeConcern: true,
+} as const;
+
 /** `holdfast/fetch` has neither `orDelete` nor `keep`. */
 export const commonSetOptionNames = {
   ...callOptionNames,
-  writeConcern: true,
-  ttl: true,
-  tags: true,
+  ...valueOptionNames,
   ifAbsent: true,
   ifPresent: true,
   ifVersion: true,
   sourceVersion: true,
-  grace: true,
-  ttlJitterPct: true,
   loadStamp: true,
   ignoreDeletes: true,
 } as const;
 
 export const loadOptionNames = {
-  ttl: true,
-  tags: true,
-  grace: true,
+  ...valueOptionNames,
   softTimeout: true,
   hardTimeout: true,
   cacheTimeout: true,
   outageTtl: true,
-  ttlJitterPct: true,
-  writeConcern: true,
   waitOnce: true,
   strict: true,
   signal: true,
@@ -52,15 +53,15 @@ export const invalidateOptionNames = {
 /** Besides its signal, the context of a loader, which may pass it to the calls that it makes. */
 export const contextNames = { stale: true, setTags: true, notFound: true } as const;
 
-/** These concern loading and storing a value, which a read or a delete does not do. */
-export const storageNames = { ...contextNames, ...loadOptionNames } as const;
+/** What a load accepts. A read or a delete stores nothing, so it can ignore all of them. */
+export const loadNames = ignoring(contextNames, loadOptionNames);
 
 /**
  * Also accepts the `ignored` names, so that one object can serve several methods. They are
  * inherited, so errors do not suggest them.
  */
 export function ignoring(ignored: object, names: object): object {
-  return Object.assign(Object.create(ignored), names);
+  return { __proto__: ignored, ...names };
 }
 
 /**

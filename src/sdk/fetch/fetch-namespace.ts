@@ -12,8 +12,7 @@ import {
   commonSetOptionNames,
   contextNames,
   ignoring,
-  loadOptionNames,
-  storageNames,
+  loadNames,
 } from "../option-names.js";
 import type { Receipt } from "../receipt.js";
 import type { SetOptions as SdkSetOptions } from "../set-fields.js";
@@ -33,8 +32,6 @@ import {
 import { FetchInvalidation } from "./fetch-invalidation.js";
 import { FetchLoad } from "./fetch-load.js";
 import { encodeMessage, type ProtoField, type ProtoMessage } from "./proto-bytes.js";
-
-const keyOptionNames = ignoring(storageNames, callOptionNames);
 
 /** Options of `set`, with at most one condition. */
 export type SetOptions = Omit<SdkSetOptions, "orDelete" | "keep">;
@@ -88,7 +85,7 @@ export class FetchNamespace<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value> = {},
   ): Promise<Value | undefined> {
-    checkOptions("getOrLoad", options, ignoring(contextNames, loadOptionNames));
+    checkOptions("getOrLoad", options, loadNames);
     return new FetchLoad(
       { name: this.name, codec: this.#codec, calls: this.#calls },
       key,
@@ -172,5 +169,6 @@ export class FetchNamespace<Value> {
 
 function checkKeyOptions(method: string, options: unknown): void {
   // `keys.map(get)` passes an index.
-  if (typeof options !== "number") checkOptions(method, options, keyOptionNames);
+  if (typeof options !== "number")
+    checkOptions(method, options, ignoring(loadNames, callOptionNames));
 }
