@@ -219,7 +219,7 @@ export const mishapMutants: readonly Mutant[] = [
     name: "brief-shortage-deletes-checkpoints",
     rule: "§12 only a lasting shortage of space deletes old checkpoints",
     at: "brief-shortage-deletes-nothing",
-    change: alwaysTrue,
+    change: alwaysFalse,
     test: "test/server/node/unreadable-checkpoint.test.ts",
   },
   {
