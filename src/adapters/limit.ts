@@ -35,7 +35,7 @@ export type RateLimitOptions<Request extends LimitedRequest> = Pick<
 > & {
   /**
    * Limiters with the same name share counters, also across processes. Default: derived from `max`
-   * and `per`, which only one limiter of a client and namespace may use.
+   * and `per`. Two limiters that are created together may not have the same default name.
    */
   readonly name?: string | undefined;
   /**
